@@ -21,8 +21,9 @@ units_folder=$destdir${UNIT_DIRECTORY:-$prefix/lib/systemd/system}
 install_program=(install -m 755)
 [ -n "${KEEP_SYMBOLS:-}" ] || install_program+=(-s)
 sample=$destdir$sysconfdir/holdfast/holdfast.toml.sample
-# libvirt looks nowhere else, whatever SYSCONFDIR is.
+# libvirt and ssh look nowhere else, whatever SYSCONFDIR is.
 hook=$destdir/etc/libvirt/hooks/qemu.d/holdfast
+ssh_settings=$destdir/etc/ssh/ssh_config.d/holdfast.conf
 
 completion_path() {  # SHELL PROGRAM
     case $1 in
@@ -85,6 +86,7 @@ install_files() {
     install -D -m 644 -t "$root/share/cockpit/holdfast" integrations/cockpit/holdfast/*
     install -D -m 644 integrations/sos/holdfast.py "$root/share/holdfast/sos/holdfast.py"
     install -D -m 755 integrations/libvirt/holdfast "$hook"
+    install -D -m 644 integrations/ssh/holdfast.conf "$ssh_settings"
     install -D -m 755 packaging/package-step "$root/libexec/holdfast/package-step"
     install -D -m 644 systemd/sysusers.d/holdfast.conf "$root/lib/sysusers.d/holdfast.conf"
     # Every alert links to its section of OPERATING.md, wherever a distribution puts the other documents.
@@ -136,7 +138,7 @@ remove_files() {
     for file in docs/man/*.[1-8]; do rm -f "$root/share/man/man${file##*.}/$(basename "$file")"; done
     rm -f "$root"/share/holdfast/{holdfast.rules.yml,holdfast.dashboard.json,OPERATING.md}
     rmdir "$root/share/holdfast" 2>/dev/null || true
-    rm -f "$sample" "$hook"
+    rm -f "$sample" "$hook" "$ssh_settings"
 }
 
 case $verb in

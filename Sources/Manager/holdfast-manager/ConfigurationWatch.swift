@@ -32,7 +32,10 @@ final class ConfigurationWatch: Sendable {
         guard pool?.host(named: started.host.name) == started.pool?.host(named: started.host.name) else {
             return true
         }
-        return pool?.settings.other != started.pool?.settings.other && liveset?.mayRestart != false
+        let addresses = [pool, started.pool].map { $0?.settings.networks.first?.addresses[started.host.name] }
+        let hasNewURI = started.manager.migratesOverSSH && addresses[0] != addresses[1]
+        return (hasNewURI || pool?.settings.other != started.pool?.settings.other)
+            && liveset?.mayRestart != false
     }
 
     private func refresh() -> [String]? {

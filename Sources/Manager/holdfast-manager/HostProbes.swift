@@ -168,7 +168,12 @@ final class HostProbes: Sendable {
                 former.join()
             }
             let thread = try? PlatformThread.start(name: "hf-visit") { [self] in
-                let visit = LibvirtVisit(uri: uri, probesHook: uri == settings.manager.libvirtURI)
+                var visit = LibvirtVisit(uri: uri, probesHook: uri == settings.manager.libvirtURI)
+                if case .failed = visit, uri.hasPrefix(SSHKeys.uriPrefix) {
+                    // The keys of a host that has just joined may not have arrived.
+                    BootClock().sleep(until: BootClock().now() + .seconds(3))
+                    visit = LibvirtVisit(uri: uri, probesHook: false)
+                }
                 visits.withLock { $0[uri] = visit }
             }
             visitors.withLock { $0[uri] = thread }

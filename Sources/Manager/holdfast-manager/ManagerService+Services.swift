@@ -20,8 +20,9 @@ extension ManagerService {
         try hooks.start()
         let monitoring = MonitoringService(settings: settings, shared: shared, log: log.logger)
         let outlets = AlertOutlets(sender: monitoring.sender, journal: log, hooks: hooks)
-        try startServiceLoop(shared, jobs, outlets)
-        try ManagerService.startPlanner(shared)
+        let ssh = SSHAccess(settings, log: log.logger)
+        try startServiceLoop(shared, jobs, outlets, ssh?.own)
+        try ManagerService.startPlanner(shared, ssh)
         try monitoring.startEndpoint()
         monitoring.addCommands(to: &router)
         ManagerRouter.addServices(&router, shared, files: jobs.files)
@@ -37,13 +38,19 @@ extension ManagerService {
         return (parts + ["hooks.d"]).joined(separator: "/")
     }
 
-    private func startServiceLoop(_ shared: ManagerSharedState, _ jobs: BlockingJobs, _ outlets: AlertOutlets)
+    private func startServiceLoop(
+        _ shared: ManagerSharedState,
+        _ jobs: BlockingJobs,
+        _ outlets: AlertOutlets,
+        _ sshKeys: SSHKeys?
+    )
         throws(SystemError)
     {
         var own = ServiceLoop.Settings(host: settings.host.name)
         (own.agents, own.agentCheckInterval) = (settings.fencing.agents, settings.fencing.agentCheckInterval)
         for host in settings.pool?.hosts ?? [] { own.machines[host.name] = host.publicKey }
         own.migrationURI = settings.manager.driver == .libvirt ? settings.migrationURI : nil
+        own.sshKeys = sshKeys
         own.files = jobs.files.read { log.logger.warning("\($0)") }
         // The control socket lists the agents before the loop's first turn.
         var first = ServiceView()
@@ -66,14 +73,18 @@ extension ManagerService {
     }
 
     /// The planner has its own thread, because it can be slow on a large pool just when a host is lost.
-    private static func startPlanner(_ shared: ManagerSharedState) throws(SystemError) {
+    ///
+    /// That thread wakes whenever the pool changes, so it also updates the SSH keys.
+    private static func startPlanner(_ shared: ManagerSharedState, _ ssh: SSHAccess?) throws(SystemError) {
         let waker = try shared.makeActivityWaker()
         _ = try PlatformThread.start(name: "hf-planner", stackByteCount: 8 << 20) {
             var (planned, duty) = (-1, DutyCycle(longestPause: .seconds(30)))
+            var ssh = ssh
             while true {
                 let (isIdle, changes, begin) = (
                     shared.view.isIdle, shared.view.changeCount, BootClock().now()
                 )
+                ssh?.follow(shared.view)
                 if exchange(&planned, with: changes) != changes { plan(shared) }
                 duty.ran(from: begin, to: BootClock().now())
                 if isIdle { Heap.trim() }
@@ -102,5 +113,11 @@ extension ManagerService {
 
 extension DaemonSettings {
     /// Where other hosts' libvirtd reach this one's.
-    var migrationURI: String { manager.migrationURI ?? "qemu+tls://\(host.name)/system" }
+    var migrationURI: String {
+        guard manager.migratesOverSSH else { return manager.migrationURI ?? "qemu+tls://\(host.name)/system" }
+        guard let address = heartbeat.networks.first?.bind.address, !address.isLinkLocal,
+            address.bytes.contains(where: { $0 != 0 })
+        else { return SSHKeys.uriPrefix + "\(host.name)/system" }
+        return SSHKeys.uriPrefix + (address.isIPv6 ? "[\(address)]" : "\(address)") + "/system"
+    }
 }

@@ -217,8 +217,10 @@ package struct ManagerSettings: Sendable, Equatable {
     package var libvirtURI = "qemu:///system"
     /// Where libvirt keeps the emulators' pid files.
     package var libvirtRunDirectory = "/run/libvirt/qemu"
-    /// Where other hosts' libvirtd reach this one's; nil for `qemu+tls://NAME/system`.
+    /// Where other hosts' libvirtd reach this one's: a URI or `ssh`; nil for `qemu+tls://NAME/system`.
     package var migrationURI: String?
+    /// Whether the manager exchanges SSH keys with the other hosts, and derives the URI.
+    package var migratesOverSSH: Bool { driver == .libvirt && migrationURI == "ssh" }
     /// The driver's own files about guests.
     package var guestDirectory = "/var/lib/holdfast/guests"
     /// This host's memory for guests; nil when the file does not say.

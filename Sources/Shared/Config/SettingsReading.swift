@@ -241,7 +241,7 @@ extension ManagerSettings {
         libvirtRunDirectory = table.path("libvirt-run-directory", default: libvirtRunDirectory)
         migrationURI = table.text("migration-uri")
         for (key, uri) in [("libvirt-uri", libvirtURI), ("migration-uri", migrationURI ?? libvirtURI)]
-        where !uri.contains("://") {
+        where !uri.contains("://") && (key, uri) != ("migration-uri", "ssh") {
             table.complain(key, "must be a libvirt URI such as \"qemu:///system\"")
         }
         guestDirectory = table.path("guest-directory", default: guestDirectory)

@@ -226,8 +226,9 @@ extension AuditFinding.Kind {
         .warning,
         "Maintenance and reboots must stop VMs instead of migrating them. Restarts after a failure still work.",
         remedy:
-            "Try 'virsh -c URI version' there. Check manager.migration-uri, certificates, the"
-            + " firewall and host_uuid in libvirtd.conf."
+            "Try 'virsh -c URI version' there. Over SSH, sshd must run and admit the user holdfast-ssh;"
+            + " restart holdfast-manager after you install it. Check manager.migration-uri, the"
+            + " firewall, any certificates, and host_uuid in libvirtd.conf."
     )
     static let vmCannotStart = Self(
         "vm-cannot-start",

@@ -60,6 +60,7 @@ struct HostOptions: ParsableArguments {
         ]
         var tree = ConfigTree()
         for case (let key, let text?) in texts { tree.set(key, toText: text) }
+        if driver == "libvirt" { tree.set("manager.migration-uri", toText: "ssh") }
         if allowSoftdog { tree.set("fencing.allow-softdog", to: "true") }
         for one in set where !ConfigTree.belongsToPool(one.key) { tree.set(one.key, to: one.value) }
         return tree

@@ -125,7 +125,16 @@ struct HostSetup {
                 "  watchdog   \(device)\(WatchdogSysfs(device).identity.map { " (\($0))" } ?? "")",
                 "  VMs        driver \(settings.manager.driver.rawValue), \(settings.manager.memoryMiB) MiB of memory",
                 "  timing     \(settings.timing.words): VMs restart about \(wait) after their host dies",
-            ]
+            ] + migration(settings)
+    }
+
+    private static func migration(_ settings: DaemonSettings) -> [String] {
+        guard settings.manager.migratesOverSSH else { return [] }
+        let words =
+            SmallFile.exists(SSHKeys.serverKeyFile)
+            ? "over SSH: the pool's hosts may use this host's libvirt, as the user \(SSHKeys.account)"
+            : "needs an SSH server: apt install openssh-server && systemctl restart holdfast-manager"
+        return ["  migration  " + words]
     }
 
     /// Writes the host key.

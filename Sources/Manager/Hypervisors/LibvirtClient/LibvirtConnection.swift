@@ -249,9 +249,11 @@ import Synchronization
     /// is then safe, because the destination's copy was never resumed. The corresponding C function is
     /// `virDomainMigrateToURI3`.
     package func migrate(_ uuid: String, to uri: String, as definition: String? = nil) throws(LibvirtError) {
-        let flags =
+        var flags =
             VIR_MIGRATE_LIVE.rawValue | VIR_MIGRATE_PEER2PEER.rawValue | VIR_MIGRATE_PAUSED.rawValue
             | VIR_MIGRATE_ABORT_ON_ERROR.rawValue | VIR_MIGRATE_AUTO_CONVERGE.rawValue
+        // In the tunnel the guest's memory is encrypted, and needs neither a further port nor a name in DNS.
+        if uri.hasPrefix(SSHKeys.uriPrefix) { flags |= VIR_MIGRATE_TUNNELLED.rawValue }
         var parameters: virTypedParameterPtr?
         var (count, room): (Int32, Int32) = (0, 0)
         // libvirt copies the text into a list that this function must free.

@@ -20,6 +20,8 @@ package struct HostFacts: Codable, Hashable, Sendable {
     package var warnings: [String] = []
     /// Where other hosts reach its libvirtd; nil with another driver.
     package var migrationURI: String?
+    /// Nil unless it migrates over SSH with the pool's own keys.
+    package var sshKeys: SSHKeys?
     /// How many processors it has for VMs; nil: not known.
     package var cpuCount: Int?
     /// What VMs of the pool need and it does not have; nil: not known.

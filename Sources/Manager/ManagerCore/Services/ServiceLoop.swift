@@ -1,5 +1,5 @@
 import DaemonAPI
-import ManagerAPI
+package import ManagerAPI
 package import PoolModel
 
 /// Steps the manager's deciders that must not wait for a guest: fence agents, NFS locks, alerts and tasks.
@@ -17,6 +17,7 @@ package final class ServiceLoop {
         package var agentCheckInterval = TimeSpan.seconds(3600)
         /// Where other hosts reach this one's libvirtd; nil with another driver.
         package var migrationURI: String?
+        package var sshKeys: SSHKeys?
         /// What the manager's previous run has saved.
         package var files: [ServiceFile] = []
         package var mutation = Mutation()
@@ -209,6 +210,7 @@ package final class ServiceLoop {
         var view = ServiceView()
         view.facts = survey.facts
         view.facts?.migrationURI = settings.migrationURI
+        view.facts?.sshKeys = settings.sshKeys
         view.facts?.agentTrust = agents.trust.counters.isEmpty ? nil : agents.trust
         view.facts?.incident = alerts.book.mark
         (view.answers, view.problems) = (tasks.answers, alerts.problems)

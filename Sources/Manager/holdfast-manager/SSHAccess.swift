@@ -1,0 +1,83 @@
+import Config
+import FoundationEssentials
+import LinuxPlatform
+import Logging
+import ManagerAPI
+import ManagerCore
+import PoolModel
+
+/// Lets the pool's hosts reach each other's libvirt over SSH (docs/decisions/0201).
+///
+/// integrations/ssh/holdfast.conf and the account's home name the same files.
+struct SSHAccess {
+    /// This host's public keys.
+    let own: SSHKeys
+    private let home: String
+    private let log: Logger
+    /// The keys in the files, by host name; nil before the first write.
+    private var written: [String: SSHKeys]?
+    private var hasWarned = false
+
+    /// Makes this host's key if it has none; nil, with nobody let in, unless the host migrates over SSH.
+    init?(_ settings: DaemonSettings, log: Logger) {
+        let home = settings.paths.runDirectory + "/ssh"
+        guard settings.manager.migratesOverSSH,
+            let own = SSHAccess.keys(settings.paths.stateDirectory + "/ssh-key", log)
+        else {
+            // The folder exists only if an earlier run in this boot used SSH.
+            try? FileManager.default.removeItem(atPath: home)
+            return nil
+        }
+        (self.own, self.home, self.log) = (own, home, log)
+    }
+
+    private static func keys(_ file: String, _ log: Logger) -> SSHKeys? {
+        var reason = "install openssh-server, which makes \(SSHKeys.serverKeyFile)"
+        if let server = SmallFile.firstLine(of: SSHKeys.serverKeyFile) {
+            // A power loss can leave a new key empty. The answer "y" replaces it.
+            for words in [["-y"], ["-q", "-t", "ed25519", "-N", "", "-C", ""], ["-y"]] {
+                let run = try? ProgramRun(
+                    "/usr/bin/ssh-keygen",
+                    words + ["-f", file],
+                    input: "y\n",
+                    deadline: BootClock().now() + .seconds(5)
+                )
+                let line = run?.output.prefix { !$0.isNewline } ?? "it cannot be started"
+                if line.hasPrefix("ssh-ed25519 ") { return SSHKeys(client: String(line), server: server) }
+                reason = "repair ssh-keygen, which cannot make \(file) (\(line))"
+            }
+        }
+        log.warning("no VM can migrate to or from this host: \(reason), and restart holdfast-manager")
+        return nil
+    }
+
+    /// Trusts exactly the hosts of the pool; nothing changes before their reports have been read.
+    mutating func follow(_ view: ManagerView) {
+        guard view.readAt != nil, let core = view.core else { return }
+        var keys: [String: SSHKeys] = [:]
+        for (row, name) in view.hosts.enumerated() where !name.isEmpty {
+            // A manager that has just started reports no facts yet.
+            let facts = core.payloads[row]?.report.facts
+            keys[name] = facts == nil ? written?[name] : facts?.sshKeys
+        }
+        guard keys != written else { return }
+        do {
+            try write(Array(keys.values))
+            (written, hasWarned) = (keys, false)
+        } catch {
+            guard !exchange(&hasWarned, with: true) else { return }
+            log.warning("the hosts' SSH keys are not updated in \(home), so migrations may fail: \(error)")
+        }
+    }
+
+    private func write(_ keys: [SSHKeys]) throws {
+        let folder = home + "/.ssh"
+        try Folder.make(folder)
+        try WholeFile.write([Array(SSHKeys.knownHosts(keys).utf8)], as: "known_hosts", in: folder)
+        try WholeFile.write([Array(SSHKeys.authorizedKeys(keys).utf8)], as: "authorized_keys", in: folder)
+        // sshd reads as the account, which the manager's umask would shut out.
+        for (path, mode) in [(folder + "/authorized_keys", 0o644), (folder, 0o755), (home, 0o755)] {
+            try FileManager.default.setAttributes([.posixPermissions: mode], ofItemAtPath: path)
+        }
+    }
+}
