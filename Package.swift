@@ -192,7 +192,10 @@ let package = Package(
         system("Manager/CXML", pkgConfig: "libxml-2.0", apt: "libxml2-dev"),
         system("Manager/CZstd", pkgConfig: "libzstd", apt: "libzstd-dev"),
         library("Manager/FailoverPlanner", ["ManagerAPI", "PoolModel"]),
-        library("Manager/Hypervisors", ["CLibvirt", "CXML", "LinuxPlatform", "ManagerAPI", "PoolModel"]),
+        library(
+            "Manager/Hypervisors",
+            ["CLibvirt", "CXML", "CephAccess", "LinuxPlatform", "ManagerAPI", "PoolModel"]
+        ),
         library("Manager/ManagerAPI", ["DaemonAPI", "PoolModel"]),
         library("Manager/ManagerCore", ["DaemonAPI", "FailoverPlanner", "ManagerAPI", "PoolModel"]),
         library(
@@ -401,7 +404,7 @@ let package = Package(
             "Manager/FastRecoveryTests",
             ["DaemonAPI", "ManagerAPI", "ManagerCore", "PoolModel", "StorageAccess"]
         ),
-        tests("Manager/GuestFilesTests", ["Hypervisors", "ManagerAPI", "PoolModel"]),
+        tests("Manager/GuestFilesTests", ["CephAccess", "Hypervisors", "ManagerAPI", "PoolModel"]),
         tests(
             "Manager/HypervisorLibvirtTests",
             [

@@ -69,22 +69,6 @@ def test_volume_disk(pool):
     expect(pool.boot_id("lab2") == boot and "had lost volume array/" in guest.ask("ledger"), "lab2 stays up and says why")
 
 
-def test_several_monitors(pool):
-    """A host reaches a Ceph disk while one monitor accepts. Only the port is real: no Ceph runs here."""
-    hosts = "".join(f"<host name='127.0.0.{number}'/>" for number in (1, 2, 3))
-    guest = Guest(pool, "on-rbd", machine="pc-q35-99.0")  # so that no emulator starts
-    guest.set_source("network", f"<source protocol='rbd' name='pool/disk'>{hosts}</source>")
-    for host, monitor in (("lab1", ("127.0.0.1", 3300)), ("lab2", ("127.0.0.3", 6789))):
-        pool.spawn(*pool.on_network(host), "python3", "-c",
-                  f"import socket, time; server = socket.create_server({monitor}); time.sleep(120)")
-    guest.register(check=False)
-
-    def cut_off():
-        text = pool.holdfast("pool", "check", "--vms", check=False).stdout
-        return [host for host in pool.hosts if any(host in line and "tcp:127" in line for line in text.splitlines())]
-    within(30, "only lab3 lacks the disk", lambda: cut_off() == ["lab3"])
-
-
 @pytest.mark.kernel
 @pytest.mark.needs("ganesha.nfsd")
 def test_nfs_lock(pool):

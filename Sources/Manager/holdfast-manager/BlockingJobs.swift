@@ -1,10 +1,13 @@
+import CephAccess
 import Config
 import DaemonAPI
+import Hypervisors
 import LinuxPlatform
 import ManagerAPI
 import ManagerCore
 import ManagerRuntime
 import PoolModel
+import Statefile
 import StorageAccess
 import Synchronization
 
@@ -21,6 +24,7 @@ final class BlockingJobs: Sendable {
     /// The metadata of the agents that have false options, by program.
     private let descriptions = Mutex<[String: String]>([:])
 
+    private static let cephTimeout = TimeSpan.seconds(15)
     /// Nothing of the manager's own environment reaches an agent.
     private static let environment = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
 
@@ -45,6 +49,10 @@ final class BlockingJobs: Sendable {
         case .survey(let withWatchdog):
             let obstacles = withWatchdog ? settings.watchdogObstacles(of: settings.fencing.watchdog) : nil
             return .survey(HostFindings(nfsMounts: OwnMounts.read(), watchdogObstacles: obstacles))
+        case .cephDuty(let account, let statefile):
+            do throws(CephError) { return .cephDuty(try cephDuty(account, statefile), error: nil) } catch {
+                return job.failure(error.description)
+            }
         case .audit(let status, let uris): return .audit(probes.measure(status, migrationURIs: uris))
         case .trial(let id, let trial): return .trial(id: id, error: statefiles.failure(with: trial))
         case .save(let file):
@@ -113,15 +121,38 @@ final class BlockingJobs: Sendable {
         func check() -> String? {
             objection { target.isDue($0, shared.view.reports, now: BootClock().now()) }
         }
-        let server = NFSServer(target.server, port: target.port, minorVersion: target.minorVersion)
-        do throws(FencingError) {
-            if let source = target.source {
-                try server.notifyRestart(of: target.client, source: source, objection: check)
-            } else {
-                try server.takeOver(target.client, objection: check)
+        do {
+            switch target.holder {
+            case .nfs(let client):
+                let server = NFSServer(client.server, port: client.port, minorVersion: client.minorVersion)
+                if let source = client.source {
+                    try server.notifyRestart(of: client.name, source: source, objection: check)
+                } else {
+                    try server.takeOver(client.name, objection: check)
+                }
+            case .ceph(let clients):
+                // These clients stay dead even if their host is back, so the daemon is not asked again.
+                let login = try clients.account.login(libvirtURI: settings.manager.libvirtURI)
+                _ = try RBDEviction(login: login, clients: clients.addresses)
+                    .run(until: BootClock().now() + BlockingJobs.cephTimeout)
             }
             return nil
-        } catch { return error.description }
+        } catch { return "\(error)" }
+    }
+
+    /// Nil if this host runs no OSD and no monitor.
+    private func cephDuty(_ account: CephAccount?, _ statefile: String) throws(CephError) -> CephDuty? {
+        var login = try account?.login(libvirtURI: settings.manager.libvirtURI)
+        if case .rados(let address) = try? StatefileAddress(statefile) { login = address.login }
+        guard let login else { throw CephError(.login, "\(statefile) is no address of Ceph") }
+        let answer = try CephStopQuestion(login: login).run(
+            until: BootClock().now() + BlockingJobs.cephTimeout
+        )
+        var duty = CephDuty()
+        (duty.daemons, duty.objection, duty.notChecked) = (
+            answer.localDaemons, answer.objection, answer.notChecked
+        )
+        return duty.daemons.isEmpty ? nil : duty
     }
 
     /// Asks the daemon just before storage drops a host, and returns why it must not; nil if `isDue` agrees.

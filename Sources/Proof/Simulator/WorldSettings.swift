@@ -85,6 +85,8 @@ package struct HostManners: Sendable {
     package var agentsPowerOn = false
     /// A host that dies leaves locks on its guests' disks, which the master frees.
     package var hasNFSLocks = false
+    /// The guests' disks are RBD images, whose watchers outlive their emulators.
+    package var hasRBDDisks = false
     /// Every counter starts high, as if the pool had run for years.
     package var areCountersAged = false
     /// Self-fences in a row after which a host stays out ([FAULT-8]); 0 turns the limit off.

@@ -14,7 +14,7 @@ protocol ServedRequest: CephRequest {
 enum CephMain {
     private static var requests: [any ServedRequest.Type] {
         [
-            CephPoolSurvey.self
+            CephPoolSurvey.self, CephStopQuestion.self, RBDEviction.self, RBDInspection.self,
         ]
     }
 

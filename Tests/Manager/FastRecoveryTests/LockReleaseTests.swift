@@ -5,7 +5,7 @@ import PoolModel
 import StorageAccess
 import Testing
 
-@Suite("The NFS locks of a dead host")
+@Suite("The disk locks of a dead host")
 struct LockReleaseTests {
     private var bench = AgentBench([])
     private var reports: [Int: AgentReport] = [:]
@@ -43,7 +43,7 @@ struct LockReleaseTests {
     mutating func once() throws {
         let targets = due()
         #expect(
-            targets.map { "\($0.client) at \($0.server):\($0.port)" } == [
+            targets.compactMap(\.nfs).map { "\($0.name) at \($0.server):\($0.port)" } == [
                 "Linux NFSv4.2 lab2 at 10.0.0.9:2049"
             ]
         )
@@ -56,6 +56,7 @@ struct LockReleaseTests {
 
     @Test("never for a host that may be alive, has left, or is back", arguments: 0..<9)
     mutating func never(variant: Int) {
+        runOnCeph("10.0.0.2:0/7", row: 1)
         switch variant {
         case 0: bench.lives.hosts[1].isCertified = false
         case 1: bench.lives.hosts[1].isMember = true
@@ -69,6 +70,25 @@ struct LockReleaseTests {
         }
         let targets = due()
         #expect(targets.isEmpty && notices.isEmpty)
+    }
+
+    private mutating func runOnCeph(_ client: String, row: Int) {
+        var guest = RunningGuest(name: client, orderID: nil, state: .running, memoryMiB: 1, detail: "")
+        guest.cephClients = [CephClients(account: CephAccount(), addresses: [client])]
+        reports[row]?.running.append(guest)
+    }
+
+    @Test("the RBD clients of a dead host are blocklisted together, unless another host reports one too")
+    mutating func ceph() {
+        reports[1]?.facts = nil
+        let clients = CephClients(account: CephAccount(), addresses: ["10.0.0.2:0/7", "10.0.0.2:0/8"])
+        for client in clients.addresses { runOnCeph(client, row: 1) }
+        runOnCeph("10.0.0.3:0/9", row: 2)
+        let targets = due()
+        runOnCeph("10.0.0.2:0/8", row: 2)
+        let shared = due()
+        #expect(targets.map(\.holder) == [.ceph(clients)])
+        #expect(shared.isEmpty && notices.map(\.kind) == [.locksKept])
     }
 
     @Test("never for a name that another host has too")
@@ -93,7 +113,7 @@ struct LockReleaseTests {
         let targets = due()
         reports[2]?.facts?.nfsMounts?[0].ownAddress = "10.0.0.2"
         let shared = due()
-        #expect(targets.map { [$0.client, $0.source] } == [["lab2", "10.0.0.2"]])
+        #expect(targets.compactMap(\.nfs).map { [$0.name, $0.source] } == [["lab2", "10.0.0.2"]])
         #expect(early.isEmpty && shared.isEmpty && notices.map(\.kind) == [.locksKept])
     }
 
@@ -167,5 +187,11 @@ struct LockReleaseTests {
         #expect(NFSTakeOver.isWhole(reply(good)) && !NFSTakeOver.isWhole(reply(good).dropLast()))
         try talk.take(reply(good))
         #expect(talk.step == .createSession && !talk.hasReleased)
+    }
+}
+
+extension LockReleaseDecider.Target {
+    fileprivate var nfs: LockReleaseDecider.NFSClient? {
+        if case .nfs(let client) = holder { client } else { nil }
     }
 }

@@ -43,6 +43,11 @@ struct SupervisionTests {
         #expect(steps(0, 1, 2) == expected)
     }
 
+    @Test mutating func aBlocklistedEmulatorIsKilledAndNeverResumed() {
+        (seen.guest.state, seen.guest.pause, seen.guest.writeBan) = (.paused, .diskError, "it is blocklisted")
+        #expect(steps(0, 2, 4) == "k--")
+    }
+
     @Test mutating func aLostDiskCountsOnlyWhileAnotherHostHasIt() {
         seen.lostDisk = "/disk"
         #expect(steps(0, 100) == "--")

@@ -14,6 +14,7 @@ struct HostEvacuate: ParsableCommand {
             Each VM follows its setting on-host-shutdown. By default it migrates. If it cannot, it is shut down \
             and restarted elsewhere, or here after the boot. The host takes VMs again after its next boot, or \
             after 'holdfast host maintenance off'.
+            If the host runs Ceph OSDs or a monitor, the command then waits until Ceph can do without them.
 
             EXAMPLE: holdfast host evacuate --dry-run
             """
@@ -22,19 +23,52 @@ struct HostEvacuate: ParsableCommand {
     @Flag(help: "Show what a shutdown would do, and change nothing.")
     var dryRun = false
 
+    @Option(help: ArgumentHelp("Wait for Ceph at most this long.", valueName: "seconds"))
+    var cephWait: UInt16 = 600
+
     @OptionGroup var asker: Operator
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
     func run() throws {
+        // systemd forces a reboot after 30 minutes, and the host must still leave the pool.
+        let latest = BootClock().now() + .seconds(24 * 60)
         let status = try connection.ask(.daemon, StatusCommand())
-        guard status.phase == .member, status.poolState == .active else {
-            return print("\(status.host) is not a member of an active pool: nothing is moved")
+        if status.phase == .member, status.poolState == .active {
+            try ShutdownEvacuation(host: status.host, connection: connection, output: output).run(
+                by: asker.name,
+                isDry: dryRun
+            )
+        } else {
+            print("\(status.host) is not a member of an active pool: nothing is moved")
         }
-        try ShutdownEvacuation(host: status.host, connection: connection, output: output).run(
-            by: asker.name,
-            isDry: dryRun
-        )
+        // Without a master nobody can announce that all hosts shut down, so each would wait for the others.
+        if status.poolState == .active { try awaitCeph(status.host, latest: latest) }
+    }
+
+    /// A shutdown cannot be called off, but systemd stops Ceph's daemons only after this command.
+    private func awaitCeph(_ host: String, latest: MonotonicInstant) throws(CommandFailure) {
+        let deadline = min(latest, BootClock().now() + .seconds(Double(cephWait)))
+        var (objection, shown): (String?, String?) = (nil, nil)
+        while true {
+            // The manager may be restarting.
+            if let report = try? connection.ask(.manager, HostEvacuationCommand(host: host)) {
+                objection = report.cephObjection
+            }
+            guard let objection else { return }
+            guard !dryRun, BootClock().now() < deadline else {
+                throw CommandFailure(
+                    .refused,
+                    "\(objection). Guests' disks can hang while it is down; see 'ceph status'"
+                )
+            }
+            if objection != shown, !output.json {
+                print("\(objection); waiting at most \(cephWait) s")
+                fflush(nil)
+            }
+            shown = objection
+            sleep(1)
+        }
     }
 }
 

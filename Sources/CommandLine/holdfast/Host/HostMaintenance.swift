@@ -40,6 +40,8 @@ struct HostMaintenance: VMRequest {
 
     @Flag(help: "With 'on': shut down the VMs that cannot migrate, and restart them on other hosts.")
     var restart = false
+    @Flag(help: "With 'on': go on although Ceph cannot do without the host's OSDs or monitor now.")
+    var ignoreCeph = false
     @Flag(help: "With 'off': migrate the evacuated VMs back.")
     var moveBack = false
 
@@ -60,6 +62,9 @@ struct HostMaintenance: VMRequest {
     @OptionGroup var output: Output
 
     func validate() throws {
+        guard !ignoreCeph || state == .on && !dryRun else {
+            throw ValidationError("--ignore-ceph works only with 'on', and not with --dry-run")
+        }
         guard !(dryRun || restart) || state == .on else {
             throw ValidationError("--dry-run and --restart work only with 'on'")
         }
@@ -80,6 +85,7 @@ struct HostMaintenance: VMRequest {
         var command = HostMaintenanceCommand(host: name, isOn: state == .on)
         command.movesBack = moveBack
         command.restarts = restart ? true : nil
+        command.ignoresCeph = ignoreCeph ? true : nil
         command.by = asker.name
         try request(command)
         if state == .on, untilLeft > 0, !noWait, waiting.wait > 0 { try waitUntilLeft(name) }
@@ -132,6 +138,7 @@ enum EvacuationText {
             return ink.bad("! ") + "\(step.vm) cannot leave: \(step.reason ?? "no host can run it")"
         }
         if lines.isEmpty { lines.append("no VM runs on \(report.host)") }
+        if let notChecked = report.cephNotChecked { lines.append(notChecked) }
         if let refusal = report.refusal { lines.append(ink.bad("! ") + "it would be refused: \(refusal)") }
         return lines.joined(separator: "\n")
     }

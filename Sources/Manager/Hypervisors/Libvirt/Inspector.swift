@@ -33,6 +33,7 @@ final class Inspector: Sendable {
     /// Held while new VMs are registered, so that a second caller waits for them too.
     private let registering = Mutex(())
     let needWatch: NeedWatch
+    private let rbd: RBDWatch
     private let waker: Waker
     private let watch: LibvirtWatch
     private let ownStore: String
@@ -44,7 +45,10 @@ final class Inspector: Sendable {
     /// One VM's dead file server must not keep the others from starting.
     private static let registerTimeout = TimeSpan.seconds(3)
 
-    init(watch: LibvirtWatch, _ settings: DriverSettings, runDirectory: String?) throws(SystemError) {
+    init(watch: LibvirtWatch, rbd: RBDWatch, _ settings: DriverSettings, runDirectory: String?)
+        throws(SystemError)
+    {
+        self.rbd = rbd
         (self.watch, self.ownStore, self.runDirectory) = (watch, settings.directory, runDirectory)
         needWatch = NeedWatch(watch: watch, keyedDigest: settings.keyedDigest)
         waker = try Waker()
@@ -62,11 +66,17 @@ final class Inspector: Sendable {
     var inspection: Inspection {
         var inspection = shared.withLock { $0.inspection }
         needWatch.add(to: &inspection)
+        let book = rbd.book.withLock { $0 }
+        inspection.obstacles.merge(book.obstacles) { own, _ in own }
+        inspection.cephIP = book.ip
         return inspection
     }
 
     var volumes: [String: VolumePlace] { shared.withLock { $0.volumes } }
-    var hasInspectedAll: Bool { shared.withLock { $0.changed.isEmpty } }
+    var hasInspectedAll: Bool {
+        shared.withLock { $0.changed.isEmpty } && rbd.book.withLock { $0.hasLookedAtAll }
+    }
+    func definition(of uuid: String) -> String? { shared.withLock { $0.vms[uuid]?.definition } }
     func plan(of uuid: String) -> FirmwarePlan? { shared.withLock { $0.vms[uuid]?.firmware } }
     func startsEarly(_ uuid: String) -> Bool { shared.withLock { $0.vms[uuid]?.startsEarly == true } }
 
@@ -77,7 +87,9 @@ final class Inspector: Sendable {
 
     func track(_ vms: [TrackedVM], disks: PoolDisks) {
         let waiting = Set(vms.filter(\.isWantedOn).map(\.uuid)).subtracting(disks.ordered)
-        needWatch.track(Set(vms.map(\.uuid)), waiting: waiting)
+        let uuids = Set(vms.map(\.uuid))
+        needWatch.track(uuids, waiting: waiting)
+        rbd.book.withLock { $0.keep(uuids) }
         shared.withLock { shared in
             shared.knowledge.pool = disks
             let former = exchange(&shared.knowledge.vms, with: Dictionary(vms.map { ($0.uuid, $0) }) { $1 })
@@ -213,6 +225,7 @@ final class Inspector: Sendable {
         let volumes = checks?.volumes() ?? [:]
         // Noted first, because the other checks read the disks and may hang.
         note(volumes)
+        rbd.track(vm, disks: checks?.rbdDisks ?? [])
         let obstacle = domain.flatMap { self.obstacle(to: vm, $0, runsHere: runsHere, connection) }
         let files = checks?.diskFiles ?? []
         var homes = runsHere ? vm.ownRun : nil

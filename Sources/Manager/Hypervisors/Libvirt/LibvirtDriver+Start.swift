@@ -70,6 +70,7 @@ extension LibvirtDriver {
         if let other = watch.sight?.domain(definition.uuid) {
             throw .stillRuns(name: order.name, detail: "as the domain '\(other.name)', which has its uuid")
         }
+        try rbd.admit(definition, for: order)
         let definition = try adapted(definition, for: order)
         try LeaseCheck.require(for: order.name, permit, now: clock.now)
         let record = DomainRecord(

@@ -76,6 +76,25 @@ extension LibvirtDriver: GuestTracker {
     package var volumes: [String: VolumePlace] { inspector.volumes }
     package var hasInspectedAll: Bool { inspector.hasInspectedAll }
 
+    package func rivalry(forDisksOf uuid: String, request: String) -> String? {
+        guard let domain = inspector.definition(of: uuid).flatMap({ try? DomainXML($0) }) else { return nil }
+        do throws(HypervisorError) {
+            try rbd.admit(domain, request: request, former: FormerClients(), isForced: false)
+            return nil
+        } catch {
+            return if case .preparing(_, let reason) = error { reason } else { error.description }
+        }
+    }
+
+    func rbdRun(_ uuid: String) -> RBDBook.Run? {
+        guard let run = runs[uuid], run.record.phase == .running, let process = run.record.process,
+            let state = lives[uuid]?.state
+        else { return nil }
+        var found = RBDBook.Run(pid: process.pid, disks: Set(state.neededLayers.compactMap(\.identity)))
+        found.hasDiskError = run.pause == .diskError
+        return found
+    }
+
     package func unpause(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant)
         throws(HypervisorError)
     {

@@ -26,6 +26,7 @@ package final class LibvirtDriver: HypervisorDriver {
     let carrier: FirmwareCarrier
     let trials: TrialRunner
     let media: MediaWatch
+    let rbd: RBDWatch
     let chores = Chores()
     /// The list that `runs` reflects, and its domains.
     var sight: Sight?
@@ -96,8 +97,10 @@ package final class LibvirtDriver: HypervisorDriver {
             queue = try CallQueue(threadCount: 16)
             sideQueue = try CallQueue(threadCount: 4)
             diskQueue = try CallQueue(threadCount: 1)
+            rbd = try RBDWatch(watch: watch, changed: changed)
             inspector = try Inspector(
                 watch: watch,
+                rbd: rbd,
                 settings,
                 runDirectory: address.runDirectory
             )
@@ -118,6 +121,7 @@ package final class LibvirtDriver: HypervisorDriver {
         carrier.close()
         trials.change { $0.isClosed = true }
         media.close()
+        rbd.close()
         for peer in peers.values { peer.close() }
     }
 
@@ -207,7 +211,10 @@ package final class LibvirtDriver: HypervisorDriver {
 
     /// Every domain that runs or may run, including unmanaged ones.
     package func guests() -> [Guest] {
-        runs.values.filter { !$0.isCutOff && !isAbandoned($0) }.map(\.guest).sorted { $0.name < $1.name }
+        var guests = runs.values.filter { !$0.isCutOff && !isAbandoned($0) }.map(\.guest)
+        let book = rbd.book.withLock { $0 }
+        for index in guests.indices { book.describe(&guests[index]) }
+        return guests.sorted { $0.name < $1.name }
     }
 
     /// A start that was given up before libvirt got it opens no disk, so its order need not wait for libvirt.
@@ -251,6 +258,7 @@ package final class LibvirtDriver: HypervisorDriver {
             }
             if let end = ending(of: run, now) { ends.append(end) }
         }
+        rbd.follow(rbdRun)
         return ends
     }
 }

@@ -24,6 +24,26 @@ extension LibvirtConnection {
         return text ?? ""
     }
 
+    /// The targets of the disks that have an I/O error other than "no space"; empty if libvirt does not say.
+    ///
+    /// The corresponding C function is `virDomainGetDiskErrors`.
+    func failedDisks(of uuid: String) -> [String] {
+        var targets: [String] = []
+        try? unsafe call(uuid, "list the disk errors of") { domain in
+            var errors = unsafe [virDomainDiskError](repeating: virDomainDiskError(), count: 64)
+            // libvirt fills at most 64 entries, whose names the caller frees.
+            let count = unsafe virDomainGetDiskErrors(domain, &errors, 64, 0)
+            for index in 0..<Int(max(count, 0)) {
+                guard let target = unsafe LibvirtConnection.take(errors[index].disk),
+                    unsafe errors[index].error == VIR_DOMAIN_DISK_ERROR_UNSPEC.rawValue
+                else { continue }
+                targets.append(target)
+            }
+            return min(count, 0)
+        }
+        return targets
+    }
+
     /// Checks a definition against this host's emulator, and starts nothing.
     ///
     /// The corresponding C function is `virConnectDomainXMLToNative`.

@@ -34,6 +34,8 @@ package struct HostFacts: Codable, Hashable, Sendable {
     package var isInQuarantine: Bool?
     /// Its NFS mounts; nil if it has none.
     package var nfsMounts: [NFSMount]?
+    /// Nil if the pool uses no Ceph, or if this host runs none of its OSDs and monitors.
+    package var cephDuty: CephDuty?
 
     /// The facts of a host whose daemon does not answer, for this reason.
     package init(daemonError: String) { obstacles = ["its daemon does not answer: \(daemonError)"] }

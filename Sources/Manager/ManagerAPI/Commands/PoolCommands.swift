@@ -128,6 +128,8 @@ package struct HostMaintenanceCommand: AdminCommand {
     package var poolShutdown: PoolShutdown?
     /// For `fence verify`: the host is emptied, and stays a member.
     package var staysMember: Bool?
+    /// The host may go although Ceph cannot do without it.
+    package var ignoresCeph: Bool?
     /// The operator, for the ledger.
     package var by: String?
 
@@ -222,6 +224,10 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
     package var heldVMs: [String]?
     /// Its shutdown has been announced.
     package var isShuttingDown: Bool?
+    /// Why Ceph cannot do without the host now; a shutdown waits for that.
+    package var cephObjection: String?
+    /// What Ceph could not be asked about the host.
+    package var cephNotChecked: String?
     /// By VM: how each has left since the maintenance began, to follow its name.
     package var outcomes: [String: String]?
 

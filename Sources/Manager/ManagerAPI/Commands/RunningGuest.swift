@@ -24,6 +24,8 @@ package struct RunningGuest: Codable, Hashable, Sendable {
     package var hasLinksDown: Bool?
     /// How it can be shut out of its disks; nil unless its VM starts early.
     package var diskFences: DiskFences?
+    /// As in `Guest`.
+    package var cephClients: [CephClients]?
 
     /// What identifies it in calls to the driver.
     package var id: String { uuid ?? name }

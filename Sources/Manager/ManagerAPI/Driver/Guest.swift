@@ -47,6 +47,12 @@ package struct Guest: Hashable, Sendable {
     package var linkError: String?
     /// How it can be shut out of its disks; nil unless its VM starts early and the driver has looked.
     package var diskFences: DiskFences?
+    /// Nil unless it has RBD disks, and this host has found its clients.
+    package var cephClients: [CephClients]?
+    /// An RBD disk of it that this host cannot read.
+    package var lostDisk: String?
+    /// Why its emulator can never write again, such as `Ceph has blocklisted its client of rbd/web`.
+    package var writeBan: String?
 
     /// Why a guest is paused.
     package enum Pause: String, Codable, Sendable { case diskError, asleep, person }

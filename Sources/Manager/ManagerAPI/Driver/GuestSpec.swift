@@ -23,6 +23,7 @@ package struct GuestSpec: Hashable, Sendable {
     package var hasLinksDown = false
     /// This host's address for each of `GuestNeeds.devices` that the operator has mapped.
     package var deviceMap: [String: String] = [:]
+    package var formerClients = FormerClients()
 
     /// What identifies it in calls to the driver.
     package var id: String { uuid ?? name }

@@ -35,6 +35,10 @@ package protocol GuestTracker: DefinitionStore {
     var volumes: [String: VolumePlace] { get }
     /// Whether every tracked VM has been checked.
     var hasInspectedAll: Bool { get }
+    /// Why storage may have another writer of a VM's disks; nil if it has none.
+    ///
+    /// The first calls only say that storage is being asked. `request` names the start by hand.
+    func rivalry(forDisksOf uuid: String, request: String) -> String?
     /// Resumes a guest that a disk error paused or that went to sleep, with a permit as in `start`.
     func unpause(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError)
     /// Aborts an outgoing migration.
@@ -145,6 +149,8 @@ package struct Inspection: Codable, Hashable, Sendable {
     package var deadUplinks: [String]?
     /// By their names in `GuestNeeds.secrets`: a `KeyedDigest` of each value; empty if it is private.
     package var secrets: [String: String]?
+    /// This host's IP address as Ceph sees it; nil until it has checked an RBD disk.
+    package var cephIP: String?
 
     package init() {}
 }

@@ -88,7 +88,9 @@ struct GuestSupervisor {
 
         let limit =
             policy.storageLossSeconds ?? seen.storageLossSeconds ?? RecordSettings.defaultStorageLossSeconds
-        if let disk = seen.lostDisk, let since = state.strandedSince, limit > 0,
+        if let ban = guest.writeBan {
+            state.kill = ("was killed because \(ban), so it could never write again", now, nil)
+        } else if let disk = seen.lostDisk, let since = state.strandedSince, limit > 0,
             now - since >= .milliseconds(limit * 1000)
         {
             state.kill = ("was killed because only this host had lost \(disk), for \(limit) s", now, nil)
@@ -131,6 +133,7 @@ struct GuestSupervisor {
 extension GuestSupervisor.Observation {
     fileprivate var error: String? {
         if guest.hasUnsentWrites { return GuestSupervisor.unsentWrites }
+        if let ban = guest.writeBan { return "cannot write until it is restarted, because \(ban)" }
         let acts = vm.spec.priority != .unprotected
         switch guest.pause {
         case .diskError:

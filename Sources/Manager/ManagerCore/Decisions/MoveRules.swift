@@ -65,6 +65,10 @@ enum MoveRules {
             $0 != request.host && transaction.targetObjection($0) == nil
         }
         guard !others.isEmpty else { return "no other host could take the VMs of \(name)" }
+        if request.ignoresCeph != true, let objection = transaction.cephObjection(toStopping: request.host) {
+            return "\(objection). Guests' disks could hang. Ask again when that is over (see 'ceph status'),"
+                + " or use 'holdfast host maintenance on --ignore-ceph'"
+        }
         let stuck = Evacuation(of: request.host, transaction, restarts: request.restarts == true).stuck
         guard stuck.isEmpty else {
             let words = stuck.map { "\($0.vm) (\($0.reason ?? "no host takes it"))" }
@@ -94,8 +98,10 @@ enum MoveRules {
             return "\(name) is in maintenance already"
         }
         let count = transaction.record.vms(toLeave: request.host).count
+        let notChecked = transaction.input.reports[request.host]?.facts?.cephDuty?.notChecked
         return
             "\(name) is in maintenance: \(count) VMs move to other hosts, then it leaves the liveset and may be"
             + " switched off"
+            + (notChecked.map { "; \($0)" } ?? "")
     }
 }

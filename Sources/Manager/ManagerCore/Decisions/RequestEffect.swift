@@ -142,6 +142,7 @@ extension PoolRecord {
         entries[entries.count - 1].endingBoot = request.endingBoot
         entries[entries.count - 1].staysMember = request.staysMember
         entries[entries.count - 1].restarts = request.restarts
+        entries[entries.count - 1].ignoresCeph = request.ignoresCeph
         maintenance = entries
     }
 

@@ -86,6 +86,7 @@ package struct RestartDecider: Sendable {
         transaction.followFirmware()
         transaction.followMedia()
         transaction.followDiskHomes()
+        transaction.followCephClients()
         transaction.endEarlyTakeover()
         settleStartOrders(&transaction)
         followFacts(&transaction)

@@ -140,6 +140,7 @@ extension ManagerLoop {
             (spec.definition, spec.memoryMiB) = (text, vm.spec.memoryMiB)
             spec.deviceMap = followed.record.settings.deviceMap(of: vm, on: settings.host)
         }
+        spec.formerClients.deadHostIP = order.unrecordedCephIP(of: spec.id) { core?.payloads[$0]?.report }
         carryOut(spec, order, deed) { () throws(HypervisorError) in
             if !hasBegun, let obstacle = obstacle(to: order, spec) { throw obstacle }
             try driver.start(spec) { () throws(StartRefusal) in try permit(order) }
@@ -297,7 +298,7 @@ extension RunningGuest {
             memoryMiB: guest.memoryMiB,
             detail: guest.detail
         )
-        (address, migrationBlocker) = (guest.address, guest.migrationBlocker)
+        (address, migrationBlocker, cephClients) = (guest.address, guest.migrationBlocker, guest.cephClients)
         (uuid, pause, diskFences) = (guest.uuid, guest.pause, guest.diskFences)
         if guest.hasLinksDown { hasLinksDown = true }
     }

@@ -25,6 +25,8 @@ extension ManagerLoop {
     private static let handStartLimit = TimeSpan.seconds(8)
     /// How long a start waits for the statefile while high availability is off.
     private static let statefileLimit = TimeSpan.seconds(3)
+    /// How long a start waits for storage to say that nobody else has its disks open.
+    private static let rivalryLimit = TimeSpan.seconds(6)
 
     /// Whether a start waits for the next reading.
     var awaitsReading: Bool {
@@ -74,6 +76,11 @@ extension ManagerLoop {
         }
         let isRead =
             if case .written(let reading) = start.stage { core.lastReading >= reading } else { false }
+        if vm != nil, let rivalry = tracker?.rivalry(forDisksOf: start.uuid, request: start.request.id) {
+            guard age > ManagerLoop.rivalryLimit else { return start }
+            answer(rivalry)
+            return nil
+        }
         let isReady = vm.map(isSettled) ?? true
         guard vm == nil || isReady && (isRead || isOff && age > ManagerLoop.statefileLimit)
         else { return start }

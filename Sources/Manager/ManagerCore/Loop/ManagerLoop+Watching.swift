@@ -151,15 +151,16 @@ extension ManagerLoop {
             : vm.needs?.storages.first {
                 lost.contains($0) && (vm.needs?.disks?[$0] != nil || !$0.hasPrefix("/"))
             }
+        seen.lostDisk = guest.lostDisk ?? seen.lostDisk
         if let disk = seen.lostDisk {
-            seen.hasRefuge = hasRefuge(vm, disk)
+            seen.hasRefuge = hasRefuge(vm, disk, isRBD: guest.lostDisk != nil)
             seen.storageLossSeconds = core?.agent.record?.settings.storageLossSeconds
         }
         return seen
     }
 
     /// Whether the master would restart the VM on a host that has `disk`.
-    private func hasRefuge(_ vm: VMEntry, _ disk: String) -> Bool {
+    private func hasRefuge(_ vm: VMEntry, _ disk: String, isRBD: Bool) -> Bool {
         guard var liveset = view.liveset, let core, let record = core.agent.record, vm.doubt == nil
         else { return false }
         var reports = core.payloads.mapValues(\.report)
@@ -172,6 +173,10 @@ extension ManagerLoop {
         var barred = [liveset.own: "has lost the disk"]
         for (row, report) in reports where report.facts?.gaps?.storages.contains(disk) != false {
             barred[row] = "may have lost it too"
+        }
+        // A host that checks RBD disks reports a loss as an obstacle, which the plan heeds.
+        for (row, report) in reports where isRBD && report.hypervisor?.inspection.cephIP == nil {
+            barred[row] = "does not check RBD disks"
         }
         var input = DecisionInput(
             liveset: liveset,

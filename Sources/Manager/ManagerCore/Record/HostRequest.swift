@@ -119,6 +119,8 @@ package struct MaintenanceRequest: Codable, Hashable, Sendable {
     package var confirmsOff: Bool?
     /// For a verification of its fence agents: it is emptied, and stays a member.
     package var staysMember: Bool?
+    /// The host may go although Ceph cannot do without it.
+    package var ignoresCeph: Bool?
 
     /// VMs that cannot migrate are shut down, and restarted on other hosts.
     package var restarts: Bool?

@@ -69,6 +69,7 @@ package struct Maintenance: Codable, Hashable, Sendable {
 
     /// As in `MaintenanceRequest`.
     package var restarts: Bool?
+    package var ignoresCeph: Bool?
     /// The shutdown is part of that of the whole pool.
     package var poolShutdown: PoolShutdown?
 

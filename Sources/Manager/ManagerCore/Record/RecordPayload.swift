@@ -39,6 +39,8 @@ package struct RecordPayload: Codable, Hashable, Sendable {
             report.hypervisor?.checked = .zero
         } else if report.hypervisor?.inspection.obstacles.isEmpty == false {
             report.hypervisor?.inspection.obstacles = [:]
+            // Without its obstacles the host would seem to reach every RBD disk.
+            report.hypervisor?.inspection.cephIP = nil
         } else if report.hypervisor?.homes?.others != nil {
             report.hypervisor?.homes?.others = nil
         } else if report.hypervisor?.inspection.homes != nil {

@@ -119,5 +119,7 @@ extension GuestSpec {
             vm.uuid, vm.spec.priority != .unprotected, vm.overrides ?? StartOverrides()
         )
         (startsEarly, hasLinksDown) = (vm.startsEarly, order.isEarly == true && vm.startOrders.count > 1)
+        // Every earlier order is released, which takes the proof that its guest is gone.
+        if vm.startOrders.count == 1, !order.isRunning { formerClients.ended = vm.cephClients ?? [] }
     }
 }

@@ -7,7 +7,7 @@ extension VMEntry: Codable {
         case startOrders, release, failures, note, needs, moveTo
         case movedFrom, doubt, overrides, search, checkedFrom, firmwareSerials
         case heartbeatRestarts, diskHistory, diskHomes, unreportedOrder, home, autostarts, failedMoves
-        case missingMedia
+        case missingMedia, cephClients
     }
 
     package init(from decoder: any Decoder) throws {
@@ -37,6 +37,7 @@ extension VMEntry: Codable {
         diskHistory = try fields.decodeIfPresent(DiskHistory.self, forKey: .diskHistory)
         diskHomes = try fields.decodeIfPresent(DiskHomes.self, forKey: .diskHomes)
         missingMedia = try fields.decodeIfPresent(String.self, forKey: .missingMedia)
+        cephClients = try fields.decodeIfPresent([String].self, forKey: .cephClients)
         home = try fields.decodeIfPresent(Home.self, forKey: .home)
         autostarts = try fields.decodeIfPresent(Bool.self, forKey: .autostarts)
     }
@@ -68,6 +69,7 @@ extension VMEntry: Codable {
         try fields.encodeIfPresent(diskHistory, forKey: .diskHistory)
         try fields.encodeIfPresent(diskHomes, forKey: .diskHomes)
         try fields.encodeIfPresent(missingMedia, forKey: .missingMedia)
+        try fields.encodeIfPresent(cephClients, forKey: .cephClients)
         try fields.encodeIfPresent(home, forKey: .home)
         try fields.encodeIfPresent(autostarts, forKey: .autostarts)
     }

@@ -53,6 +53,8 @@ package struct VMEntry: Hashable, Sendable {
     package var heartbeatRestarts: [Int64]?
     package var diskHistory: DiskHistory?
     package var diskHomes: DiskHomes?
+    /// The Ceph clients of its newest run that has reported any; they outlast that host's report.
+    package var cephClients: [String]?
     /// Nil for a driver whose hypervisor stores no definitions, and until the master has chosen one.
     package var home: Home?
     /// Its hypervisor started it at boot until it joined the pool.

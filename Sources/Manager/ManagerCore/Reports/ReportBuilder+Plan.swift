@@ -66,6 +66,8 @@ extension ReportBuilder {
             }
             return line
         }
+        report.cephObjection = transaction.cephObjection(toStopping: row)
+        report.cephNotChecked = reports[row]?.facts?.cephDuty?.notChecked
         report.refusal = refusal(ofMaintenance: row, record, restarts: restarts)
         return report
     }

@@ -5,10 +5,12 @@ package import ManagerAPI
 package enum ServiceJob: Sendable {
     /// Runs a fence agent, for at most its timeout.
     case agent(AgentCall)
-    /// Makes an NFS server drop a dead host's locks. The worker checks `isDue` just before its last step.
+    /// Makes storage drop a dead host's locks. For NFS the worker checks `isDue` before its last step.
     case takeOver(LockReleaseDecider.Target)
     /// Reads the mount table and, if asked, looks for what keeps the daemon from its watchdog.
     case survey(withWatchdog: Bool)
+    /// Asks Ceph whether it can do without this host; nil stands for the statefile's account.
+    case cephDuty(CephAccount?, statefile: String)
     /// Measures this host for `pool check`; `migrationURIs` are those of the other hosts, by name.
     case audit(StatusReport, migrationURIs: [String: String])
     case trial(id: String, StatefileTrial)
@@ -19,6 +21,7 @@ package enum ServiceJob: Sendable {
         case agent(id: Int, AgentAnswer)
         case takeOver(LockReleaseDecider.Target, error: String?)
         case survey(HostFindings?)
+        case cephDuty(CephDuty?, error: String?)
         case audit(HostAudit?)
         case trial(id: String, error: String?)
         case save(ServiceFile, error: String?)
@@ -30,6 +33,7 @@ package enum ServiceJob: Sendable {
         case .agent(let call): .agent(id: call.id, .failed(why))
         case .takeOver(let target): .takeOver(target, error: why)
         case .survey: .survey(nil)
+        case .cephDuty: .cephDuty(nil, error: why)
         case .audit: .audit(nil)
         case .trial(let id, _): .trial(id: id, error: why)
         case .save(let file): .save(file, error: why)

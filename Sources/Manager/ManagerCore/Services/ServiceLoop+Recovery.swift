@@ -2,13 +2,15 @@ import DaemonAPI
 import ManagerAPI
 import PoolModel
 
-// What the service loop does about lost hosts: it switches them off, and frees their NFS locks.
+// What the service loop does about lost hosts: it switches them off, and frees their disk locks.
 extension ServiceLoop {
     /// Steps both deciders with one answer of the daemon, and returns whether to ask again soon.
     func recover() -> Bool {
         let reports = seen.view.reports
-        let mounted = reports.filter { $0.value.facts?.nfsMounts != nil }.keys
-        let isAnyOut = mounted.contains { seen.view.liveset?.members[$0] == nil }
+        let isAnyOut = reports.contains { row, report in
+            seen.view.liveset?.members[row] == nil
+                && (report.facts?.nfsMounts != nil || !report.cephClients.isEmpty)
+        }
         let awaitsLocks = locks.hasRetries || isAnyOut && !seen.view.isIdle
         guard !settings.agents.isEmpty || isAnyOut || locks.hasRetries else { return awaitsLocks }
         for trust in reports.values.compactMap(\.facts?.agentTrust) { step(.trustSeen(trust)) }

@@ -2,7 +2,7 @@ import DaemonAPI
 package import ManagerAPI
 package import PoolModel
 
-/// Steps the manager's deciders that must not wait for a guest: fence agents, NFS locks, alerts and tasks.
+/// Steps the manager's deciders that must not wait for a guest: fence agents, disk locks, alerts and tasks.
 ///
 /// `ManagerLoop` owns the driver, and waits up to 3 s for each VM that libvirt does not resume. So this loop
 /// has its own thread. It waits only for the daemon, and gives everything else that can block to workers.
@@ -55,6 +55,7 @@ package final class ServiceLoop {
     var nextEvent: UInt64?
     var orders: [ServiceOrder] = []
     private var survey = HostSurvey()
+    private var ceph = CephSurvey()
     private var tasks = TaskDecider()
     private var rearming = RearmingDecider(nil)
     /// What each file holds, or is being given, by name.
@@ -153,6 +154,7 @@ package final class ServiceLoop {
         judging.ran(from: seen.now, to: work.now())
         if alerts.book.mark != mark { busyAt = seen.now }
         survey.step(seen, into: &orders)
+        ceph.step(seen, into: &orders)
         rearming.step(seen, into: &orders)
         if seen.status != nil { followDaemonEvents() }
     }
@@ -165,6 +167,7 @@ package final class ServiceLoop {
                 orders.append(.announce(alert))
             }
         case .survey(let findings): if survey.ended(findings) { lookedAt = .distantPast }
+        case .cephDuty(let duty, let error): ceph.ended(duty, error: error, now: work.now())
         case .audit(let audit): tasks.ended(audit)
         case .trial(let id, let error): tasks.ended(id, error: error)
         case .save(let file, let error):
@@ -209,6 +212,7 @@ package final class ServiceLoop {
     private func publish() {
         var view = ServiceView()
         view.facts = survey.facts
+        view.facts?.cephDuty = ceph.duty
         view.facts?.migrationURI = settings.migrationURI
         view.facts?.sshKeys = settings.sshKeys
         view.facts?.agentTrust = agents.trust.counters.isEmpty ? nil : agents.trust

@@ -72,7 +72,7 @@ extension ManagerRouter {
         }
         router.on(HostMaintenanceCommand.self) { command, peer throws(AdminFailure) in
             var request = MaintenanceRequest(host: try row(command.host, shared.view), isOn: command.isOn)
-            request.movesBack = command.movesBack ?? false
+            (request.movesBack, request.ignoresCeph) = (command.movesBack ?? false, command.ignoresCeph)
             (request.confirmsOff, request.staysMember) = (command.confirmsOff, command.staysMember)
             (request.restarts, request.poolShutdown) = (command.restarts, command.poolShutdown)
             if command.poolShutdown != nil { request.boots = shared.view.runningBoots }

@@ -19,6 +19,8 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
         var isShutOut = false
         /// The version of the definition that it runs with.
         var version = 0
+        /// Nil unless its disk is an RBD image.
+        var cephClient: String?
     }
 
     unowned let world: World
@@ -108,6 +110,7 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
             throw .failed(name: order.name, reason: "the simulated start failed")
         }
         guard index(of: order.name) == nil else { throw .stillRuns(name: order.name, detail: "simulated") }
+        try world.checkWatchers(for: order, on: host)
         try LeaseCheck.require(for: order.name, permit) { host.now }
         guard !world.isLocked(order, for: host) else {
             throw .locked(name: order.name, reason: "another copy has its disk")
@@ -227,6 +230,7 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
         guest.uuid = spec.name
         var domain = Domain(vm: vm, guest: guest, createdAt: world.time, dueAt: world.time)
         domain.version = SimulatedHypervisor.version(of: spec.definition)
+        world.connectToCeph(&domain, on: host)
         running.append(domain)
         return domain
     }
@@ -239,6 +243,7 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
 
     private func end(_ index: Int, _ cause: GuestEnd.Cause) {
         let domain = running.remove(at: index)
+        if cause == .crashed { world.leaveWatcher(of: domain) }
         let (guest, ran) = (domain.guest, TimeSpan(nanoseconds: world.time - domain.createdAt))
         ends.append(GuestEnd(name: guest.name, orderID: guest.orderID, cause: cause, ran: ran, text: "ended"))
         host.guests &= ~(1 << UInt64(domain.vm))

@@ -48,6 +48,8 @@ final class SimulatedServices: WorkPort, AlertPort, ServiceSharedPort {
                 watchdogObstacles: withWatchdog ? [] : nil
             )
             add(after: .milliseconds(1)) { .survey(found) }
+        // The simulated Ceph runs on other machines.
+        case .cephDuty: add(after: .milliseconds(1)) { .cephDuty(nil, error: nil) }
         case .save(let file):
             add(after: .milliseconds(10)) { [unowned host] in
                 host.serviceFiles[file.name] = file
@@ -95,8 +97,10 @@ final class SimulatedServices: WorkPort, AlertPort, ServiceSharedPort {
 }
 
 extension World {
-    /// Without either feature the services would decide nothing that an oracle checks.
-    var hasServices: Bool { settings.hosts.hasFenceAgents || settings.hosts.hasNFSLocks }
+    /// Without these features the services would decide nothing that an oracle checks.
+    var hasServices: Bool {
+        settings.hosts.hasFenceAgents || settings.hosts.hasNFSLocks || settings.hosts.hasRBDDisks
+    }
 
     /// The service loop has its own thread, so it also turns while the manager's loop hangs.
     func serviceTurn(_ event: WorldEvent, on host: SimulatedHost) {

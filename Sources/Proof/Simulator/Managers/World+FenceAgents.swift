@@ -36,6 +36,9 @@ struct RecoveryDevices {
     var heldProofs: [(request: OperatorRequest, place: UInt8)]?
     /// The locks that a dead host has left on the disk of a VM, and when its lease ends.
     var staleLocks: [Int: (row: Int, until: Int64)] = [:]
+    /// The Ceph clients of emulators that are gone, and until when they are listed as watchers.
+    var staleWatchers: [(vm: Int, client: String, until: Int64)] = []
+    var cephClientCount = 0
     var alerts: [(name: String, subject: String)] = []
 }
 

@@ -21,6 +21,7 @@ extension World {
 
     /// Called when a host dies with its guests.
     func leaveLocks(of host: SimulatedHost) {
+        (host.hypervisor?.running ?? []).forEach(leaveWatcher)
         // A clone never boots again, so its locks could outlast the time that a repaired pool is given.
         guard settings.hosts.hasNFSLocks, host.place < hosts.count else { return }
         for domain in host.hypervisor?.running ?? []
@@ -41,7 +42,12 @@ extension World {
         -> String?
     {
         guard !managerRandom.oneIn(5) else { return "the server is busy" }
-        guard let run = host.run, let row = hostNames.firstIndex(of: target.client),
+        if case .ceph(let clients) = target.holder {
+            blocklist(clients.addresses, by: host)
+            return nil
+        }
+        guard case .nfs(let client) = target.holder, let run = host.run,
+            let row = hostNames.firstIndex(of: client.name),
             target.isDue(
                 IncarnationsReport(run.engineLoop.status(), hosts: hostNames),
                 reports,

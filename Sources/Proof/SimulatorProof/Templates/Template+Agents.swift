@@ -164,6 +164,22 @@ extension Template {
             stage.expect(world.alerted("host-lost") == ["lab\(victim + 1)"], "its loss is alerted", in: world)
             stage.mend(world)
         },
+        Template("rbd-clients-blocklisted", "the VMs of a dead host start before Ceph forgets its clients") {
+            stage in
+            let world = stage.pool(hosts: 3, .fast) { ($0.hosts.guests, $0.hosts.hasRBDDisks) = (6, true) }
+            guard let world else { return }
+            world.run(for: .seconds(12))
+            let victim = stage.chance.below(3)
+            world.powerOff(victim)
+            world.run(for: .seconds(28))
+            stage.expect(
+                world.alerted("locks-released") == ["lab\(victim + 1)"],
+                "they are blocklisted once",
+                in: world
+            )
+            stage.expect(world.areGuestsPlaced, "every VM runs", in: world)
+            stage.mend(world)
+        },
         Template("locks-freed", "the VMs of a dead host start long before its NFS lease ends") { stage in
             let world = stage.pool(hosts: 3) { ($0.hosts.guests, $0.hosts.hasNFSLocks) = (6, true) }
             guard let world else { return }

@@ -53,7 +53,7 @@ extension FaultSource {
     }
 
     mutating func deathWithLocks(_ host: HostSet) {
-        guard settings.hosts.hasNFSLocks else { return }
+        guard settings.hosts.hasNFSLocks || settings.hosts.hasRBDDisks else { return }
         fault(.powerOff, host)
         // Often the host returns just while its locks are being freed.
         fault(.powerOn, host, after: timing.certainlyDead / 2 + length())

@@ -82,7 +82,7 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case wholeArray
     /// A host's fence agents hang, are slow or fail, and often the host fails meanwhile.
     case fenceAgent
-    /// A host stays off for long, so that only the master can free its NFS locks.
+    /// A host stays off for long, so that only the master can free its locks on NFS and RBD.
     case nfsLocks
     /// The hosts, addresses, times or key of the pool change; often a fault strikes meanwhile.
     case change

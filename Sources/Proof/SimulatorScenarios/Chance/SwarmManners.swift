@@ -88,6 +88,7 @@ struct SwarmManners {
             if chance.oneIn(2) { add("fence-agents-power-on {yesno}", .phrase("yes")) }
         }
         if !plan.without.contains(.nfsLocks), chance.oneIn(2) { add("nfs-locks {yesno}", .phrase("yes")) }
+        if !plan.without.contains(.nfsLocks), plan.seed % 3 == 0 { add("rbd-disks {yesno}", .phrase("yes")) }
     }
 
     /// Mostly a short Tm, so that runs reach its end.

@@ -142,6 +142,7 @@ package struct Setting: Equatable, Sendable {
         world("fence-agents {yesno}") { $0.hosts.hasFenceAgents = $1.isYes(0) },
         world("fence-agents-power-on {yesno}") { $0.hosts.agentsPowerOn = $1.isYes(0) },
         world("nfs-locks {yesno}") { $0.hosts.hasNFSLocks = $1.isYes(0) },
+        world("rbd-disks {yesno}") { $0.hosts.hasRBDDisks = $1.isYes(0) },
         world("counters-aged {yesno}") { $0.hosts.areCountersAged = $1.isYes(0) },
         world("self-fence-limit {number255}") { $0.hosts.selfFenceLimit = $1.number(0) },
         world("founders {number64}") { $0.founders = $1.number(0) },
