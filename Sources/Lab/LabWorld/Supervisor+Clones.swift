@@ -24,7 +24,7 @@ extension Supervisor {
         if kind.reachesOnlyStorage {
             network.silent.insert(LabPort(number, .mgmt))
             // A real statefile server must stay reachable over the storage link.
-            if !plan.statefile.hasServer { network.silent.insert(LabPort(number, .stor)) }
+            if !plan.statefile.hasServer, plan.ceph == nil { network.silent.insert(LabPort(number, .stor)) }
         }
         try applyNetwork()
         clone.power = .booting(due: LabClock.now)

@@ -77,7 +77,9 @@ extension Supervisor {
             return "a host with a libvirtd cannot be cloned: use a lab with --driver process"
         }
         if plan.ceph != nil {
-            if case .clone = fault { return "a host of a lab with Ceph cannot be cloned" }
+            if case .clone = fault, plan.ceph == .hosts {
+                return "a host that runs Ceph cannot be cloned: use a lab with --ceph separate"
+            }
             let advice = "the lab can only cut the path to Ceph: use cut-storage without --error"
             if case .slowStorage = fault { return advice }
             if case .cutStorage(_, true) = fault { return advice }

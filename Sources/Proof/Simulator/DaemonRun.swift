@@ -144,6 +144,7 @@ struct StorageStanding: BitwiseCopyable, Sendable {
     var hasStepInHand = false
     /// As on real transports, the quarantine stays over until the engine restarts it.
     var isQuarantineOver = false
+    var client: SimulatedCephClient?
     /// The portal that carries its I/O; nil before the first.
     var portal: Int?
     /// The portals at which it has logged in during this quarantine.

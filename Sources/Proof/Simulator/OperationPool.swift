@@ -14,6 +14,8 @@ struct StorageOperation: BitwiseCopyable, Sendable {
     var run: UInt32
     var kind: Kind
     var subBlock: UInt8 = 0
+    /// The Ceph client that issued it; 0 on other storage.
+    var client: UInt32 = 0
     /// How many bytes it writes.
     var byteCount = 0
     /// It reached the medium; only its answer is in flight.
@@ -26,7 +28,7 @@ struct StorageOperation: BitwiseCopyable, Sendable {
     var isDelayed = false
     /// It tears: a part of it reaches the medium, the rest later or never.
     var tears = false
-    /// The array has gone offline for a restore, and forgotten it.
+    /// The array has forgotten it during a restore, or its client is blocklisted.
     var isDropped = false
     var isInUse = true
 

@@ -36,6 +36,8 @@ extension World {
     /// A host loses power or is reset: what it had sent is dropped, torn, or lands later.
     func tearOperations(of host: SimulatedHost) {
         let manners = settings.storage
+        // A write to a RADOS object is atomic.
+        if manners.blocklists { return }
         for index in operations.indices {
             let operation = operations[index]
             guard Int(operation.machine) == host.place, operation.mayLand else { continue }

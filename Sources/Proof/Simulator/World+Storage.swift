@@ -91,7 +91,8 @@ extension World {
                 machine: UInt8(host.place),
                 run: host.runNumber,
                 kind: kind,
-                subBlock: UInt8(subBlock)
+                subBlock: UInt8(subBlock),
+                client: registerClient(of: run)
             )
         )
         run.round.withOwnRecord { record, byteCount in
@@ -137,9 +138,8 @@ extension World {
         if run.shared.request.restartsQuarantine {
             (run.storage.isQuarantineOver, run.storage.logins) = (false, 0)
         }
-        if logIn(host, done: &run.storage.logins), unsettled.staleWrites == 0 {
-            run.storage.isQuarantineOver = true
-        }
+        let isSettled = settings.storage.blocklists ? takeOver(host, run) : unsettled.staleWrites == 0
+        if logIn(host, done: &run.storage.logins), isSettled { run.storage.isQuarantineOver = true }
         run.round.conclude(
             into: run.shared.result,
             unsettled: unsettled.subBlocks,
@@ -157,6 +157,8 @@ extension World {
         where operation.host == host.index.rawValue && operation.mayLand {
             let isOfThisRun = operation.run == host.runNumber && Int(operation.machine) == host.place
             if !isOfThisRun { staleWrites += 1 }
+            // In RADOS, only the blocklist protects from a former run.
+            if !isOfThisRun, settings.storage.blocklists { continue }
             // A run cannot know which sub-block another machine writes.
             if operation.kind == .ballotWrite, Int(operation.machine) == host.place {
                 subBlocks |= 1 << operation.subBlock

@@ -26,6 +26,7 @@ package final class World {
     let hosts: [SimulatedHost]
     /// Extra machines that run under the name of an existing host (World+Clones.swift).
     var clones: [SimulatedHost] = []
+    var cephClientCount: UInt32 = 0
     var disk: SharedDisk
     /// The newest snapshot of the statefile.
     var snapshot: SharedDisk?

@@ -23,6 +23,12 @@ package struct StorageManners: Sendable {
     package var blockBytes = 512
     /// Over how many portals a host reaches it: 1 to 4.
     package var portals = 1
+    /// It is RADOS: a run blocklists its predecessors instead of waiting for their writes.
+    package var blocklists = false
+    /// How long the monitors may take for that.
+    package var latestBlocklisting = TimeSpan.seconds(10)
+    /// False breaks the rule: the run does not wait for the map, and the OSD learns of the entry too late.
+    package var awaitsMap = true
 
     package init() {}
 }

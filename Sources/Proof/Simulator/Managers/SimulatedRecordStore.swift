@@ -89,6 +89,7 @@ final class SimulatedRecordStore: RecordPort {
         var waits = host.path == .stalled && (!manners.givesUp || world.time < deadline)
         // The quarantine of [VIEW-3].
         if case .open = job {
+            world.blocklistFormerManagers(of: host)
             waits =
                 !world.logIn(host, done: &logins) || host.path != .healthy
                 || (world.hosts + world.clones).contains {

@@ -42,6 +42,8 @@ struct SwarmManners {
         }
         if chance.oneIn(6) { add("storage-fails {chance}", .number(300)) }
         if chance.oneIn(6) { add("storage-blocks {blocks}", .phrase("4096")) }
+        // RADOS has the second million of seeds, so that the worlds of known seeds stay as they are.
+        if plan.seed / 1_000_000 == 1 { add("storage-blocklists {yesno}", .phrase("yes")) }
     }
 
     private mutating func network() {

@@ -111,6 +111,7 @@ package struct Setting: Equatable, Sendable {
         changing("storage-fails {chance}") { $0.storage.failsOneIn = $1.number(0) },
         world("storage-repeats {chance}") { $0.storage.repeatsOneIn = $1.number(0) },
         world("storage-latest-repeat {span}") { $0.storage.latestRepeat = $1.span(0) },
+        world("storage-blocklists {yesno}") { $0.storage.blocklists = $1.isYes(0) },
         world("storage-blocks {blocks}") { $0.storage.blockBytes = $1.value(0, Words.blocks) },
         world("portals {portal}") { $0.storage.portals = $1.number(0) },
     ]
