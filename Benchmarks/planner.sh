@@ -46,7 +46,7 @@ pool() {
 
 # spent PROGRAM FAILURES: CPU milliseconds, so that a busy machine gives the same figures.
 spent() {
-    { TIMEFORMAT='%U %S'; time "$1" plan --from "$folder/pool.json" --failures "$2" --json >"$folder/answer"; } 2>&1 |
+    { TIMEFORMAT='%U %S'; time "$1" pool status --from "$folder/pool.json" --failures "$2" --json >"$folder/answer" || [ $? = 3 ]; } 2>&1 |
         awk '{ print int(($1 + $2) * 1000) }'
 }
 

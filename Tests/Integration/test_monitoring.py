@@ -6,7 +6,7 @@ import pytest
 
 from lab import TREE, namespaces, run, wait_for
 
-pytest.importorskip("aiosmtpd")
+Controller = pytest.importorskip("aiosmtpd.controller").Controller
 parser = pytest.importorskip("prometheus_client.openmetrics.parser")
 from lab.monitors import ADDRESS, SECRET, Servers, active_alerts, fetch, query  # noqa: E402
 
@@ -145,3 +145,20 @@ def test_alerts_need_no_statefile(pool, world):
     wait("the webhook has it", lambda: world.posts)
     pool.fault("heal")
     check_one_incident(world)
+
+
+@pytest.mark.pool(hosts=2, no_guests=True)
+def test_a_mail_server_without_starttls_names_the_setting(pool):
+    with namespaces.network(pool.switch):
+        run("ip", "link", "set", "lo", "up")
+        server = Controller(object(), hostname=ADDRESS, port=25, server_hostname="lab", ready_timeout=30)
+        server.start()
+        try:
+            keys = "type=mail", f"url=smtp://{ADDRESS}", "from=a@lab.example", "to=b@lab.example"
+            pool.set(*(f"alerts.receivers.plain.{key}" for key in keys))
+            setting = "alerts.receivers.plain.require-tls=false"
+            wait("the test names the setting", lambda: pool.refuses(setting, "alerts", "test"))
+            pool.set(setting)
+            wait("the mail is sent", lambda: pool.holdfast("alerts", "test"))
+        finally:
+            server.stop()

@@ -39,8 +39,8 @@ def test_lists_and_a_saved_plan(pool):
     pool.holdfast("host", "list")
     pool.holdfast("vm", "list", on="lab3")
     expect([host["state"] for host in pool.ask("host", "list", on="lab2")["hosts"]] == ["member"] * 3, "three members")
-    pool.holdfast("plan", "--save", pool.work / "pool.json")
-    run(pool.programs / "holdfast", "plan", "--from", pool.work / "pool.json", "--failures", 1, "--explain")
+    pool.holdfast("pool", "status", "--save", pool.work / "pool.json")
+    run(pool.programs / "holdfast", "pool", "status", "--from", pool.work / "pool.json", "--failures", 1)
 
 
 @pytest.mark.ci

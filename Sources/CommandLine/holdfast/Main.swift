@@ -7,20 +7,43 @@ struct Holdfast: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Keeps virtual machines running when hosts fail.",
         discussion: """
-            Every command talks to the daemon or the manager of this host and needs root.
+            Set up a pool:
+              pool create       Make a pool on the first host
+              pool join         Add this host to it
+              vm protect        Have VMs restarted when their host fails
 
-            EXAMPLE: holdfast status --watch
+            See how it is:
+              status            Am I safe, and what should I do now?
+              vm list           Where each VM runs
+              why               Why a host or a VM is as it is
+              events            What has happened
+              pool check        What would fail, and how to mend it
 
-            \(ExitStatus.help)
+            Work on it:
+              vm start          Start a VM on the best host
+              vm stop           Stop a VM, and keep it off
+              vm migrate        Move a running VM
+              host maintenance  Empty a host, or bring it back
+
+            Run them as root on any host, for example 'holdfast vm protect --all'.
             """,
         version: HoldfastVersion.text,
-        subcommands: [
-            Status.self, Events.self, Why.self, Statefile.self, Plan.self, TimingCommand.self, Flight.self,
-            VM.self, RuleCommands.self, Host.self, FenceCommands.self, Watchdog.self, PoolCommands.self,
-            XAPI.self,
-            Feed.self, SupportBundle.self,
-            Drill.self, Storage.self,
-            PrintMetrics.self, Alerts.self,
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Daily",
+                subcommands: [Status.self, Why.self, Events.self, VM.self, Host.self, PoolCommands.self]
+            ),
+            CommandGroup(
+                name: "Set-up",
+                subcommands: [
+                    RuleCommands.self, Alerts.self, PrintMetrics.self, FenceCommands.self, Watchdog.self,
+                    Statefile.self, Storage.self, XAPI.self,
+                ]
+            ),
+            CommandGroup(
+                name: "Other",
+                subcommands: [Drill.self, TimingCommand.self, SupportBundle.self, Reference.self, Feed.self]
+            ),
         ]
     )
 

@@ -1,3 +1,6 @@
+import Config
+import LinuxPlatform
+
 /// The two programs of a host that answer the command line.
 enum Server: String {
     case daemon = "holdfastd"
@@ -14,6 +17,10 @@ enum Server: String {
         }
     }
 
+    static let noPool =
+        "this host is in no pool, so its VMs are not protected. On the first host, run 'holdfast pool create'. It"
+        + " prints the 'holdfast pool join' command for the others."
+
     /// Explains the consequence of an unreachable server, and what to do.
     func unreachable(path: String, reason: String) -> String {
         if XAPIStanding.isChosen {
@@ -22,6 +29,10 @@ enum Server: String {
             }
             return XAPIStanding(pool: nil).alarm
                 ?? "HA is not running on this host; see 'holdfast xapi status'"
+        }
+        // Without that file, the units do not start.
+        if path == "/run/holdfast/" + socketName, !SmallFile.exists(DaemonSettings.defaultFile) {
+            return Self.noPool
         }
         let consequence =
             switch self {
@@ -34,5 +45,15 @@ enum Server: String {
             Start it with 'systemctl start \(unit)' and read 'journalctl -u \(unit) -e'. If it runs with another
             run-directory, name that one: --run-directory DIR, or HOLDFAST_RUN_DIRECTORY=DIR.
             """
+    }
+}
+
+extension DaemonSettings {
+    /// Reads the file that `--config` names, or else this host's.
+    static func read(_ config: String?) throws(CommandFailure) -> DaemonSettings {
+        do { return try DaemonSettings(contentsOf: config ?? defaultFile) } catch {
+            let hasPool = config != nil || SmallFile.exists(defaultFile) || XAPIStanding.isChosen
+            throw CommandFailure(.badData, hasPool ? "\(error)" : Server.noPool)
+        }
     }
 }

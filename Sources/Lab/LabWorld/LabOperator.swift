@@ -66,7 +66,8 @@ package struct LabOperator {
         case .address(let host, let isSpare):
             let address = plan.address(isSpare ? NetworkPlan.spare(host) : host, on: .mgmt)
             let words = [
-                "pool", "address", "lab\(host)", address, "--network", LabLink.mgmt.poolName, "--yes",
+                "pool", "network", "address", "lab\(host)", address, "--network", LabLink.mgmt.poolName,
+                "--yes",
             ]
             try run(words, on: member)
         case .remove(let host):

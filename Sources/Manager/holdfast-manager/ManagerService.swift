@@ -64,6 +64,14 @@ final class ManagerService {
         guestLock = StaleWriteGuard(lockPath: ManagerService.guestLockPath(settings), lateWriteWait: .zero)
     }
 
+    /// The boot for the pool record, which a soft reboot changes too; it ends the maintenance of a shutdown.
+    ///
+    /// The driver keeps the kernel's boot id, so it would still find a guest that has survived.
+    private var systemBoot: String {
+        let file = settings.paths.runDirectory + "/" + PathSettings.shutdownFileName
+        return boot + (SmallFile.firstLine(of: file).map { "+" + $0 } ?? "")
+    }
+
     /// The lock in the guest directory, held by the manager that owns the guests.
     private static func guestLockPath(_ settings: DaemonSettings) -> String {
         settings.manager.guestDirectory + "/manager.lock"
@@ -225,7 +233,11 @@ final class ManagerService {
     ) -> ManagerLoop {
         let interval = settings.timing.derived.recordReadInterval
         return ManagerLoop(
-            settings: ManagerLoop.Settings(host: settings.host.name, boot: boot, readInterval: interval),
+            settings: ManagerLoop.Settings(
+                host: settings.host.name,
+                boot: systemBoot,
+                readInterval: interval
+            ),
             daemon: DaemonClient(path: settings.paths.daemonSocket),
             driver: driver,
             store: store,

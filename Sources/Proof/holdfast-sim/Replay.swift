@@ -10,7 +10,7 @@ struct Replay: ParsableCommand {
             A scenario: the file's last line says what was found and the hash of that run's trace. The same \
             code gives the same hash on every machine; changed code may give another hash, or pass.
 
-            A recording is what 'holdfast flight save' or a self-fence leaves in /var/lib/holdfast/flight. Each step \
+            A self-fence or 'holdfast support-bundle --flight' leaves a recording. Each step \
             is taken by the engine of this program; a hash of its orders shows whether it decides as the recorded \
             one did.
 

@@ -18,7 +18,7 @@ extension ConfigTree {
     ]
 
     /// The defaults within each network, agent and receiver.
-    static let entryDefaults = [
+    package static let entryDefaults = [
         "heartbeat.network": ["ping-target": ""],
         "fencing.agent": ["level": "1", "timeout": "10s", "power-on": "false"],
         "alerts.receivers": ["level": "warning"],

@@ -176,6 +176,10 @@ package struct PathSettings: Sendable, Equatable {
     package var daemonSocket: String { runDirectory + "/holdfastd.sock" }
     /// The manager's control socket.
     package var managerSocket: String { runDirectory + "/manager.sock" }
+    /// The file in the run directory that says when this host last left its pool for a shutdown.
+    ///
+    /// `systemctl soft-reboot` keeps both the kernel's boot id and this file, so the two name a boot.
+    package static let shutdownFileName = "last-shutdown"
     /// Recordings of the engine's inputs.
     package var flightDirectory: String { stateDirectory + "/flight" }
 }

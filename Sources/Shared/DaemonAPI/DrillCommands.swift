@@ -24,7 +24,7 @@ package struct DrillOutlookCommand: AdminQuestion {
 /// What a drill is predicted to do.
 package struct DrillOutlook: Codable, Sendable, Equatable {
     /// Something that another host can see.
-    package enum Sight: String, Codable, Sendable {
+    package enum Sight: String, Codable, Sendable, CaseIterable {
         case unheard
         case removed
         case certified

@@ -31,7 +31,7 @@ package struct RehearsalCommand: AdminQuestion {
 
 /// What one host knows of a rehearsal.
 package struct RehearsalReport: Codable, Sendable, Equatable {
-    package enum State: String, Codable, Sendable {
+    package enum State: String, Codable, Sendable, CaseIterable {
         /// This host has never rehearsed on this statefile.
         case none
         /// It rehearses, and its engine is not in an active pool yet.
@@ -66,7 +66,7 @@ package struct RehearsalReport: Codable, Sendable, Equatable {
 
 /// One thing that an armed pool would have done.
 package struct RehearsalDecision: Codable, Sendable, Equatable {
-    package enum Kind: String, Codable, Sendable {
+    package enum Kind: String, Codable, Sendable, CaseIterable {
         /// This host would have reset itself, because its lease ended.
         case leaseEnded = "reset-lease"
         /// This host would have reset itself, because the pool removed it.

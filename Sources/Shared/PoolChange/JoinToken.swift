@@ -20,7 +20,7 @@ package struct JoinToken: Codable, Equatable, Sendable {
     package var id: String { String(publicKey.prefix(8)) }
 
     /// Whether a token can be used.
-    package enum State: String, Codable, Sendable {
+    package enum State: String, Codable, Sendable, CaseIterable {
         case open
         case expired
         case used

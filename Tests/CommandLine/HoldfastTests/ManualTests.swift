@@ -6,28 +6,12 @@ import Testing
 
 @Suite("The manual page and the help")
 struct ManualTests {
-    private struct Command {
-        /// As it is typed: `host list`.
-        var words: String
-        var discussion: String
-    }
-
-    private func commands(of parent: any ParsableCommand.Type, _ words: [String] = []) -> [Command] {
-        let (configuration, children) = (parent.configuration, parent.configuration.subcommands)
-        guard !children.isEmpty else {
-            return [Command(words: words.joined(separator: " "), discussion: configuration.discussion)]
-        }
-        return children.filter { $0.configuration.shouldDisplay }.flatMap {
-            commands(of: $0, words + [$0._commandName])
-        }
-    }
-
     @Test("the manual page has every command, by the words that are typed")
     func everyCommand() throws {
         let root = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
         var page = try String(contentsOfFile: "/\(root)/docs/man/holdfast.1", encoding: .utf8)
         for font in ["\\fB", "\\fR", "\\fI"] { page = page.split(separator: font).joined() }
-        let known = commands(of: Holdfast.self)
+        let known = Reference.commands()
         #expect(known.count > 30)
         for command in known { #expect(page.contains(command.words), "holdfast \(command.words)") }
     }
@@ -43,8 +27,11 @@ struct ManualTests {
 
     @Test("every command's help has an example")
     func everyExample() {
-        for command in commands(of: Holdfast.self) {
-            let parts = command.discussion.split(separator: "EXAMPLE", omittingEmptySubsequences: false)
+        for command in Reference.commands() {
+            let parts = command.type.configuration.discussion.split(
+                separator: "EXAMPLE",
+                omittingEmptySubsequences: false
+            )
             let hasExample = parts.dropFirst().contains { $0.contains("holdfast \(command.words)") }
             #expect(hasExample, "holdfast \(command.words)")
         }

@@ -5,8 +5,8 @@ import Testing
 
 @Suite("The planner's answer as text")
 struct PlanTextTests {
-    private func text(_ answer: PoolAnswer, failed: [String] = [], explains: Bool = true) -> String {
-        PlanText(answer: answer, failed: failed, explains: explains, ink: Ink(isColoured: false)).text
+    private func text(_ answer: PoolAnswer, failed: [String] = []) -> String {
+        PlanText(answer: answer, failed: failed, ink: Ink(isColoured: false)).text
     }
 
     /// A pool that takes nothing more, and all of whose protected VMs have a place.

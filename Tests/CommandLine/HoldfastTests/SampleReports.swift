@@ -25,6 +25,7 @@ enum SampleReports {
         report.fencing.path = "/dev/watchdog"
         report.fencing.timeoutMilliseconds = 2000
         report.timing.choice = "profile \"fast\""
+        (report.timing.heartbeatIntervalMilliseconds, report.timing.networkTimeoutMilliseconds) = (500, 2500)
         report.timing.graceMilliseconds = 4000
         report.timing.certainlyDeadMilliseconds = 11_009
         report.timing.largestCertainlyDeadMilliseconds = 11_009

@@ -76,7 +76,7 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
         facts.activity = (.writingSlot, facts.now - .seconds(12))
         let report = StatusReport(facts).statefile
         #expect(report.isHanging)
-        #expect(report.error?.contains("hangs in the write of its slot, so far for 12 s") == true)
+        #expect(report.error?.contains("hangs in the write of this host's state, so far for 12 s") == true)
         facts.activity = (.idle, facts.now - .seconds(12))
         #expect(StatusReport(facts).statefile.activity == nil)
     }

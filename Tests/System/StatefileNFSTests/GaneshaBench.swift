@@ -14,6 +14,7 @@ final class GaneshaBench: Sendable {
     struct Export: Sendable {
         var access = "RW"
         var squash = "None"
+        var security = "sys"
         var isThere = true
         /// Configured as docs/STORAGE.md says, and so in a grace period for 90 s after its start: locks may
         /// be claimed again, and no file can be given a size.
@@ -180,7 +181,8 @@ final class GaneshaBench: Sendable {
         let block =
             """
             EXPORT { Export_Id = 1; Path = \(exported); Pseudo = /export; Protocols = 3; Transports = TCP;
-              Access_Type = \(export.access); Squash = \(export.squash); SecType = sys; FSAL { Name = VFS; } }
+              Access_Type = \(export.access); Squash = \(export.squash); SecType = \(export.security);
+              FSAL { Name = VFS; } }
             """
         return """
             NFS_CORE_PARAM { Protocols = 3; NFS_Port = 2049; MNT_Port = 20048; Enable_NLM = false;

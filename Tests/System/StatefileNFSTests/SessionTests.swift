@@ -321,6 +321,17 @@ struct SessionTests {
         }
     }
 
+    @Test func anExportThatDemandsKerberosSaysSo() throws {
+        let bench = try GaneshaBench()
+        let address = bench.address
+        bench.kill()
+        try bench.start(GaneshaBench.Export(security: "krb5"))
+        try bench.client.run {
+            let outcome = try #require(SessionTests.openingError(address))
+            #expect("\(outcome.error)".contains("demands Kerberos"))
+        }
+    }
+
     @Test func aFileThatWasReplacedBehindItsBackIsNoticed() throws {
         let bench = try GaneshaBench()
         let address = bench.address

@@ -1,6 +1,6 @@
 /// One thing that `pool check` has found.
-struct AuditFinding: Encodable, Equatable {
-    enum Severity: String, Encodable, CaseIterable {
+struct AuditFinding: Codable, Equatable {
+    enum Severity: String, Codable, CaseIterable {
         /// VMs are not protected, or could run twice.
         case critical
         /// One more fault does more harm than it should.

@@ -1,5 +1,5 @@
 /// The result of `pool check`.
-struct AuditReport: Encodable {
+struct AuditReport: Codable {
     /// How many VMs were checked.
     var checkedCount = 0
     /// The VMs that no host can start.

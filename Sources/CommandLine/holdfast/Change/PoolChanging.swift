@@ -13,7 +13,7 @@ struct PoolChanging: ParsableArguments {
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
-    struct Outcome: Encodable {
+    struct Outcome: Codable {
         var change: String
         var configurationEpoch: Int
     }
@@ -145,7 +145,7 @@ extension ChangeRequest {
 }
 
 /// A setting that differs between two states.
-struct SettingDifference: Encodable, Equatable {
+struct SettingDifference: Codable, Equatable {
     var key: String
     /// The values; nil where the key is not set.
     var before: String?

@@ -6,8 +6,8 @@ import PoolChange
 struct PoolNetwork: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "network",
-        abstract: "Add or drop a heartbeat network while the pool runs.",
-        subcommands: [Add.self, Drop.self]
+        abstract: "Change the heartbeat networks while the pool runs.",
+        subcommands: [Add.self, Drop.self, PoolAddress.self]
     )
 
     struct Add: ParsableCommand {
@@ -60,7 +60,7 @@ struct PoolNetwork: ParsableCommand {
     }
 }
 
-/// `holdfast pool address`.
+/// `holdfast pool network address`.
 struct PoolAddress: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "address",
@@ -69,7 +69,7 @@ struct PoolAddress: ParsableCommand {
             Give the host its new address first, beside the old one. The members prove that they reach it, and \
             then all switch. Remove the old address afterwards.
 
-            EXAMPLE: holdfast pool address lab2 10.0.0.12
+            EXAMPLE: holdfast pool network address lab2 10.0.0.12
             """
     )
 

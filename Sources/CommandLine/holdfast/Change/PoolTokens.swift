@@ -24,7 +24,7 @@ struct PoolTokens: ParsableCommand {
         @OptionGroup var connection: Connection
         @OptionGroup var output: Output
 
-        struct Entry: Encodable {
+        struct Entry: Codable {
             var id: String
             var state: JoinToken.State
             var expiresAtUnixSeconds: Int64
@@ -44,7 +44,7 @@ struct PoolTokens: ParsableCommand {
                     uses: $0.limit
                 )
             }
-            try output.show(["tokens": entries]) { ink in
+            try output.show(CommandAnswers.Tokens(tokens: entries)) { ink in
                 var table = TextTable(["ID", "STATE", "EXPIRES (UTC)", "USES", "USED BY"])
                 for entry in entries {
                     let cells = [
@@ -143,7 +143,7 @@ struct NewToken {
         record = JoinToken(publicKey: HexDigits.text(key.publicKey), expiresAt: end, limit: limit)
     }
 
-    private struct Shown: Encodable {
+    struct Shown: Codable {
         var id: String
         var token: String
         var expiresAtUnixSeconds: Int64

@@ -51,7 +51,7 @@ struct Drill: VMRequest {
     }
 
     /// The result for `--json`.
-    struct Outcome: Encodable {
+    struct Outcome: Codable {
         var host: String
         var fault: DrillFault
         var resetsHost: Bool

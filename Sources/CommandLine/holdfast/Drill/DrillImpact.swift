@@ -4,7 +4,7 @@ import ManagerAPI
 /// What a drill will touch.
 ///
 /// It is pure.
-struct DrillImpact: Encodable, Equatable {
+struct DrillImpact: Codable, Equatable {
     /// What happens to the host.
     var effect: String
     /// For each VM that is stopped and restarted, the host that the plan gives it, where the plan names one.

@@ -8,7 +8,7 @@ import ManagerAPI
 /// Times count from the drilled host's last sign of life, because no two clocks are compared.
 struct DrillWatch {
     /// A step with its prediction and its measurement, in milliseconds after the fault.
-    struct Line: Encodable, Equatable {
+    struct Line: Codable, Equatable {
         var step: String
         var earliestMilliseconds: Int
         /// Nil where Holdfast promises no time.

@@ -4,15 +4,20 @@ import DaemonAPI
 /// `holdfast host`: commands that act on one host.
 struct Host: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "List hosts, take them out of the liveset, or confirm that they are dead.",
-        subcommands: [
-            HostList.self, HostSetting.self, HostMaintenance.self, HostWhatIf.self, HostFence.self,
-            HostLeave.self,
-            HostEvacuate.self,
-            HostStay.self,
-            HostConfirmDead.self,
-            HostConfirmOff.self,
-            HostClearHoldOut.self, HostEmergencyDisable.self,
+        abstract: "List hosts, empty them for maintenance, or fence them.",
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Daily",
+                subcommands: [HostList.self, HostMaintenance.self, HostWhatIf.self, HostSetting.self]
+            ),
+            CommandGroup(name: "Shutdown", subcommands: [HostEvacuate.self, HostLeave.self]),
+            CommandGroup(
+                name: "Emergency",
+                subcommands: [
+                    HostFence.self, HostConfirmDead.self, HostConfirmOff.self, HostClearHoldOut.self,
+                    HostEmergencyDisable.self,
+                ]
+            ),
         ]
     )
 }

@@ -40,7 +40,7 @@ struct HostEvacuate: ParsableCommand {
                 isDry: dryRun
             )
         } else {
-            print("\(status.host) is not a member of an active pool: nothing is moved")
+            try output.say("\(status.host) is not a member of an active pool: nothing is moved")
         }
         // Without a master nobody can announce that all hosts shut down, so each would wait for the others.
         if status.poolState == .active { try awaitCeph(status.host, latest: latest) }

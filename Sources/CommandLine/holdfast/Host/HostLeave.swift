@@ -1,4 +1,5 @@
 import ArgumentParser
+import Config
 import DaemonAPI
 import Glibc
 import LinuxPlatform
@@ -12,8 +13,8 @@ struct HostLeave: DaemonOrder {
         abstract: "Take this host out of the liveset cleanly, for maintenance or shutdown.",
         discussion: """
             This works only while no guest runs here. Otherwise the daemon refuses and stays armed. After the \
-            host has left, its watchdog is disarmed. No VM is restarted and no alert is raised. 'holdfast host \
-            stay' cancels a leave that has not finished.
+            host has left, its watchdog is disarmed. No VM is restarted and no alert is raised. It joins again \
+            after 'systemctl restart holdfastd'.
 
             With --stop-vms the VMs that run here are stopped first, and stay off. With --wait the \
             command ends only once the host has left. With --or-fence a host that has not left by then fences \
@@ -39,11 +40,17 @@ struct HostLeave: DaemonOrder {
     @Flag(help: "Fence this host if it has not left when --wait expires.")
     var orFence = false
 
+    @Flag(help: "Cancel a leave that has not finished yet.")
+    var cancel = false
+
     @OptionGroup var asker: Operator
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
     func validate() throws {
+        guard !cancel || !(stopVMs || evacuate || wait > 0) else {
+            throw ValidationError("--cancel goes with none of --stop-vms, --evacuate and --wait")
+        }
         guard wait >= 0, wait <= 3600 else {
             throw ValidationError("--wait \(wait) is not between 0 and 3600 seconds")
         }
@@ -53,10 +60,25 @@ struct HostLeave: DaemonOrder {
     }
 
     func run() throws {
+        guard !cancel else { return try order(StayCommand(by: asker.name)) }
+        try leave()
+        // Only a system shutdown gives both options.
+        guard evacuate, orFence, let status = try? connection.ask(.daemon, StatusCommand()),
+            status.phase == .left, !status.hasGuests
+        else { return }
+        try TextFile.write(
+            "\(status.takenAtNanoseconds)",
+            to: connection.directory + "/" + PathSettings.shutdownFileName
+        )
+    }
+
+    private func leave() throws {
         let status = try connection.ask(.daemon, StatusCommand())
         // A host that never joined has nothing to leave. Do not delay its shutdown.
         if status.phase != .member, status.phase != .leaving {
-            print("\(status.host) is not a member (\(status.phase.rawValue)): there is nothing to leave")
+            try output.say(
+                "\(status.host) is not a member (\(status.phase.rawValue)): there is nothing to leave"
+            )
             return
         }
         // After `host evacuate`, the VMs have had their time.
@@ -69,7 +91,7 @@ struct HostLeave: DaemonOrder {
                 )
             } catch {
                 guard orFence else { throw error }
-                print(error.message)
+                output.note(error.message)
             }
         }
         var deadline = now + wait
@@ -106,7 +128,7 @@ struct HostLeave: DaemonOrder {
 
     private func fence(_ host: String, _ error: any Error) throws {
         let reason = (error as? CommandFailure)?.message ?? "\(error)"
-        print("\(host) cannot leave (\(reason)): it fences itself")
+        output.note("\(host) cannot leave (\(reason)): it fences itself")
         try order(FenceCommand(host: host, by: asker.name))
     }
 
@@ -147,7 +169,7 @@ struct HostLeave: DaemonOrder {
             do {
                 _ = try connection.ask(.manager, command)
                 asked.insert(vm.name)
-                print("\(vm.name) is being stopped")
+                output.note("\(vm.name) is being stopped")
             } catch {
                 // Keep stopping the other VMs.
                 failure = failure ?? error
@@ -160,11 +182,11 @@ struct HostLeave: DaemonOrder {
         while wait > 0 {
             let status = try connection.ask(.daemon, StatusCommand())
             if status.phase == .left, !status.fencing.isArmed {
-                print("\(status.host) has left, and is disarmed")
+                output.note("\(status.host) has left, and is disarmed")
                 return
             }
             if status.phase == .left, status.fencing.isUnstoppable == true {
-                print(
+                output.note(
                     "\(status.host) has left; its watchdog cannot be stopped (nowayout) and is fed on: do not kill"
                         + " holdfastd"
                 )

@@ -99,7 +99,7 @@ struct AlertsTest: ParsableCommand {
         guard results.allSatisfy({ $0.sentCount + $0.failedCount > 0 }) else {
             throw CommandFailure(.unreachable, "holdfast-manager was restarted during the test; run it again")
         }
-        try output.show(["receivers": results]) { ink in
+        try output.show(CommandAnswers.Receivers(receivers: results)) { ink in
             results.map { result in
                 let outcome =
                     result.testError.map { ink.bad("failed: ") + $0 }

@@ -5,9 +5,9 @@ import Statefile
 ///
 /// The pool disables itself again if one host cannot arm. So all hosts are checked first, and all obstacles
 /// are reported together.
-struct EnableCheck: Encodable, Equatable {
+struct EnableCheck: Codable, Equatable {
     /// What was found about one host.
-    struct Host: Encodable, Equatable {
+    struct Host: Codable, Equatable {
         var name: String
         /// Why the pool cannot be armed with it, in sentences; empty when it can.
         var obstacles: [String]

@@ -4,7 +4,6 @@ import ManagerAPI
 struct PlanText {
     let answer: PoolAnswer
     let failed: [String]
-    let explains: Bool
     let ink: Ink
 
     var text: String {
@@ -65,7 +64,6 @@ struct PlanText {
     }
 
     private var explanation: [String] {
-        guard explains || !answer.planExists else { return [] }
         guard let breach = answer.breach else { return [unbreakable] }
         guard breach.isProven else {
             return [

@@ -5,15 +5,26 @@ struct PoolCommands: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pool",
         abstract: "Manage the pool: hosts, settings, high availability, key and backup.",
-        subcommands: [
-            PoolCreate.self, PoolJoin.self, PoolRemove.self, PoolTokens.self, PoolGet.self, PoolSet.self,
-            PoolHistory.self,
-            PoolAddress.self,
-            PoolNetwork.self, PoolVersions.self,
-            PoolStatus.self, PoolCheck.self, PoolComputeMax.self, PoolRebalance.self, PoolShutDown.self,
-            PoolExport.self,
-            PoolImport.self, PoolRecover.self, PoolRehearsal.self,
-            PoolDisable.self, PoolEnable.self, PoolSetMaster.self, PoolForceForm.self, PoolKeyCommands.self,
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Daily",
+                subcommands: [
+                    PoolCreate.self, PoolJoin.self, PoolCheck.self, PoolStatus.self, PoolGet.self,
+                    PoolSet.self, PoolEnable.self, PoolDisable.self,
+                ]
+            ),
+            CommandGroup(
+                name: "Occasional",
+                subcommands: [
+                    PoolTokens.self, PoolRemove.self, PoolNetwork.self, PoolKeyCommands.self,
+                    PoolRehearsal.self, PoolRebalance.self, PoolShutDown.self, PoolExport.self,
+                    PoolHistory.self, PoolVersions.self, PoolSetMaster.self,
+                ]
+            ),
+            CommandGroup(
+                name: "Emergency",
+                subcommands: [PoolRecover.self, PoolImport.self, PoolForceForm.self]
+            ),
         ]
     )
 }

@@ -67,7 +67,7 @@ struct PoolEnable: ParsableCommand {
     }
 
     /// The result for `--json`.
-    struct Outcome: Encodable {
+    struct Outcome: Codable {
         /// `active` when high availability is on.
         var state: PoolStateWord
         var message: String

@@ -11,14 +11,21 @@ struct PoolStatus: ParsableCommand {
             protected VM is bound to its host and would stay down, or if a rule is broken. If hosts name their \
             racks, it also says whether the pool survives the loss of each rack.
 
+            A pool tolerates n failures if any n hosts can fail one after the other, and every protected VM \
+            finds a place each time. With --from, --fail or --failures, the exit status is 3 if it does not.
+
             EXAMPLE: holdfast pool status
+            EXAMPLE: holdfast pool status --fail lab1,lab2
+            EXAMPLE: holdfast pool status --json | jq .answer.max_failures
             """
     )
 
+    @OptionGroup var plan: PlanOptions
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
     func run() throws {
+        guard !plan.isGiven else { return try plan.run(connection, output) }
         let report = try connection.ask(.manager, PoolPlanCommand())
         try output.show(report) { PoolStatusText(report: report, ink: $0).text }
         if report.isOvercommitted || !report.exceptions.isEmpty || report.answer.brokenRules != nil {
@@ -85,34 +92,5 @@ struct PoolStatusText {
         report.answer.holdsNow
             ? "the most that it can tolerate: \(report.answer.maxFailures)"
             : ink.bad("the most that it can tolerate: 0; a protected VM already has no place")
-    }
-}
-
-/// `holdfast pool ha-compute-max-host-failures-to-tolerate`.
-struct PoolComputeMax: ParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "ha-compute-max-host-failures-to-tolerate",
-        abstract: "Print how many host failures the pool can tolerate now.",
-        discussion: """
-            The output is a number. 0 can also mean that a protected VM already has no place. The command then \
-            reports that and exits with status 3.
-
-            EXAMPLE: holdfast pool ha-compute-max-host-failures-to-tolerate
-            """
-    )
-
-    @OptionGroup var connection: Connection
-    @OptionGroup var output: Output
-
-    func run() throws {
-        let report = try connection.ask(.manager, PoolPlanCommand())
-        let answer = report.answer
-        try output.show(answer) { _ in "\(answer.maxFailures)" }
-        guard !answer.holdsNow else { return }
-        let vms = answer.notRestartable.filter { !answer.notAgile.contains($0) }.joined(separator: ", ")
-        throw CommandFailure(
-            .reduced,
-            "even without a failure there is no place for \(vms); see 'holdfast pool status'"
-        )
     }
 }

@@ -17,7 +17,7 @@ struct PoolVersions: ParsableCommand {
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
-    private struct Shown: Encodable {
+    struct Shown: Codable {
         var featureLevel: Int
         var hosts: [VersionsReport.Host]
         var waiting: [String]

@@ -2,8 +2,8 @@ import DaemonAPI
 import ManagerAPI
 
 /// For each running VM: when its restart would be ordered after its host fell silent, and what would help.
-struct RecoveryOutlook: Encodable {
-    struct Row: Encodable, Equatable {
+struct RecoveryOutlook: Codable {
+    struct Row: Codable, Equatable {
         let vm: String
         let host: String
         /// Nil if the VM would not be restarted.

@@ -106,8 +106,8 @@ struct TimingCommand: ParsableCommand {
 }
 
 /// The times of one choice, and the time line of each single failure.
-struct TimingTable: Encodable {
-    struct Step: Encodable {
+struct TimingTable: Codable {
+    struct Step: Codable {
         let what: String
         let clause: String
         let earliestSeconds: Double

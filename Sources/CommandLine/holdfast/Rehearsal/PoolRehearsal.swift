@@ -35,7 +35,7 @@ struct PoolRehearsal: ParsableCommand {
     }
 
     /// The result for `--json`.
-    struct Outcome: Encodable {
+    struct Outcome: Codable {
         var rehearsal: RehearsalReport
         var verdict: RehearsalVerdict
     }

@@ -4,9 +4,9 @@ import PoolModel
 /// What the findings of a rehearsal mean for going live.
 ///
 /// It is pure.
-struct RehearsalVerdict: Encodable, Equatable {
+struct RehearsalVerdict: Codable, Equatable {
     /// What a host can wait for too long.
-    enum Cause: String, Encodable, CaseIterable {
+    enum Cause: String, Codable, CaseIterable {
         case storage, network, daemon
 
         func moment(of tally: RehearsalTally) -> RehearsalTally.Moment {
@@ -37,7 +37,7 @@ struct RehearsalVerdict: Encodable, Equatable {
     }
 
     /// The pool's worst moment of one cause.
-    struct Slowest: Encodable, Equatable {
+    struct Slowest: Codable, Equatable {
         var cause: Cause
         var host: String
         var moment: RehearsalTally.Moment

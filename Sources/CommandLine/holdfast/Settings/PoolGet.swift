@@ -26,7 +26,7 @@ struct PoolGet: ParsableCommand {
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
-    struct Shown: Encodable {
+    struct Shown: Codable {
         /// Nil for a value that is unknown, and empty for one that is not set.
         var settings: [String: String?] = [:]
         /// Why values are unknown.

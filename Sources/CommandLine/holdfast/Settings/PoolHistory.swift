@@ -17,7 +17,7 @@ struct PoolHistory: ParsableCommand {
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
-    struct Shown: Encodable {
+    struct Shown: Codable {
         var changes: [ChangeEntry]
         /// The last change of the settings.
         var differences: [SettingDifference]

@@ -114,7 +114,7 @@ struct PoolSet: VMRequest {
     {
         let lines = goal.differences(from: present)
         guard !dryRun, !lines.isEmpty else {
-            return try output.show(["differences": lines]) { _ in
+            return try output.show(CommandAnswers.Differences(differences: lines)) { _ in
                 lines.isEmpty ? "nothing to change" : lines.text
             }
         }

@@ -45,7 +45,7 @@ struct HostSetup {
             throw CommandFailure(
                 .refused,
                 "this host is armed or runs VMs of a pool; nothing was changed. Take it out of that pool with"
-                    + " 'holdfast pool remove',  or stop its VMs and run 'holdfast pool ha-disable'. If only its"
+                    + " 'holdfast pool remove', or stop its VMs and run 'holdfast pool ha-disable'. If only its"
                     + " statefile is lost, run 'holdfast pool recover'"
             )
         }

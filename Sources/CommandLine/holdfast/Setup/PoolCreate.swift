@@ -88,6 +88,9 @@ struct PoolCreate: ParsableCommand {
         pool.tokens = [token.record]
         let settings = try setup.fit(into: pool)
         let proposal = (["A new pool:"] + HostSetup.proposal(settings)).joined(separator: "\n")
+        if let warning = settings.statefile.source.address.path.flatMap(LocalDisk.warning) {
+            output.note(warning)
+        }
         if confirmation.yes, !output.json { print(proposal) }
         let effect = "\nThe watchdog will be armed: it resets this host if Holdfast stops working."
         try confirmation.ask(proposal + (disarmed ? "" : effect))
@@ -174,6 +177,9 @@ struct PoolCreate: ParsableCommand {
         _ target: FormatTarget,
         _ authenticator: inout HMACAuthenticator
     ) throws -> Bool {
+        var target = target
+        // Do not ask whether to destroy what is then refused.
+        if !host.force, !wipe { target.confirmation.yes = true }
         let isOccupied = try target.mayDestroyContent(source, authenticator: &authenticator)
         guard !isOccupied || host.force || wipe else {
             throw CommandFailure(

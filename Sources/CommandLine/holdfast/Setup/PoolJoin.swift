@@ -62,7 +62,7 @@ struct PoolJoin: ParsableCommand {
         }
     }
 
-    struct Outcome: Encodable {
+    struct Outcome: Codable {
         var host: String
         var hosts: [String]
         var configurationEpoch: Int

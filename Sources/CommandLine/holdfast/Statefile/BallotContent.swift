@@ -3,7 +3,7 @@ import PoolModel
 import Statefile
 
 /// What one ballot sub-block says.
-struct BallotContent: Encodable {
+struct BallotContent: Codable {
     let host: String
     let subBlock: Int
     /// `valid`, or why it cannot be used; `blank` is an unused sub-block.
@@ -30,9 +30,9 @@ struct BallotContent: Encodable {
 }
 
 /// A view with host names instead of indices.
-struct ViewContent: Encodable, Equatable {
+struct ViewContent: Codable, Equatable {
     /// A host that the view lists.
-    struct Entry: Encodable, Equatable {
+    struct Entry: Codable, Equatable {
         let host: String
         let incarnation: UInt32
         let reason: RemovalWord?

@@ -30,7 +30,7 @@ struct CheckStatefile: ParsableCommand {
     var rounds = 200
 
     /// The result for `--json`.
-    struct Result: Encodable {
+    struct Result: Codable {
         let path: String
         let isUsable: Bool
         let findings: [Finding]
@@ -47,9 +47,9 @@ struct CheckStatefile: ParsableCommand {
     }
 
     /// How long the requests of one kind took.
-    struct Latency: Encodable {
+    struct Latency: Codable {
         /// One column of the histogram.
-        struct Column: Encodable {
+        struct Column: Codable {
             let upToSeconds: Double
             let count: Int
         }
@@ -68,7 +68,7 @@ struct CheckStatefile: ParsableCommand {
     }
 
     /// A problem of the statefile.
-    struct Finding: Encodable {
+    struct Finding: Codable {
         let isFatal: Bool
         let sentence: String
     }

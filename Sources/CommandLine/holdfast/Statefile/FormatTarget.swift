@@ -11,7 +11,7 @@ struct FormatTarget {
     let path: String
     /// Whether unknown data may be overwritten; nil for a command without --wipe.
     var wipes: Bool?
-    let confirmation: Confirmation
+    var confirmation: Confirmation
     /// A statefile of this very pool may be replaced, even while it is in use.
     var isForRecovery = false
 
@@ -88,9 +88,9 @@ struct FormatTarget {
             guard try !isInUse(&device, header.geometry) else {
                 throw CommandFailure(
                     .notWritten,
-                    "\(path) is \(name), and a host writes to it now. A new format would fence every host of that "
-                        + "pool. Run 'holdfast pool ha-disable' there, stop its daemons, then try again. 'holdfast pool"
-                        + " recover' gives a running pool a new statefile"
+                    "\(path) is the statefile of a running pool; nothing was written. To add this host to that pool,"
+                        + " run 'holdfast pool tokens new' on one of its hosts, and then here the 'holdfast pool join'"
+                        + " command that it prints. Otherwise name another place"
                 )
             }
             try confirmation.ask("\(path) is \(name). Its liveset, VMs and ledger will be gone.")

@@ -59,7 +59,7 @@ struct MoveStatefile: ParsableCommand {
     }
 
     /// The result for `--json`.
-    struct Outcome: Encodable {
+    struct Outcome: Codable {
         let from: String
         let to: String
         /// `active` when high availability is on.

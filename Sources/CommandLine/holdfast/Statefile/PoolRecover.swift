@@ -53,7 +53,7 @@ struct PoolRecover: ParsableCommand {
     @OptionGroup var output: Output
 
     /// The result for `--json`.
-    struct Outcome: Encodable {
+    struct Outcome: Codable {
         let statefile: String
         /// The line for `[statefile]` of each host's configuration; nil if that need not change.
         let configurationLine: String?

@@ -3,7 +3,7 @@ import PoolModel
 import Statefile
 
 /// What one host's slot says.
-struct SlotContent: Encodable {
+struct SlotContent: Codable {
     let host: String
     /// `valid`, or why it cannot be used; then the rest is missing.
     let verdict: String

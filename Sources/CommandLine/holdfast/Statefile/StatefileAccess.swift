@@ -25,13 +25,7 @@ struct KeyAccess: ParsableArguments {
     var config: String?
 
     /// Reads the configuration on demand.
-    func settings() throws(CommandFailure) -> DaemonSettings {
-        do {
-            return try DaemonSettings(contentsOf: config ?? DaemonSettings.defaultFile)
-        } catch {
-            throw CommandFailure(.badData, "\(error)")
-        }
-    }
+    func settings() throws(CommandFailure) -> DaemonSettings { try DaemonSettings.read(config) }
 
     /// The configuration, with the new statefile location if this host followed a move.
     func presentSettings() throws(CommandFailure) -> DaemonSettings {

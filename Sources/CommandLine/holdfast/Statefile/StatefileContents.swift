@@ -3,7 +3,7 @@ import Statefile
 import StatefileLayout
 
 /// The contents of a statefile with host names, for text and JSON output.
-struct StatefileContents: Encodable {
+struct StatefileContents: Codable {
     let path: String
     let byteCount: Int
     let usedBytes: Int
@@ -55,7 +55,7 @@ struct StatefileContents: Encodable {
 }
 
 /// One copy of a host's pool record.
-struct PoolRecordContent: Encodable {
+struct PoolRecordContent: Codable {
     let host: String
     let copy: Int
     /// `valid`, or why it cannot be used.

@@ -14,7 +14,7 @@ struct LivesetMatrix {
     }
 
     private func row(of host: HostReport) -> [TextTable.Cell] {
-        let isKnown = host.phase != .empty
+        let isKnown = host.phase != .empty && (host.isOwn || host.isStorageLive)
         let cells = hosts.map { other -> TextTable.Cell in
             if other.index == host.index { return .init("·") { $0.faint } }
             if !isKnown { return .init("?") { $0.faint } }

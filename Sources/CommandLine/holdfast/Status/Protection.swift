@@ -2,110 +2,187 @@ import DaemonAPI
 
 /// Lists the reasons why one host's guests are not fully protected.
 struct Protection {
-    let shortcomings: [String]
+    struct Shortcoming {
+        enum Kind {
+            case fault
+            /// Hosts are outside the liveset, which may be planned.
+            case absence
+            /// It ends by itself within seconds.
+            case passing
+        }
 
-    var isFull: Bool { shortcomings.isEmpty }
+        var kind = Kind.fault
+        var sentence: String
+        /// What to do; nil if the sentence says it.
+        var advice: String?
+    }
+
+    private(set) var all: [Shortcoming] = []
+
+    var shortcomings: [String] { all.map(\.sentence) }
+    var isFull: Bool { all.isEmpty }
+
+    private static let checkNetwork = "check the cables and switch ports of the heartbeat networks"
 
     init(of report: StatusReport) {
-        var found: [String] = []
-        switch report.poolState {
-        case .active: break
-        // A host that adopted no view knows nothing of the pool's state.
-        case .enabling where report.isOutsideOfThePool: break
-        case .enabling:
-            found.append("the pool is still enabling: no VM is restarted before every host has joined")
-        case .disabled:
+        addStanding(report)
+        // A host that has left does no rounds, so it knows nothing of the storage or its peers.
+        guard !report.hasLeft else { return }
+        addStatefile(report)
+        addNetworks(report)
+        addPeers(report)
+        for warning in report.warnings where warning.code == "xapi-failed" { add(warning.message) }
+        for fault in report.managerFaults ?? [] { add(fault) }
+    }
+
+    private mutating func add(_ sentence: String, _ advice: String? = nil, kind: Shortcoming.Kind = .fault) {
+        all.append(Shortcoming(kind: kind, sentence: sentence, advice: advice))
+    }
+
+    private mutating func addStanding(_ report: StatusReport) {
+        if report.isHAOff {
             let command = report.isUnderXAPI == true ? "xe pool-ha-enable" : "holdfast pool ha-enable"
-            found.append("high availability is off for the pool; '\(command)' turns it on")
-        }
-        if report.phase != .member {
-            found.append(Protection.sentence(of: report.phase, report.joinObstacle))
-        }
-        if report.phase == .member || report.phase == .leaving {
-            if !report.fencing.isArmed {
-                found.append("the watchdog is not armed: \(report.fencing.error ?? "no device was opened")")
+            let own = report.fencing.isArmed ? "" : ", and this host is not armed"
+            add("high availability is off for the pool\(own)", "turn it on with '\(command)'")
+            if report.phase != .unguarded, report.joinObstacle?.obstacle ?? .poolDisabled == .poolDisabled {
+                return
             }
-            if report.lease.ground == .none {
-                found.append("this host has no lease: it is about to fence itself")
-            }
-            if let sentence = report.lease.majoritySentence {
-                found.append("\(sentence); it fences itself then, unless the storage is back")
-            }
-        }
-        // A host that has left does no rounds.
-        if !report.statefile.isLive, report.phase != .left {
-            let place = "statefile \(report.statefile.path)"
-            var error = report.statefile.error ?? "no round succeeded lately"
-            // Do not repeat the long address.
-            if error.hasPrefix(place + ": ") { error.removeFirst(place.count + 2) }
-            found.append("the \(place) cannot be used: \(error)")
-        }
-        for path in report.statefile.paths where report.statefile.isLive && path.state == "failed" {
-            found.append("the path to the statefile over \(path.name) has failed; other paths work")
-        }
-        if report.statefile.isLive, report.statefile.isHanging, let error = report.statefile.error {
-            found.append(error)
-        }
-        if report.hold {
-            found.append("a hold is in force: no host hears another, only the statefile shows who is alive")
-        }
-        if !report.netOK {
-            found.append("a heartbeat link of this host is down or its ping target does not answer")
-        }
-        for network in report.networks where !network.isOpen || network.error != nil {
-            found.append("heartbeat network \(network.name): \(network.error ?? "its socket is not open")")
-        }
-        found += report.hosts.filter { $0.standing == .member && !$0.isOwn }.compactMap(Protection.error)
-        let gone = report.hosts.filter { $0.standing != .member && !$0.isOwn }.map(\.name)
-        if !gone.isEmpty, report.phase == .member {
-            found.append("not in the liveset: \(gone.joined(separator: ", ")); see 'holdfast why \(gone[0])'")
-        }
-        found += report.hosts.compactMap(Protection.majorityWait)
-        if report.isUnderXAPI == true, report.phase == .member, report.master == nil {
-            found.append("no host holds the master lock, so XAPI restarts no VM until one claims it")
-        }
-        if let master = report.master, report.isUnderXAPI == true, gone.contains(master) {
-            found.append(
-                "the coordinator \(master) has left without a death certificate, so no VM is restarted"
+        } else if report.poolState == .enabling, report.epoch > 0 {
+            add(
+                "the pool is still enabling: no VM is restarted before every host has joined",
+                "start the hosts that are missing"
             )
         }
-        found += report.warnings.filter { $0.code == "xapi-failed" }.map(\.message)
-        shortcomings = found + (report.managerFaults ?? [])
-    }
-
-    private static func majorityWait(for host: HostReport) -> String? {
-        guard let wait = host.majorityWaitMilliseconds else { return nil }
-        return
-            "\(host.name) may still run with other silent hosts, so it counts as alive for up to \(wait / 1000) s;"
-            + " see 'holdfast why \(host.name)'"
-    }
-
-    /// What is wrong with another member, as this host sees it.
-    private static func error(of member: HostReport) -> String? {
-        if member.phase == .unguarded { return "\(member.name) runs unguarded after an emergency disable" }
-        if !member.isHeard { return "\(member.name) is not heard over the network" }
-        if !member.isStorageLive { return "\(member.name) has lost its storage" }
-        if !member.netOK {
-            return "a heartbeat link of \(member.name) is down or its ping target does not answer"
+        if report.phase != .member {
+            let rejoin = report.phase == .left && report.isUnderXAPI != true
+            add(
+                Protection.sentence(of: report.phase)
+                    + (report.joinObstacle.map { ". \($0.sentence)" } ?? ""),
+                rejoin ? "let it join again with 'systemctl restart holdfastd'" : nil
+            )
         }
-        return nil
+        guard report.phase == .member || report.phase == .leaving else { return }
+        if !report.fencing.isArmed {
+            add(
+                "the watchdog is not armed: \(report.fencing.error ?? "no device was opened")",
+                "check the watchdog with 'holdfast watchdog info'"
+            )
+        }
+        if report.lease.ground == .none { add("this host has no lease: it is about to fence itself") }
+        if let sentence = report.lease.majoritySentence {
+            add("\(sentence); it fences itself then, unless the storage is back")
+        }
     }
 
-    private static func sentence(of phase: PhaseWord, _ obstacle: JoinObstacleReport?) -> String {
-        let state =
-            switch phase {
-            case .empty: "this host has not started to join"
-            case .joining: "this host is not in the liveset yet"
-            case .member: "this host is in the liveset"
-            case .leaving: "this host is leaving"
-            case .left: "this host has left the pool"
-            case .fenced: "this host has fenced itself"
-            case .unguarded: "this host runs unguarded after an emergency disable"
-            case .heldOut: "this host stays out of the liveset by itself"
-            case .disabled: "this host is disarmed, the pool is disabled"
+    private mutating func addStatefile(_ report: StatusReport) {
+        let (statefile, repair) = (report.statefile, "repair this host's path to the storage")
+        guard statefile.isLive else {
+            let place = "statefile \(statefile.path)"
+            var error = statefile.error ?? "it has not answered lately"
+            // Do not repeat the long address.
+            if error.hasPrefix(place + ": ") { error.removeFirst(place.count + 2) }
+            if report.phase != .left { add("the \(place) cannot be used: \(error)", repair) }
+            return
+        }
+        for path in statefile.paths where path.state == "failed" {
+            add("the path to the statefile over \(path.name) has failed; other paths work", repair)
+        }
+        if statefile.isHanging, let error = statefile.error { add(error, repair) }
+    }
+
+    private mutating func addNetworks(_ report: StatusReport) {
+        // A daemon that has never read the statefile has not opened its sockets either.
+        guard !report.hosts.isEmpty else { return }
+        if report.hold {
+            add(
+                "a hold is in force: no host hears another, only the statefile shows who is alive",
+                Self.checkNetwork
+            )
+        }
+        var settling: [String] = []
+        for host in report.hosts where host.isOwn || host.standing == .member && report.readsSlot(of: host) {
+            let name = host.isOwn ? "this host" : host.name
+            switch LinkVerdict(of: host, in: report) {
+            case .ok: break
+            case .settling: settling.append(host.name)
+            case .unproved:
+                add(
+                    "the links of \(name) have only just come up, or its ping target does not answer",
+                    "run 'holdfast status' on \(name)"
+                )
+            case .down:
+                add(
+                    "a heartbeat link of \(name) is down or its ping target does not answer",
+                    Self.checkNetwork
+                )
             }
-        guard let obstacle else { return state }
-        return "\(state): \(obstacle.sentence)"
+        }
+        if !settling.isEmpty, report.phase == .member {
+            add(
+                "the links of \(PlainWords.list(settling)) are up, and count once they have been up for"
+                    + " \(report.timing.settlingSeconds) s",
+                "wait a moment; if this stays, run 'holdfast status' on \(settling[0])",
+                kind: .passing
+            )
+        }
+        for network in report.networks where !network.isOpen || network.error != nil {
+            add(
+                "heartbeat network \(network.name): \(network.error ?? "its socket is not open")",
+                Self.checkNetwork
+            )
+        }
+    }
+
+    private mutating func addPeers(_ report: StatusReport) {
+        for host in report.hosts where host.standing == .member && !host.isOwn && report.phase != .left {
+            if host.phase == .unguarded {
+                add("\(host.name) runs unguarded after an emergency disable", "reboot \(host.name)")
+            } else if host.phase == .left, report.isHAOff {
+                continue
+            } else if !host.isHeard {
+                add(
+                    "\(host.name) is not heard over the network",
+                    "check the power and the network of \(host.name)"
+                )
+            } else if !host.isStorageLive, report.statefile.isLive {
+                add("\(host.name) has lost its storage", "repair the path from \(host.name) to the storage")
+            }
+        }
+        let gone = report.hosts.filter { $0.standing != .member && !$0.isOwn }.map(\.name)
+        if !gone.isEmpty, report.phase == .member {
+            add(
+                "not in the liveset: \(gone.joined(separator: ", ")); see 'holdfast why \(gone[0])'",
+                kind: .absence
+            )
+        }
+        for host in report.hosts {
+            guard let wait = host.majorityWaitMilliseconds else { continue }
+            add(
+                "\(host.name) may still run with other silent hosts, so it counts as alive for up to \(wait / 1000) s;"
+                    + " see 'holdfast why \(host.name)'"
+            )
+        }
+        guard report.isUnderXAPI == true else { return }
+        if report.phase == .member, report.master == nil {
+            add("no host holds the master lock, so XAPI restarts no VM until one claims it")
+        }
+        if let master = report.master, gone.contains(master) {
+            add("the coordinator \(master) has left without a death certificate, so no VM is restarted")
+        }
+    }
+
+    private static func sentence(of phase: PhaseWord) -> String {
+        switch phase {
+        case .empty: "this host has not started to join"
+        case .joining: "this host has not joined yet"
+        case .member: "this host is a member"
+        case .leaving: "this host is leaving"
+        case .left: "this host has left the pool, and is not armed"
+        case .fenced: "this host has fenced itself"
+        case .unguarded: "this host runs unguarded after an emergency disable"
+        case .heldOut: "this host stays out of the pool by itself"
+        case .disabled: "this host is not armed"
+        }
     }
 }
 
@@ -115,6 +192,26 @@ extension StatusReport {
 
     /// The pool has views, and this run of the host's daemon has adopted none of them.
     var isOutsideOfThePool: Bool { epoch == 0 && newestEpochShown > 0 }
+
+    /// A daemon that starts while high availability is off adopts no view, so `poolState` does not say so.
+    var isHAOff: Bool { poolState == .disabled || joinObstacle?.obstacle == .poolDisabled }
+
+    var isRehearsing: Bool { warnings.contains { $0.code == RehearsalReport.warningCode } }
+
+    /// This host has left a pool that goes on without it.
+    var hasLeft: Bool { phase == .left && !isHAOff }
+
+    /// Whether what the host says in its slot is current.
+    func readsSlot(of host: HostReport) -> Bool { statefile.isLive && host.isStorageLive }
+
+    /// Whether the host gives any sign of life.
+    func sees(_ host: HostReport) -> Bool { host.isOwn || host.isHeard || host.isStorageLive }
+
+    /// Two heartbeats of a member in a row are missing, which shows long before it is unheard.
+    func isLate(_ host: HostReport) -> Bool {
+        !host.isOwn && host.standing == .member && host.phase != .left
+            && host.heartbeatAgeMilliseconds ?? .max > timing.lateHeartbeatMilliseconds
+    }
 
     /// The hosts that are armed and alive in a pool that this host has not joined, or has left.
     var membersElsewhere: [String] {

@@ -1,13 +1,14 @@
 import DaemonAPI
 
-/// A status report as a page for a terminal.
+/// The details that `status --verbose` adds.
 struct StatusText {
     let report: StatusReport
     let ink: Ink
 
     var text: String {
         let parts = [
-            title, ownHost, hosts, LivesetMatrix(hosts: report.hosts, ink: ink).text, rejections, findings,
+            title, ownHost, hosts, report.hasLeft ? "" : LivesetMatrix(hosts: report.hosts, ink: ink).text,
+            rejections, findings,
         ]
         return parts.filter { !$0.isEmpty }.joined(separator: "\n\n")
     }
@@ -17,9 +18,9 @@ struct StatusText {
         let acting = report.isActingMaster ? " (acting here)" : ""
         let generation = report.generation.isEmpty ? "no statefile read yet" : "pool \(report.generation)"
         let start = "\(ink.strong(report.host)) · \(generation) · "
-        if report.isOutsideOfThePool {
-            return start + ink.warning("no view adopted here")
-                + ", the pool is at view \(report.newestEpochShown)"
+        if report.epoch == 0 {
+            return start + ink.warning(report.isHAOff ? "disabled" : "no view adopted here")
+                + (report.isOutsideOfThePool ? ", the pool is at view \(report.newestEpochShown)" : "")
         }
         let state = ink.verdict(report.poolState == .active, "\(report.poolState.rawValue)")
         return start + "\(state), view \(report.epoch) · \(master)\(acting)"
@@ -136,21 +137,26 @@ struct StatusText {
     }
 
     private func row(of host: HostReport) -> [TextTable.Cell] {
-        let isSeen = host.phase != .empty
+        // A slot keeps what its host wrote last, even after that host's death.
+        let isSeen = host.phase != .empty && (host.isOwn || report.readsSlot(of: host))
+        let knowsStorage =
+            report.phase != .left && (host.isOwn || report.statefile.isLive && report.sees(host))
+        let links = LinkVerdict(of: host, in: report)
+        let isCurrent = report.sees(host) || [.empty, .left, .fenced, .unguarded].contains(host.phase)
         return [
             .init(host.name + (host.name == report.master ? " *" : "")) { $0.strong },
             .init(liveset(host)) { ink in { ink.verdict(host.standing == .member, $0) } },
-            .init(host.phase.rawValue),
+            .init(isCurrent ? host.phase.rawValue : report.phase == .left ? "-" : "silent"),
             .init("\(host.incarnation.number)"),
             .init("\(host.epoch)") { ink in { host.epoch == report.epoch ? $0 : ink.warning($0) } },
             .init(host.isOwn ? "own" : TimeText.span(host.heartbeatAgeMilliseconds)) { ink in
                 { host.isOwn || host.isHeard ? $0 : ink.bad($0) }
             },
             .init(slot(host)) { ink in { host.isStorageLive ? $0 : ink.bad($0) } },
-            .init(isSeen ? host.isStorageLive ? "live" : "lost" : "-") { ink in
+            .init(knowsStorage ? host.isStorageLive ? "live" : "lost" : "-") { ink in
                 { host.isStorageLive ? $0 : ink.bad($0) }
             },
-            .init(isSeen ? host.netOK ? "ok" : "down" : "-") { ink in { host.netOK ? $0 : ink.bad($0) } },
+            .init(isSeen ? links.rawValue : "-") { ink in { links != .down ? $0 : ink.bad($0) } },
             .init(isSeen ? host.hasGuests ? "yes" : "no" : "-"),
         ]
     }

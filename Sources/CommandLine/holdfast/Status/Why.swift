@@ -5,8 +5,7 @@ import PoolModel
 /// `holdfast why`: explains the state of a host or a VM.
 struct Why: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract:
-            "Explain why a host is in or out of the liveset, or why a VM is in its current state.",
+        abstract: "Explain the state of a host or a VM.",
         discussion: """
             EXAMPLE: holdfast why lab1
             EXAMPLE: holdfast why database

@@ -9,7 +9,7 @@ struct WhyHost {
     var labels: [String: String] = [:]
 
     /// The result for `--json`.
-    struct Explanation: Encodable {
+    struct Explanation: Codable {
         let host: HostReport
         let joinObstacle: JoinObstacleReport?
         let shortcomings: [String]
@@ -159,7 +159,7 @@ struct WhyHost {
                     + " \(ago(host.slotAgeMilliseconds)) and was last read as \(host.slotVerdict.rawValue)."
             )
         }
-        if host.phase != .empty {
+        if host.phase != .empty, host.isOwn || report.readsSlot(of: host) {
             lines.append("  It reports: \(host.phase.rawValue), \(saying.joined(separator: ", ")).")
         }
         if host.isOwn, let obstacle = report.joinObstacle { lines.append("  It waits: \(obstacle.sentence)") }
@@ -173,7 +173,7 @@ struct WhyHost {
     private var saying: [String] {
         [
             host.isStorageLive ? "storage live" : "storage lost",
-            host.netOK ? "links ok" : "a link or ping target lost",
+            "links \(LinkVerdict(of: host, in: report).rawValue)",
             host.hears.isEmpty ? "hears nobody" : "hears " + host.hears.joined(separator: " "),
             host.hasGuests
                 ? (report.isUnderXAPI == true ? "guests may run there" : "guests run there")

@@ -3,7 +3,7 @@ import ManagerAPI
 import StorageAccess
 
 /// What `storage check-fencing` has found out about a target.
-struct FencingCheck: Encodable {
+struct FencingCheck: Codable {
     let target: String
     private(set) var canFence = false
     /// What was seen and tried, in order.

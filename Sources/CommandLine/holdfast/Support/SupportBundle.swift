@@ -1,5 +1,6 @@
 import ArgumentParser
 import Config
+import DaemonAPI
 import FoundationEssentials
 import Glibc
 import LinuxPlatform
@@ -40,17 +41,20 @@ struct SupportBundle: ParsableCommand {
     @Option(help: "How many days of the journal to include, 1 to 365.")
     var days = 7
 
+    @Flag(help: "Only save the daemon's flight recording for 'holdfast-sim replay', and print its path.")
+    var flight = false
+
     @OptionGroup var connection: Connection
     @OptionGroup var form: Output
 
-    private struct Outcome: Encodable {
+    struct Outcome: Codable {
         var path: String
         var contents: [String]
     }
 
     func validate() throws {
-        guard output == nil || directory == nil else {
-            throw ValidationError("--output and --directory exclude each other")
+        guard [output != nil, directory != nil, flight].count(where: { $0 }) < 2 else {
+            throw ValidationError("--output, --directory and --flight exclude each other")
         }
         guard (1...365).contains(days) else {
             throw ValidationError("--days \(days) is not between 1 and 365")
@@ -58,6 +62,13 @@ struct SupportBundle: ParsableCommand {
     }
 
     func run() throws {
+        if flight {
+            let saved = try connection.ask(.daemon, FlightSaveCommand())
+            return try form.show(saved) { _ in
+                "\(saved.path): \((saved.byteCount + 1023) / 1024) KiB, reaches"
+                    + " \(TimeText.span(saved.reachMilliseconds)) back"
+            }
+        }
         let time = TimeText.instant(wallMilliseconds: Int64(Date().timeIntervalSince1970 * 1000))
         let name = "holdfast-support-" + time.prefix(19).filter(\.isNumber)
         let path = directory ?? output ?? "\(name).tar.gz"
@@ -146,12 +157,12 @@ struct SupportBundle: ParsableCommand {
         let sockets = ["--run-directory", connection.directory, "--timeout", "\(connection.timeout)"]
         try bundle.command("version.txt", [own, "--version"])
         let reports = [
-            ("status.txt", "status"), ("status.json", "status --json"),
+            ("status.txt", "status --verbose"), ("status.json", "status --json"),
             ("events.txt", "events --last 100000"),
             ("hosts.json", "host list --json"), ("vms.json", "vm list --json"), ("ledger.txt", "vm ledger"),
-            ("pool-status.txt", "pool status"), ("pool.json", "plan --save -"),
+            ("pool-status.txt", "pool status"), ("pool.json", "pool status --save -"),
             ("versions.txt", "pool versions"), ("pool-changes.txt", "pool history"),
-            ("flight-save.txt", "flight save"),
+            ("flight-save.txt", "support-bundle --flight"),
         ]
         for (name, words) in reports {
             try bundle.command(name, [own] + words.split(separator: " ").map(String.init) + sockets)

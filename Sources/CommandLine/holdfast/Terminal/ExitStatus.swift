@@ -37,11 +37,8 @@ enum ExitStatus: Int32, CaseIterable {
         }
     }
 
-    /// The table for help texts.
+    /// The table for the reference, as Markdown.
     static let help =
-        "EXIT STATUS:\n"
-        + allCases.map { status in
-            let number = "\(status.rawValue)"
-            return String(repeating: " ", count: 4 - number.count) + number + "  " + status.meaning
-        }.joined(separator: "\n")
+        "| status | meaning |\n|---|---|\n"
+        + allCases.map { "| \($0.rawValue) | \($0.meaning) |" }.joined(separator: "\n")
 }

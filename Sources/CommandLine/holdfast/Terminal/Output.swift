@@ -1,5 +1,6 @@
 import ArgumentParser
 import Control
+import DaemonAPI
 import FoundationEssentials
 import Glibc
 
@@ -38,6 +39,14 @@ struct Output: ParsableArguments {
     func show(_ value: some Encodable, _ text: (Ink) -> String) throws(CommandFailure) {
         print(json ? try Output.json(value) : text(ink))
     }
+
+    /// Prints a result that is only a sentence.
+    func say(_ message: String) throws(CommandFailure) {
+        try show(Accepted(message: message)) { _ in message }
+    }
+
+    /// Prints a step on the way to the result; JSON leaves it out.
+    func note(_ line: String) { if !json { print(line) } }
 
     /// A value as JSON of several lines with sorted keys, or of one line.
     static func json(_ value: some Encodable, isOneLine: Bool = false) throws(CommandFailure) -> String {

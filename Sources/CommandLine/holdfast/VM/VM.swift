@@ -5,10 +5,21 @@ struct VM: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "vm",
         abstract: "List, protect, start, stop and migrate VMs.",
-        subcommands: [
-            VMList.self, VMProtect.self, VMRelease.self, VMAdmit.self, VMSet.self, VMRegister.self,
-            VMStart.self, VMStop.self, VMMove.self, VMRemove.self, VMTestFailover.self,
-            VMLedger.self, VMDefinition.self, VMEdit.self, VMRedefine.self, VMRename.self,
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Daily",
+                subcommands: [
+                    VMList.self, VMProtect.self, VMRelease.self, VMSet.self, VMStart.self, VMStop.self,
+                    VMMove.self,
+                ]
+            ),
+            CommandGroup(
+                name: "Occasional",
+                subcommands: [
+                    VMTestFailover.self, VMLedger.self, VMRegister.self, VMEdit.self, VMRename.self,
+                    VMRemove.self, VMAdmit.self,
+                ]
+            ),
         ]
     )
 }

@@ -3,55 +3,6 @@ import FoundationEssentials
 import ManagerAPI
 import PoolModel
 
-/// `holdfast vm definition`.
-struct VMDefinition: ParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "definition",
-        abstract: "Print the definition of a VM of the process driver.",
-        discussion: """
-            EXAMPLE: holdfast vm definition database >database.json
-            """
-    )
-
-    @Argument(help: "The VM.")
-    var name: String
-
-    @OptionGroup var connection: Connection
-
-    func run() throws {
-        print(try connection.ask(.manager, VMDefinitionCommand(vm: name)).text, terminator: "")
-    }
-}
-
-/// `holdfast vm redefine`.
-struct VMRedefine: VMRequest {
-    static let configuration = CommandConfiguration(
-        commandName: "redefine",
-        abstract: "Replace the definition of a VM of the process driver, from its next start.",
-        discussion: """
-            Change a libvirt VM with 'virsh' or any other tool, on its home.
-
-            EXAMPLE: holdfast vm redefine database database.json
-            """
-    )
-
-    @Argument(help: "The VM.")
-    var name: String
-
-    @Argument(help: "The new definition; '-' for standard input.", completion: .file())
-    var file: String
-
-    @OptionGroup var asker: Operator
-    @OptionGroup var waiting: Waiting
-    @OptionGroup var connection: Connection
-    @OptionGroup var output: Output
-
-    func run() throws {
-        try redefine(name, NewDefinition(text: TextFile.read(file), basedOn: nil), by: asker)
-        try showObstacles(of: name)
-    }
-}
-
 /// `holdfast vm edit`.
 struct VMEdit: VMRequest {
     static let configuration = CommandConfiguration(
@@ -59,10 +10,19 @@ struct VMEdit: VMRequest {
         abstract: "Edit the definition of a VM of the process driver, from its next start.",
         discussion: """
             The editor is VISUAL, EDITOR or 'editor'. If the pool refuses the result, your text is kept in a file.
+            Change a libvirt VM with 'virsh' or any other tool, on its home.
 
             EXAMPLE: holdfast vm edit database
+            EXAMPLE: holdfast vm edit database --print >database.json
+            EXAMPLE: holdfast vm edit database --file database.json
             """
     )
+
+    @Flag(name: .customLong("print"), help: "Only print the definition.")
+    var prints = false
+
+    @Option(help: "Take the new definition from this file; '-' for standard input.", completion: .file())
+    var file: String?
 
     @Argument(help: "The VM.")
     var name: String
@@ -72,8 +32,19 @@ struct VMEdit: VMRequest {
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
+    func validate() throws {
+        guard !prints || file == nil && !output.json else {
+            throw ValidationError("--print goes with neither --file nor --json")
+        }
+    }
+
     func run() throws {
+        if let path = self.file {
+            try redefine(name, NewDefinition(text: TextFile.read(path), basedOn: nil), by: asker)
+            return try showObstacles(of: name)
+        }
         let former = try connection.ask(.manager, VMDefinitionCommand(vm: name))
+        guard !prints else { return print(former.text, terminator: "") }
         let file = FileManager.default.temporaryDirectory.path + "/holdfast-\(UUID().uuidString).json"
         try TextFile.write(former.text, to: file)
         do throws(CommandFailure) {
@@ -81,7 +52,7 @@ struct VMEdit: VMRequest {
             try TextFile.edit(file)
             let text = try TextFile.read(file)
             if text == before {
-                print("nothing was changed")
+                try output.say("nothing was changed")
             } else {
                 try redefine(name, NewDefinition(text: text, basedOn: former.basedOn), by: asker)
             }

@@ -39,7 +39,7 @@ struct VMTestFailover: ParsableCommand {
             }
             outcomes[host] = outcome
         }
-        try output.show(["hosts": outcomes]) { ink in
+        try output.show(CommandAnswers.Trials(hosts: outcomes)) { ink in
             var table = TextTable(["HOST", "RESULT", "NOTE"])
             for (host, outcome) in outcomes.sorted(by: { $0.key < $1.key }) {
                 let isProved = outcome.result == .proved

@@ -10,11 +10,12 @@ struct Feed: ParsableCommand {
         discussion: """
             Each line is an object with one key, and replaces the earlier line with that key. The feed \
             'status' prints the key status twice a second. The feed 'pool' prints manager, vms, promise, hosts, \
-            events and incident whenever they change. There are two feeds so that a slow manager cannot delay \
+            events, incident and overview when they change. There are two, so that a slow manager cannot delay \
             the status. The format belongs to the page and may change with it.
 
             EXAMPLE: holdfast feed status
-            """
+            """,
+        shouldDisplay: false
     )
 
     enum Kind: String, ExpressibleByArgument, CaseIterable {
@@ -82,10 +83,16 @@ struct Feed: ParsableCommand {
             }
             (sent, manager) = (picture, line)
         }
+        let daemon = connection.client(of: .daemon)
+        var overview: Overview?
         repeat {
+            watch.refreshManager()
             watch.refreshLists(changed: sendNews)
             watch.refreshEvents()
             sendNews(watch.picture)
+            let present = (try? daemon.call(StatusCommand())).map { Overview($0, watch.picture) }
+            if present != overview { send("overview", present) }
+            overview = present
         } while pause(milliseconds: 1000)
     }
 

@@ -11,6 +11,7 @@ struct FullScreen {
     let ink: Ink
     /// Seconds between refreshes.
     let interval: Double
+    let isVerbose: Bool
 
     static var isPossible: Bool {
         isatty(STDOUT_FILENO) == 1 && ProcessInfo.processInfo.environment["TERM"] != "dumb"
@@ -29,7 +30,8 @@ struct FullScreen {
             let answer: Result<StatusReport, CommandFailure>
             do throws(CommandFailure) {
                 let report = try daemon.ask(.daemon, StatusCommand())
-                if report.isUnderXAPI != true { watch.refreshLists() }
+                if report.isUnderXAPI != true { watch.refreshManager() }
+                watch.refreshLists()
                 watch.refreshEvents()
                 answer = .success(report)
             } catch {
@@ -59,6 +61,9 @@ struct FullScreen {
         switch answer {
         case .success(let report):
             let text = WatchText(report: report, pool: pool, ink: ink, width: columns)
+            guard isVerbose else {
+                return (ink.strong("Holdfast on \(report.host)"), text.first.lines, columns)
+            }
             return (text.title, text.lines, columns)
         case .failure(let failure):
             return (

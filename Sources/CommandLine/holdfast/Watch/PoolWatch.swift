@@ -24,12 +24,18 @@ struct PoolPicture {
     var managerFaults: [String] = []
     /// False if the parts below are stale.
     var managerAnswers = true
+    /// How many VMs are not protected, as a sentence.
+    var unprotected: String?
     var vms: VMListReport?
     var hosts: HostListReport?
     var promise: PromiseCommand.Reply?
     var ledger: LedgerReport?
     /// Oldest first.
     var events: [EventReport] = []
+    /// The newest loss of each host that this run of the daemon saw.
+    var losses: [LossReport] = []
+
+    func summary(of host: String) -> HostSummary? { hosts?.hosts.first { $0.name == host } }
 
     var incident: WatchedIncident? { WatchedIncident(events: events, ledger: ledger) }
 }
@@ -42,57 +48,64 @@ struct PoolWatch {
     private static let eventLimit = 1000
 
     private(set) var picture = PoolPicture()
+    private let daemon: AdminClient
     private let manager: AdminClient
+    private let lists: AdminClient
     private var daemonEvents: EventStream
     private var managerEvents: EventStream
     private var lastStatus: ManagerStatusReport?
     private var changedAt = MonotonicInstant.distantPast
     private var listedAt = MonotonicInstant.distantPast
 
-    init(_ connection: Connection) {
-        manager = connection.client(of: .manager)
+    /// `slow` has a longer timeout, for the lists of a large pool.
+    init(_ connection: Connection, listsOver slow: Connection? = nil) {
+        (daemon, manager) = (connection.client(of: .daemon), connection.client(of: .manager))
+        lists = slow?.client(of: .manager) ?? manager
         daemonEvents = EventStream(of: .daemon, connection, from: 0)
         managerEvents = EventStream(of: .manager, connection, from: 0)
     }
 
-    /// Asks the manager.
+    /// Asks the manager how it is.
+    mutating func refreshManager() {
+        let status = try? manager.call(ManagerStatusCommand())
+        (picture.managerAnswers, picture.unprotected) = (status != nil, status?.unprotected)
+        picture.managerFaults = status.map { $0.faults ?? [] } ?? [Self.managerIsSilent]
+        if status?.record != lastStatus?.record || status?.epoch != lastStatus?.epoch {
+            changedAt = BootClock().now()
+        }
+        lastStatus = status
+    }
+
+    /// Asks for the lists, if the manager has answered `refreshManager`.
     ///
     /// `changed` is called after each list, so that the first can be shown at once.
     mutating func refreshLists(changed: (PoolPicture) -> Void = { _ in }) {
-        do throws(CommandFailure) {
-            let status = try manager.ask(.manager, ManagerStatusCommand())
-            (picture.managerAnswers, picture.managerFaults) = (true, status.faults ?? [])
-            guard isTimeForLists(status) else { return }
-            picture.vms = try manager.ask(.manager, VMListCommand())
-            changed(picture)
-            // These two are refused for a moment after the manager's start.
-            picture.promise = try? manager.call(PromiseCommand())
-            picture.hosts = try? manager.call(HostListCommand())
-            // The ages change with each call, and nobody here shows them.
-            for row in picture.hosts?.hosts.indices ?? 0..<0 {
-                picture.hosts?.hosts[row].reportAgeMilliseconds = nil
-            }
-            changed(picture)
-            picture.ledger = try manager.ask(.manager, LedgerCommand())
-        } catch {
-            (picture.managerAnswers, picture.managerFaults) = (false, [Self.managerIsSilent])
-            lastStatus = nil
+        guard lastStatus != nil, isTimeForLists() else { return }
+        // Each is refused for a moment after the manager's start, and is unknown then.
+        picture.vms = try? lists.call(VMListCommand())
+        changed(picture)
+        picture.promise = try? lists.call(PromiseCommand())
+        picture.hosts = try? lists.call(HostListCommand())
+        // The ages change with each call, and nobody here shows them.
+        for row in picture.hosts?.hosts.indices ?? 0..<0 {
+            picture.hosts?.hosts[row].reportAgeMilliseconds = nil
         }
+        changed(picture)
+        picture.ledger = try? lists.call(LedgerCommand())
     }
 
     mutating func refreshEvents() {
         let news = daemonEvents.takeIfThere() + (picture.managerAnswers ? managerEvents.takeIfThere() : [])
         _ = (daemonEvents.takeRemarks(), managerEvents.takeRemarks())
         guard !news.isEmpty else { return }
+        picture.losses = (try? daemon.call(LivesetCommand()))?.losses ?? []
         let all = (picture.events + news).sorted { $0.atNanoseconds < $1.atNanoseconds }
         picture.events = Array(all.suffix(Self.eventLimit))
     }
 
     /// The plan and the hosts' reports follow a new record a little later, and some changes make no record.
-    private mutating func isTimeForLists(_ status: ManagerStatusReport) -> Bool {
+    private mutating func isTimeForLists() -> Bool {
         let now = BootClock().now()
-        if status.record != lastStatus?.record || status.epoch != lastStatus?.epoch { changedAt = now }
-        lastStatus = status
         guard now < changedAt + .seconds(3) || now >= listedAt + .seconds(5) else { return false }
         listedAt = now
         return true

@@ -1,7 +1,7 @@
 import DaemonAPI
 import ManagerAPI
 
-/// The lines of `status --watch`.
+/// The lines of `status --watch --verbose`.
 ///
 /// Columns have fixed widths, and a healthy age is shown as a word. Nothing moves while all is well.
 struct WatchText {
@@ -17,13 +17,17 @@ struct WatchText {
     var title: String {
         let master = report.master.map { "master \($0)" } ?? "no master"
         let state =
-            report.isOutsideOfThePool
-            ? "no view adopted" : "\(report.poolState.rawValue), view \(report.epoch)"
+            report.isHAOff
+            ? "disabled"
+            : report.epoch == 0
+                ? "no view adopted" : "\(report.poolState.rawValue), view \(report.epoch)"
         return "\(ink.strong("Holdfast on \(report.host)")) · \(state) · \(master)"
     }
 
     var lines: [String] {
-        Array([verdict, summary, hosts, incident, warnings].filter { !$0.isEmpty }.joined(separator: [""]))
+        Array(
+            [first.verdict, summary, hosts, incident, warnings].filter { !$0.isEmpty }.joined(separator: [""])
+        )
     }
 
     /// A sentence that wraps beside its label.
@@ -34,29 +38,9 @@ struct WatchText {
         }
     }
 
-    private var verdict: [String] {
-        if report.warnings.contains(where: { $0.code == RehearsalReport.warningCode }) {
-            return [ink.warning("Rehearsal: nothing is armed, and no VM is protected")]
-                + item("!", "'holdfast pool rehearsal' shows the verdict so far")
-        }
-        var report = report
-        if report.phase == .member, report.isUnderXAPI != true { report.managerFaults = pool.managerFaults }
-        var missing = Protection(of: report).shortcomings
-        missing += report.hosts.filter { $0.isHeard && isLate($0) }.map {
-            "the heartbeat of \($0.name) is late"
-        }
-        if pool.promise?.isOvercommitted == true { missing.append("the pool is over-committed") }
-        let down = (pool.vms?.vms ?? []).count {
-            $0.haRestartPriority == "restart" && Self.needsAttention($0)
-        }
-        if down > 0 { missing.append("protected VMs that are not known to run: \(down)") }
-        guard !missing.isEmpty else {
-            return [
-                ink.good("Protected: nothing is missing")
-                    + (pool.vms.map { "; \($0.unprotectedWords)" } ?? "")
-            ]
-        }
-        return [ink.bad("Protection is reduced")] + missing.flatMap { item("!", $0) }
+    /// What is shown without `--verbose`.
+    var first: OverviewText {
+        OverviewText(overview: Overview(report, pool), report: report, ink: ink, width: width)
     }
 
     private var warnings: [String] {
@@ -116,12 +100,6 @@ struct WatchText {
 
     // MARK: Hosts
 
-    /// Two heartbeats in a row are missing.
-    private func isLate(_ host: HostReport) -> Bool {
-        !host.isOwn && host.standing == .member
-            && host.heartbeatAgeMilliseconds ?? .max > 2 * report.timing.heartbeatIntervalMilliseconds
-    }
-
     private var hosts: [String] {
         let nameWidth = min(report.hosts.map(\.name.count).reduce(4, max), 36) + 2
         func cell(_ text: String, _ width: Int) -> String { ScreenLine.pad(text, to: width) }
@@ -143,7 +121,7 @@ struct WatchText {
                 }
                 return ink.strong(cell(ScreenLine.cut(host.name, to: nameWidth - 2), nameWidth))
                     + (isAway ? ink.warning(cell(state, 13)) : ink.verdict(isWell, cell(state, 13)))
-                    + sign(host.isOwn || host.isHeard && !isLate(host), host.heartbeatAgeMilliseconds)
+                    + sign(host.isOwn || host.isHeard && !report.isLate(host), host.heartbeatAgeMilliseconds)
                     + sign(host.isStorageLive, slotAge)
                     + cell(summary.map { "\($0.vmCount)" } ?? "-", 5) + hearing(of: host)
             }

@@ -39,12 +39,7 @@ struct WatchdogInfo: ParsableCommand {
     @OptionGroup var output: Output
 
     func run() throws {
-        let settings: DaemonSettings
-        do {
-            settings = try DaemonSettings(contentsOf: config ?? DaemonSettings.defaultFile)
-        } catch {
-            throw CommandFailure(.badData, "\(error)")
-        }
+        let settings = try DaemonSettings.read(config)
         let path = device ?? settings.fencing.watchdog
         guard FileManager.default.fileExists(atPath: path) else {
             throw CommandFailure(
@@ -59,7 +54,7 @@ struct WatchdogInfo: ParsableCommand {
 }
 
 /// What is known of a watchdog without opening it.
-struct WatchdogInfoReport: Encodable {
+struct WatchdogInfoReport: Codable {
     var path: String
     var identity: String?
     var module: String?

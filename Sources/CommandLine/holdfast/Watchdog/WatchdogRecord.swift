@@ -4,7 +4,7 @@ import LinuxPlatform
 /// Records how long the host survived without feeding its watchdog.
 ///
 /// `watchdog test` syncs the record repeatedly until the reset.
-struct WatchdogRecord: Encodable {
+struct WatchdogRecord: Codable {
     /// The boot in which it was tested.
     var boot: String
     /// The driver.

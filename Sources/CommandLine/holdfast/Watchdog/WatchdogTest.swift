@@ -33,12 +33,7 @@ struct WatchdogTest: ParsableCommand {
     @OptionGroup var connection: Connection
 
     func run() throws {
-        let settings: DaemonSettings
-        do {
-            settings = try DaemonSettings(contentsOf: config ?? DaemonSettings.defaultFile)
-        } catch {
-            throw CommandFailure(.badData, "\(error)")
-        }
+        let settings = try DaemonSettings.read(config)
         if let objection = WatchdogTest.objection(to: try connection.ask(.daemon, StatusCommand())) {
             throw CommandFailure(.refused, objection)
         }

@@ -97,7 +97,8 @@ struct XAPIWake: ParsableCommand {
             pool.ha_prevent_restarts_for.
 
             EXAMPLE: holdfast xapi wake
-            """
+            """,
+        shouldDisplay: false
     )
 
     @Flag(help: "Wake this host's own XAPI, which is a supporter, so that it notices a lost coordinator.")

@@ -23,7 +23,7 @@ struct XAPIPlan: ParsableCommand {
     )
     var failures: UInt8?
 
-    @Option(help: ArgumentHelp("Also save the pool for 'holdfast plan --from'.", valueName: "file"))
+    @Option(help: ArgumentHelp("Also save the pool for 'holdfast pool status --from'.", valueName: "file"))
     var save: String?
 
     @OptionGroup var output: Output
@@ -42,7 +42,7 @@ struct XAPIPlan: ParsableCommand {
         let note =
             answer.notAgile.isEmpty
             ? "" : "\nXAPI itself reports 0 tolerated failures while any protected VM is not agile."
-        try output.show(answer) { PlanText(answer: answer, failed: [], explains: true, ink: $0).text + note }
+        try output.show(answer) { PlanText(answer: answer, failed: [], ink: $0).text + note }
         guard answer.planExists, answer.notAgile.isEmpty else { throw ExitCode(ExitStatus.reduced.rawValue) }
     }
 }

@@ -9,7 +9,8 @@ struct XAPISend: ParsableCommand {
         commandName: "send",
         abstract: "Give XAPI the messages that wait on this host.",
         discussion:
-            "The daemon runs this until XAPI has taken them.\n\nEXAMPLE: holdfast xapi send"
+            "The daemon runs this until XAPI has taken them.\n\nEXAMPLE: holdfast xapi send",
+        shouldDisplay: false
     )
 
     func run() throws { try XAPIClient(timeout: .seconds(5)).sendMessages() }

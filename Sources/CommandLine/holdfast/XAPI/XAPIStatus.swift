@@ -6,7 +6,7 @@ import LinuxPlatform
 import PoolModel
 
 /// What XAPI and Holdfast each believe about HA on this host.
-struct XAPIStanding: Encodable {
+struct XAPIStanding: Codable {
     /// The cluster stack that XAPI's configuration files select.
     var nextStack = "xhad"
     /// The cluster stack of the pool while HA is on.
@@ -104,7 +104,7 @@ struct XAPIStatus: ParsableCommand {
 
     @OptionGroup var output: Output
 
-    private struct Report: Encodable {
+    struct Report: Codable {
         let standing: XAPIStanding
         let problems: [String]
     }

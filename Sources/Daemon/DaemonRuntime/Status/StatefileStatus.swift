@@ -57,9 +57,9 @@ extension StatefileProgress.Activity {
         switch self {
         case .idle: nil
         case .opening: "in opening the statefile"
-        case .writingSlot: "in the write of its slot"
+        case .writingSlot: "in the write of this host's state"
         case .writingBallot: "in the write of a ballot record"
-        case .readingSlots: "in the read of the slots"
+        case .readingSlots: "in the read of the hosts' states"
         case .readingBallots: "in the read of the ballot records"
         }
     }

@@ -49,7 +49,7 @@ enum SafetyWarnings {
             warn(
                 "no-guest-cgroup",
                 "fencing.guest-cgroup is not set: a host that fences itself cannot prove that its guests have"
-                    + " stopped, so the others wait for its certificate by lease (D) instead of its tombstone"
+                    + " stopped, so its VMs restart as late as after a power loss"
             )
         }
         if settings.heartbeat.networks.count == 1 {
@@ -63,7 +63,7 @@ enum SafetyWarnings {
             warn(
                 "no-link-evidence",
                 "no network has interfaces or a ping target: a broken cable here cannot be distinguished from"
-                    + " one at a peer (netOK)"
+                    + " one at a peer"
             )
         }
         return list

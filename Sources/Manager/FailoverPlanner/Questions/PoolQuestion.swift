@@ -1,7 +1,7 @@
 package import ManagerAPI
 import PoolModel
 
-/// Runs the production planner on a saved pool, for `holdfast plan`.
+/// Runs the production planner on a saved pool, for `holdfast pool status --from`.
 package struct PoolQuestion {
     /// The pool as it was saved.
     private let before: PlannedPool

@@ -28,7 +28,7 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
         /// Nil from a manager of an earlier version.
         package var kind: Kind?
 
-        package enum Kind: String, Codable, Sendable {
+        package enum Kind: String, Codable, Sendable, CaseIterable {
             /// One host could not start the VM.
             case obstacle
             /// The VM is not started without the operator.

@@ -37,7 +37,7 @@ package struct FenceVerifyCommand: AdminCommand, Equatable {
 package struct FenceListReport: Codable, Sendable, Equatable {
     /// The agents of one host that must all confirm *off*.
     package struct Level: Codable, Sendable, Equatable {
-        package enum State: String, Codable, Sendable {
+        package enum State: String, Codable, Sendable, CaseIterable {
             case untested, working, failing
             /// They said *off* for a host that ran, and are not used.
             case distrusted

@@ -1,7 +1,7 @@
 package import DaemonAPI
 
 /// The kind of event in a line of the restart ledger.
-package enum LedgerKind: String, Codable, Sendable {
+package enum LedgerKind: String, Codable, Sendable, CaseIterable {
     /// A host was ordered to start the VM.
     case ordered
     /// Its host reported it running, which completes a restart.

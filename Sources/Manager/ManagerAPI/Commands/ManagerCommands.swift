@@ -5,7 +5,7 @@ package import DaemonAPI
 /// The outcome of an operator's request so far.
 package struct RequestStatus: Codable, Sendable, Equatable {
     /// The current state.
-    package enum State: String, Codable, Sendable {
+    package enum State: String, Codable, Sendable, CaseIterable {
         /// The master has accepted it and stored that in the pool record, or no host is awaited any more.
         case accepted
         /// It waits for an answer; ask again with `vm-request`.

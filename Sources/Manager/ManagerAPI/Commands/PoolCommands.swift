@@ -157,7 +157,7 @@ package struct HostEvacuationCommand: AdminCommand {
 
 /// How many host failures the pool can tolerate.
 package struct PoolPlanReport: Codable, Sendable, Equatable {
-    /// The pool as the planner sees it; `plan --from` reads it.
+    /// The pool as the planner sees it; `pool status --from` reads it.
     package var pool = SavedPool(hosts: [], vms: [])
     /// What the planner says of it.
     package var answer = PoolAnswer()

@@ -21,7 +21,7 @@ package protocol FailoverTester: AnyObject {
 }
 
 package struct TrialOutcome: Codable, Hashable, Sendable {
-    package enum Result: String, Codable, Sendable {
+    package enum Result: String, Codable, Sendable, CaseIterable {
         case proved, failed
         case notTried = "not-tried"
     }

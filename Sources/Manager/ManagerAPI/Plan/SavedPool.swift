@@ -1,4 +1,4 @@
-/// The hosts and VMs of a pool, in the file format of `holdfast plan`.
+/// The hosts and VMs of a pool, in the file format of `holdfast pool status --from`.
 ///
 /// Memory is in bytes. By default a host is enabled and live, and a VM is agile and unprotected. Unknown
 /// fields are ignored.

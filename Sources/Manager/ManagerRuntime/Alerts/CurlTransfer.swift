@@ -48,6 +48,13 @@ struct CurlTransfer {
             throw DeliveryError("curl cannot be started: \(error)")
         }
         let lines = run.output.split(whereSeparator: \.isNewline)
+        // CURLE_USE_SSL_FAILED.
+        if run.ending == .exited(status: 64), receiver.requiresTLS {
+            throw DeliveryError(
+                "the mail server does not offer STARTTLS, so nothing was sent; turn it on there, or allow plain mail"
+                    + " with 'holdfast pool set alerts.receivers.\(receiver.name).require-tls=false'"
+            )
+        }
         guard run.ending == .exited(status: 0) else {
             let said = lines.first { $0.hasPrefix("curl: ") }.map { String($0.prefix(300)) }
             throw DeliveryError(said ?? "curl did not finish within \(CurlTransfer.limitSeconds) s")

@@ -36,7 +36,7 @@ package enum JoinSentence {
         case .waitingForHosts:
             "The host waits for the pool to be enabled. Every configured host must join first; missing: \(names)."
         case .notCertified:
-            "The host cannot form the liveset: these members of the last view are not certified dead:"
+            "The host cannot form the liveset: these former members are not certified dead:"
                 + " \(names);"
                 + " start them, or confirm that they are off with 'holdfast host confirm-dead NAME'."
         case .heldOut:
@@ -50,7 +50,7 @@ package enum JoinSentence {
                 + " the version of the other hosts ('holdfast --version')."
         case .earlierLife:
             "The host waits before it joins: an earlier life of it may still run VMs, or another host may have its"
-                + " name [INC-2]. That takes the pool's D, plus timing.majority-lease while most hosts are silent."
+                + " name [INC-2]. That takes a failover's time, plus timing.majority-lease while most hosts are silent."
                 + " If it takes longer, and you know that no such host runs,"
                 + " run 'holdfast host confirm-dead' with this host's own name, on this host."
         case .otherLife:

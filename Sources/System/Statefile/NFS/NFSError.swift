@@ -86,6 +86,10 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
         case .timedOut(let place, let step, let span):
             "statefile \(place): \(step): no answer within \(span)" + NFSError.fate(step)
                 + "; check the cable and switch to \(place.server), and that its NFS server runs"
+        // With these words, libnfs reports every request that the server's RPC layer denies.
+        case .disconnected(let place, let step, let words) where words.contains("not accepted by the server"):
+            "statefile \(place): \(step): the server rejects this host's credentials; the export probably demands "
+                + "Kerberos, which nfs:// does not offer; export the folder with 'sec=sys'"
         case .disconnected(let place, let step, let words):
             "statefile \(place): \(step): the connection failed (\(words))" + NFSError.fate(step)
                 + "; check that the NFS server runs and that no firewall blocks it"

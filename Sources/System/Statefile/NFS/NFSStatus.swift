@@ -68,7 +68,7 @@ package struct NFSStatus: BitwiseCopyable, Hashable, Sendable, CustomStringConve
         switch self {
         case .notOwner, .noPermission:
             "this host has no permission: give the folder to the uid and gid of the URL, or export it with "
-                + "'no_root_squash'"
+                + "'no_root_squash'; an export that demands Kerberos also needs 'sec=sys'"
         case .readOnly: "the export is read-only for this host: export it 'rw'"
         case .noSpace: "the server's disk is full: make room on it"
         case .quota: "the quota of the folder's owner is used up: raise it"

@@ -77,6 +77,8 @@ struct RPCConnection: ~Copyable {
     /// The library's last error message.
     borrowing func lastWords() -> String {
         guard let text = unsafe rpc_get_error(context), unsafe text.pointee != 0 else {
+            // A request that the server denies has its reason only in the callback.
+            for call in calls { if case .broken(let words) = call.end { return words } }
             return "no reason given"
         }
         return unsafe String(cString: text)

@@ -3,28 +3,10 @@ import FailoverPlanner
 import FoundationEssentials
 import ManagerAPI
 
-/// `holdfast plan`: how many host failures the pool can tolerate, and what limits that number.
-struct Plan: ParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "plan",
-        abstract: "Show how many host failures a pool can tolerate, what limits that, and what would help.",
-        discussion: """
-            This command analyses a saved pool and needs neither root nor a daemon. A pool tolerates n \
-            failures if any n hosts can fail one after the other, in any order, and every protected VM can be \
-            placed each time. Restarted VMs are not moved again to make room.
-
-            VMs that are bound to one host are listed separately and do not affect the result for the others.
-
-            --save asks this host's manager for the running pool and writes it to a file.
-
-            EXAMPLE: holdfast plan --save pool.json
-            EXAMPLE: holdfast plan --from pool.json --failures 1 --explain
-            EXAMPLE: holdfast plan --from pool.json --fail lab1,lab2 --json
-            """
-    )
-
+/// The options of `pool status` that ask about another situation than the present one.
+struct PlanOptions: ParsableArguments {
     @Option(
-        help: ArgumentHelp("The saved pool; - for standard input.", valueName: "file"),
+        help: ArgumentHelp("Ask about a saved pool, without root; - for standard input.", valueName: "file"),
         completion: .file()
     )
     var from: String?
@@ -33,48 +15,37 @@ struct Plan: ParsableCommand {
     var save: String?
 
     @Option(help: ArgumentHelp("How many failures the pool must tolerate.", valueName: "n"))
-    var failures = 0
+    var failures: Int?
 
     @Option(
         help: ArgumentHelp("Comma-separated hosts or racks that count as already failed.", valueName: "hosts")
     )
     var fail: String?
 
-    @Flag(help: "Show why the pool cannot tolerate one more failure, and what would help.")
-    var explain = false
-
-    @Flag(help: "Exit with 3 when there is no plan for the failures asked about.")
-    var check = false
-
-    @OptionGroup var connection: Connection
-    @OptionGroup var output: Output
+    var isGiven: Bool { from != nil || save != nil || failures != nil || fail != nil }
 
     func validate() throws {
-        guard (from == nil) != (save == nil) else {
-            throw ValidationError("give either --from FILE, to ask about a saved pool, or --save FILE")
+        guard from == nil || save == nil else {
+            throw ValidationError("--from and --save exclude each other")
         }
-        guard (0...64).contains(failures) else {
+        if let failures, !(0...64).contains(failures) {
             throw ValidationError("--failures \(failures): a pool has at most 64 hosts, so 0 to 64")
         }
     }
 
-    func run() throws {
-        if let save {
-            let pool = try connection.ask(.manager, PoolPlanCommand()).pool
-            return try TextFile.write(try Output.json(pool), to: save)
-        }
-        let from = from ?? "-"
-        let pool = try SavedPoolFile.read(from)
+    func run(_ connection: Connection, _ output: Output) throws {
+        let pool = try from.map(SavedPoolFile.read) ?? connection.ask(.manager, PoolPlanCommand()).pool
+        if let save { return try TextFile.write(try Output.json(pool), to: save) }
         let names = (fail ?? "").split(separator: ",").map { $0.trimmed }.filter { !$0.isEmpty }
         let answer: PoolAnswer
         do throws(SavedPoolError) {
-            answer = try PoolQuestion(pool, failing: names).answer(failures: failures)
+            answer = try PoolQuestion(pool, failing: names).answer(failures: failures ?? 0)
         } catch {
             let status = if case .noSuchHost = error { ExitStatus.missing } else { ExitStatus.badData }
-            throw CommandFailure(status, "\(from): \(error)")
+            throw CommandFailure(status, "\(from ?? "this pool"): \(error)")
         }
-        try output.show(answer) { PlanText(answer: answer, failed: names, explains: explain, ink: $0).text }
-        if check, !answer.planExists { throw ExitCode(ExitStatus.reduced.rawValue) }
+        try output.show(answer) { PlanText(answer: answer, failed: names, ink: $0).text }
+        if !answer.planExists { throw ExitCode(ExitStatus.reduced.rawValue) }
     }
 }
 

@@ -1,0 +1,75 @@
+import DaemonAPI
+import FailoverPlanner
+import ManagerAPI
+
+/// What each command prints with `--json`.
+///
+/// A unit test checks that no command is missing, and an integration case that real answers fit.
+enum CommandAnswers {
+    struct Tokens: Codable { var tokens: [PoolTokens.List.Entry] }
+    struct Receivers: Codable { var receivers: [ReceiverReport] }
+    struct Differences: Codable { var differences: [SettingDifference] }
+    struct Trials: Codable { var hosts: [String: TrialOutcome] }
+
+    /// By the command's words: the types of its documents, which depend on its options.
+    static var all: [String: [any Decodable.Type]] {
+        var all: [String: [any Decodable.Type]] = [:]
+        func add(_ type: any Decodable.Type, _ commands: String) {
+            for command in commands.split(separator: ", ") { all[String(command), default: []].append(type) }
+        }
+        add(Status.Answer.self, "status")
+        add(Status.Silence.self, "status")
+        add(EventReport.self, "events")
+        add(WhyHost.Explanation.self, "why")
+        add(VMWhyReport.self, "why")
+        add(VMListReport.self, "vm list")
+        add(LedgerReport.self, "vm ledger")
+        add(ProtectionOutcome.self, "vm protect, vm release")
+        add(Trials.self, "vm test-failover")
+        add(RequestStatus.self, "vm set, vm register, vm start, vm stop, vm migrate, vm remove, vm edit")
+        add(RequestStatus.self, "vm rename, rule add, rule remove, host set, host maintenance")
+        add(RequestStatus.self, "host confirm-off, fence verify, pool set, pool shutdown, pool import")
+        add(RuleListReport.self, "rule list")
+        add(HostListReport.self, "host list")
+        add(HostLossReport.self, "host what-if")
+        add(EvacuationReport.self, "host maintenance, host evacuate, host leave")
+        add(Accepted.self, "host fence, host leave, host evacuate, host confirm-dead, host confirm-off")
+        add(Accepted.self, "host clear-hold-out, host emergency-ha-disable, pool ha-disable, vm edit")
+        add(Accepted.self, "pool set-master, pool force-form, pool rehearsal")
+        add(FenceListReport.self, "fence list, fence test, fence verify")
+        add(NewToken.Shown.self, "pool create, pool tokens new")
+        add(PoolJoin.Outcome.self, "pool join")
+        add(Tokens.self, "pool tokens list")
+        add(
+            PoolChanging.Outcome.self,
+            "pool set, pool import, pool remove, pool tokens revoke, pool key rotate"
+        )
+        add(PoolChanging.Outcome.self, "pool network add, pool network drop, pool network address")
+        add(Differences.self, "pool set")
+        add(PoolGet.Shown.self, "pool get")
+        add(PoolHistory.Shown.self, "pool history")
+        add(PoolVersions.Shown.self, "pool versions")
+        add(PoolPlanReport.self, "pool status")
+        add(PoolAnswer.self, "pool status, xapi plan")
+        add(AuditReport.self, "pool check")
+        add(Rebalancing.self, "pool rebalance")
+        add(PoolRecover.Outcome.self, "pool recover")
+        add(PoolRehearsal.Outcome.self, "pool rehearsal")
+        add(PoolEnable.Outcome.self, "pool ha-enable")
+        add(RehearsalReport.self, "pool ha-enable")
+        add(StatefileContents.self, "statefile dump")
+        add(CheckStatefile.Result.self, "statefile check")
+        add(MoveStatefile.Outcome.self, "statefile move")
+        add([TimingTable].self, "timing")
+        add(RecoveryOutlook.self, "timing")
+        add(WatchdogInfoReport.self, "watchdog info")
+        add(XAPIStatus.Report.self, "xapi status")
+        add(SupportBundle.Outcome.self, "support-bundle")
+        add(FlightSaved.self, "support-bundle")
+        add(Drill.Outcome.self, "drill")
+        add(FencingCheck.self, "storage check-fencing")
+        add(AlertsReport.self, "alerts status")
+        add(Receivers.self, "alerts test")
+        return all
+    }
+}

@@ -1,0 +1,82 @@
+import ArgumentParser
+import LinuxPlatform
+import ManagerAPI
+
+/// `holdfast reference`.
+struct Reference: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Print every setting, command and exit status as Markdown.",
+        discussion: """
+            The command needs neither root nor a pool. The documentation site is built from its output.
+
+            EXAMPLE: holdfast reference | less
+            EXAMPLE: holdfast reference --schemas schemas
+            """
+    )
+
+    @Option(
+        help: ArgumentHelp(
+            "Instead, write the JSON Schema of each command's answer there.",
+            valueName: "dir"
+        ),
+        completion: .directory
+    )
+    var schemas: String?
+
+    func run() throws {
+        guard let schemas else { return print(Self.page) }
+        do throws(SystemError) { try Folder.make(schemas) } catch {
+            throw CommandFailure(.notWritten, "\(error)")
+        }
+        for (words, answers) in CommandAnswers.all {
+            let text = try Output.json(JSONSchema(title: "holdfast \(words) --json", answers: answers))
+            let file = "\(schemas)/\(words.replacing(" ", with: "-")).schema.json"
+            try TextFile.write(whole: text + "\n", to: file, permissions: 0o644)
+        }
+    }
+
+    /// The commands that the help shows, each with its words: `host list`.
+    static func commands(below parent: any ParsableCommand.Type = Holdfast.self, _ words: [String] = [])
+        -> [(words: String, type: any ParsableCommand.Type)]
+    {
+        let children = parent.configuration.subcommands
+        guard !children.isEmpty else { return [(words.joined(separator: " "), parent)] }
+        return children.filter { $0.configuration.shouldDisplay }.flatMap {
+            commands(below: $0, words + [$0._commandName])
+        }
+    }
+
+    static var page: String {
+        let head = """
+            # Settings and commands
+
+            `holdfast reference` prints this page. Most pools need no setting: `pool create` and `pool join` write \
+            what they find out about a host, and the rest has a default. An empty value restores the default.
+            """
+        let settings = [
+            section("a VM", "`holdfast vm set NAME KEY=VALUE`", SettingNote.vm),
+            section(
+                "the pool",
+                "`holdfast pool set KEY=VALUE`",
+                SettingNote.all(of: RecordSettings.self) + SettingNote.pool
+            ),
+            section("a host in the pool", "`holdfast host set NAME KEY=VALUE`", SettingNote.placement),
+            section(
+                "a host's own file",
+                "an editor in `/etc/holdfast/holdfast.toml`, which may also override `fencing.*`",
+                SettingNote.host
+            ),
+        ]
+        let helps = commands().map {
+            "### holdfast \($0.words)\n\n```text\n\(Holdfast.helpMessage(for: $0.type, columns: 100))\n```"
+        }
+        return ([head] + settings + ["## Exit status", ExitStatus.help, "## Commands"] + helps).joined(
+            separator: "\n\n"
+        )
+    }
+
+    private static func section(_ owner: String, _ tool: String, _ notes: [SettingNote]) -> String {
+        "## Settings of \(owner)\n\nChange them with \(tool).\n\n| key | default | meaning |\n|---|---|---|\n"
+            + notes.map { "| `\($0.key)` | \($0.standard) | \($0.meaning) |" }.joined(separator: "\n")
+    }
+}

@@ -1,0 +1,135 @@
+import DaemonAPI
+import ManagerAPI
+
+/// The last loss of hosts, or of this host's statefile, in a few sentences.
+///
+/// The ledger outlasts restarts and is the same on all hosts, but has only hosts that ran VMs. The daemon
+/// adds the others, and exact times. All times here are milliseconds since 1970.
+struct IncidentStory {
+    private struct Loss {
+        var row: Int
+        var number: UInt32?
+        var silentAt: Int64?
+        /// Nil while it is not certain that the host is off.
+        var offAt: Int64?
+        /// The VMs that it ran, each with the line of the ledger that says what became of it.
+        var vms: [String: LedgerEntry?] = [:]
+
+        var began: Int64 { silentAt ?? offAt ?? 0 }
+    }
+
+    private let report: StatusReport
+    private let pool: PoolPicture
+    /// The wall time at which the boot clock was zero.
+    private let bootedAt: Int64?
+
+    /// Losses that are further apart belong to different incidents.
+    private static let quietMilliseconds: Int64 = 120_000
+    private static let hostLimit = 3
+
+    init(_ report: StatusReport, _ pool: PoolPicture) {
+        (self.report, self.pool) = (report, pool)
+        bootedAt = pool.events.last.map { $0.wallMilliseconds - $0.atNanoseconds / 1_000_000 }
+    }
+
+    /// Nil if nothing is on record.
+    var text: String? {
+        var series: [Loss] = []
+        for loss in losses.sorted(by: { $0.began > $1.began }) {
+            guard (series.last?.began ?? loss.began) - loss.began < Self.quietMilliseconds else { break }
+            if !series.contains(where: { $0.row == loss.row }) { series.append(loss) }
+        }
+        if let lost = pool.events.last(where: { $0.name == "storage-lost" }),
+            lost.wallMilliseconds > (series.first?.began ?? 0) + Self.quietMilliseconds
+        {
+            let back = pool.events.first {
+                $0.name == "storage-back" && $0.atNanoseconds > lost.atNanoseconds
+            }
+            return "This host lost the statefile \(time(lost.wallMilliseconds))."
+                + (back.map { " After \(span($0.wallMilliseconds - lost.wallMilliseconds)) it was back." }
+                    ?? "")
+        }
+        var sentences = series.reversed().prefix(Self.hostLimit).flatMap { [end(of: $0)] + outcomes(of: $0) }
+        if series.count > Self.hostLimit {
+            sentences.append("\(series.count - Self.hostLimit) more failed; see 'holdfast events'.")
+        }
+        return sentences.isEmpty ? nil : sentences.joined(separator: " ")
+    }
+
+    private var losses: [Loss] {
+        var losses = recorded
+        for seen in pool.losses {
+            let index = losses.lastIndex { $0.row == seen.index && $0.number == seen.number } ?? losses.count
+            if index == losses.count { losses.append(Loss(row: seen.index, number: seen.number)) }
+            guard let offAt = wall(seen.certifiedAtNanoseconds) else { continue }
+            losses[index].offAt = offAt
+            // A host that was fenced or rebooted quickly was never silent.
+            if seen.lastSignAtNanoseconds < seen.noticedAtNanoseconds {
+                losses[index].silentAt = wall(seen.lastSignAtNanoseconds)
+            }
+        }
+        for host in report.hosts
+        where report.phase == .member && host.isInLiveset && host.phase != .left && !report.sees(host) {
+            guard let age = host.heartbeatAgeMilliseconds else { continue }
+            let silentAt = wall(report.takenAtNanoseconds - Int64(age) * 1_000_000)
+            losses.append(Loss(row: host.index, silentAt: silentAt))
+        }
+        return losses.filter { $0.began > 0 }
+    }
+
+    private var recorded: [Loss] {
+        var (losses, awaited) = ([Loss](), [String: Int]())
+        for entry in pool.ledger?.entries ?? [] {
+            if entry.kind == .hostLost, let row = entry.host {
+                let proof = entry.proofs.last { $0.index == row }
+                let index = losses.lastIndex { $0.row == row && $0.number == proof?.number } ?? losses.count
+                if index == losses.count {
+                    losses.append(Loss(row: row, number: proof?.number, offAt: entry.wallSeconds * 1000))
+                }
+                losses[index].vms.updateValue(nil, forKey: entry.vm)
+                awaited[entry.vm] = index
+            } else if [.running, .leftOff].contains(entry.kind),
+                let index = awaited.removeValue(forKey: entry.vm)
+            {
+                losses[index].vms[entry.vm] = entry
+                guard let times = entry.recovery, times.detectMilliseconds > 0 else { continue }
+                let wait = times.detectMilliseconds + times.agreeMilliseconds + times.certifyMilliseconds
+                losses[index].silentAt = losses[index].offAt.map { $0 - Int64(wait) }
+            }
+        }
+        return losses
+    }
+
+    private func end(of loss: Loss) -> String {
+        guard let silentAt = loss.silentAt else { return "\(name(loss.row)) was lost \(time(loss.began))." }
+        return "\(name(loss.row)) stopped answering \(time(silentAt)). "
+            + (loss.offAt.map { "After \(span($0 - silentAt)) it was certainly off." }
+                ?? "Its VMs wait until it is certainly off.")
+    }
+
+    private func outcomes(of loss: Loss) -> [String] {
+        let targets = Set(loss.vms.values.compactMap { $0?.kind == .running ? $0?.host : nil })
+        let groups = Dictionary(grouping: loss.vms) { vm -> String in
+            guard let entry = vm.value else { return "did not restart so far" }
+            guard entry.kind == .running else { return "stayed off" }
+            return "restarted on "
+                + (targets.count > Self.hostLimit ? "\(targets.count) hosts" : name(entry.host))
+        }
+        return groups.sorted { $0.key < $1.key }.map { "\(PlainWords.list($1.map(\.key).sorted())) \($0)." }
+    }
+
+    private func name(_ row: Int?) -> String {
+        report.hosts.first { $0.index == row }?.name ?? "a former host"
+    }
+
+    private func wall(_ nanoseconds: Int64) -> Int64? { bootedAt.map { $0 + nanoseconds / 1_000_000 } }
+
+    private func span(_ milliseconds: Int64) -> String { WatchText.age(Int(milliseconds) + 500) }
+
+    /// `at 10:46:11 UTC`, with the date unless that is today's.
+    private func time(_ wallMilliseconds: Int64) -> String {
+        let text = TimeText.instant(wallMilliseconds: wallMilliseconds)
+        let isToday = wall(report.takenAtNanoseconds).map { $0 / 86_400_000 } == wallMilliseconds / 86_400_000
+        return (isToday ? "" : "on \(text.prefix(10)) ") + "at \(text.dropFirst(11).prefix(8)) UTC"
+    }
+}

@@ -1,0 +1,59 @@
+import DaemonAPI
+
+/// The first screen of `holdfast status`.
+struct OverviewText {
+    let overview: Overview
+    let report: StatusReport
+    let ink: Ink
+    /// Where lines wrap; nil leaves that to the terminal, so that a script finds whole sentences.
+    var width: Int?
+
+    var lines: [String] {
+        let incident = overview.incident.map { [ink.strong("Last incident")] + item("  ", $0) } ?? []
+        return Array([verdict, hosts, incident, warnings].filter { !$0.isEmpty }.joined(separator: [""]))
+    }
+
+    /// The headline, the VMs, what is wrong and what to do.
+    var verdict: [String] {
+        var lines = [ink.strong(Self.paint(overview.tone, ink)(overview.headline))]
+        lines += [overview.vms, overview.tolerance].compactMap { $0 }.flatMap { item("  ", $0) }
+        lines += overview.problems.flatMap { item("  ! ", $0) }
+        guard !overview.advice.isEmpty else {
+            return lines
+                + (overview.problems.isEmpty && warnings.isEmpty ? ["  There is nothing to do."] : [])
+        }
+        return lines + ["", ink.strong("What to do")] + overview.advice.flatMap { item("  ", $0) }
+    }
+
+    private var hosts: [String] {
+        guard !overview.hosts.isEmpty else { return [] }
+        var table = TextTable(["HOST", "VMS", "STATE"])
+        for host in overview.hosts {
+            table.add([
+                .init(host.name + (host.name == report.host ? " (this host)" : "")),
+                .init(host.vmCount.map { "\($0)" } ?? "-"), .init(host.state) { Self.paint(host.tone, $0) },
+            ])
+        }
+        return table.text(ink).split(separator: "\n").map(String.init)
+    }
+
+    private var warnings: [String] {
+        let sentences = report.warnings.filter { $0.code != RehearsalReport.warningCode }
+            .map { PlainWords.sentence($0.message) }.filter { !overview.problems.contains($0) }
+        return sentences.isEmpty ? [] : [ink.strong("Warnings")] + sentences.flatMap { item("  ~ ", $0) }
+    }
+
+    private func item(_ mark: String, _ text: String) -> [String] {
+        let lines = width.map { ScreenLine.wrap(text, to: $0 - mark.count) } ?? [ScreenLine.plain(text)]
+        return lines.enumerated().map { ScreenLine.pad($0 == 0 ? mark : "", to: mark.count) + $1 }
+    }
+
+    private static func paint(_ tone: Overview.Tone, _ ink: Ink) -> (String) -> String {
+        switch tone {
+        case .good: ink.good
+        case .info: { $0 }
+        case .warning: ink.warning
+        case .bad: ink.bad
+        }
+    }
+}

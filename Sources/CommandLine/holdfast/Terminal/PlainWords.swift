@@ -1,0 +1,28 @@
+/// Pieces of sentences for the first screen.
+enum PlainWords {
+    /// `a, b, c, d, e and 7 more`.
+    static func list(_ names: [String]) -> String {
+        names.prefix(5).joined(separator: ", ") + (names.count > 5 ? " and \(names.count - 5) more" : "")
+    }
+
+    /// `1 VM`, `2 VMs`.
+    static func count(_ number: Int, _ noun: String) -> String {
+        "\(number) \(noun)\(number == 1 ? "" : "s")"
+    }
+
+    /// A message of the log as a sentence: without clause ids, and with a full stop.
+    ///
+    /// Names of hosts, VMs and settings keep their spelling, so only common first words get a capital.
+    static func sentence(_ message: String) -> String {
+        var text = message
+        for piece in message.split(separator: "[").dropFirst() {
+            let id = piece.prefix { $0 != "]" }
+            if id.contains("-"), id.prefix(3).allSatisfy(\.isUppercase) { text.replace(" [\(id)]", with: "") }
+        }
+        let common: Set<Substring> = ["a", "the", "this", "no", "high", "heartbeat", "watchdog", "statefile"]
+        if common.contains(text.prefix { $0 != " " }) { text = capital(text) }
+        return text.hasSuffix(".") ? text : text + "."
+    }
+
+    static func capital(_ text: String) -> String { text.prefix(1).uppercased() + text.dropFirst() }
+}

@@ -1,0 +1,110 @@
+import DaemonAPI
+import ManagerAPI
+import Testing
+
+@testable import holdfast
+
+@Suite("The first screen")
+struct OverviewTests {
+    private var report = SampleReports.healthy()
+    private var pool = PoolPicture()
+
+    init() {
+        var web = VMReport()
+        (web.name, web.state, web.host, web.haRestartPriority) = ("web", "running", "lab3", "restart")
+        (pool.vms, pool.promise) = (VMListReport(), PromiseCommand.Reply())
+        pool.vms?.vms = [web]
+        pool.promise?.answer.maxFailures = 1
+        // This host booted at 10:45:00.
+        pool.events = [
+            EventReport(
+                sequence: 1,
+                atNanoseconds: 0,
+                wallMilliseconds: 38_700_000,
+                level: "info",
+                name: "started",
+                messageID: "",
+                sentence: "",
+                fields: [:]
+            )
+        ]
+    }
+
+    private var overview: Overview { Overview(report, pool) }
+    private var details: String { StatusText(report: report, ink: Ink(isColoured: false)).text }
+
+    @Test("a healthy pool takes four lines")
+    func healthy() {
+        let lines = OverviewText(overview: overview, report: report, ink: Ink(isColoured: false)).verdict
+        #expect(
+            lines == [
+                "Protected", "  1 of 1 VM runs. No VM is left unprotected.", "  1 host may fail.",
+                "  There is nothing to do.",
+            ]
+        )
+    }
+
+    @Test("what is not known is not called protected")
+    mutating func unknown() {
+        pool.promise = nil
+        #expect(overview.tone == .warning && overview.tolerance == nil)
+        (pool.managerAnswers, pool.managerFaults) = (false, [PoolWatch.managerIsSilent])
+        #expect(overview.tone == .warning && overview.vms == "This host cannot say which VMs run.")
+    }
+
+    @Test("a VM without a priority is named, and so is one that no other host can run")
+    mutating func unprotected() {
+        pool.vms?.vms[0].haRestartPriority = ""
+        #expect(
+            overview.headline == "No VM is protected yet" && overview.vms.hasSuffix("Not protected: web.")
+        )
+        pool.vms?.vms[0].haRestartPriority = "restart"
+        pool.promise?.answer.notAgile = ["web"]
+        #expect(overview.problems == ["No other host would restart web."])
+    }
+
+    @Test("links that have just come up are not down")
+    mutating func settling() {
+        (report.netOK, report.hosts[1].netOK) = (false, false)
+        report.networks[0].heartbeatAgesMilliseconds = ["lab2": 100]
+        #expect(overview.headline == "Protection is starting" && !details.contains("down"))
+        report.networks[0].interfaces = ["eth0": false]
+        #expect(overview.headline == "Protection is reduced" && overview.hosts[0].state == "link down")
+    }
+
+    @Test("the loss of a host is told as it goes on")
+    mutating func incident() throws {
+        #expect(overview.incident == nil)
+        (report.hosts[2].isHeard, report.hosts[2].isStorageLive) = (false, false)
+        report.hosts[2].heartbeatAgeMilliseconds = 29_000
+        let start = "lab3 stopped answering at 10:46:11 UTC."
+        #expect(overview.incident == start + " Its VMs wait until it is certainly off.")
+        #expect(overview.vms.hasPrefix("0 of 1") && overview.tolerance == nil)
+
+        (report.hosts[2].standing, report.hosts[2].isInLiveset) = (.removed, false)
+        var times = RecoveryTimes()
+        (times.detectMilliseconds, times.certifyMilliseconds) = (5000, 16_000)
+        pool.ledger = LedgerReport()
+        pool.ledger?.entries = [(LedgerKind.hostLost, 2), (.running, 1)].map {
+            LedgerEntry(
+                number: 1,
+                wallSeconds: 38_792,
+                vm: "web",
+                kind: $0,
+                host: $1,
+                orderID: nil,
+                proofs: [],
+                text: ""
+            )
+        }
+        pool.ledger?.entries[1].recovery = times
+        #expect(overview.incident == start + " After 21 s it was certainly off. web restarted on lab2.")
+        let row = try #require(details.split(separator: "\n").first { $0.hasPrefix("  lab3") })
+        #expect(!row.contains("member") && !row.contains("ok"))
+    }
+
+    @Test("clause ids go, and names and addresses stay")
+    func plain() {
+        #expect(PlainWords.sentence("lab1 waits at [fd00::1] [INC-2]") == "lab1 waits at [fd00::1].")
+    }
+}
