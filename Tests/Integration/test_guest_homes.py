@@ -30,7 +30,7 @@ def refused(pool, host, guest):
 
 def disable(pool):
     pool.holdfast("pool", "ha-disable", "--yes")
-    within(30, "every host is disarmed", lambda: all("not armed" in pool.holdfast("status", on=host, check=False).stdout for host in pool.hosts))
+    within(30, "every host is disarmed", lambda: all(not pool.status(host)["fencing"]["isArmed"] for host in pool.hosts))
     time.sleep(3)
 
 

@@ -198,7 +198,7 @@ def test_new_pool(pool):
         guest.stop()
     pool.holdfast("pool", "ha-disable", "--yes")
     for host in pool.hosts:
-        within(20, "it is disarmed", lambda: "not armed" in pool.holdfast("status", on=host, check=False).stdout)
+        within(20, "it is disarmed", lambda: not pool.status(host)["fencing"]["isArmed"])
         # Without this file, the host's services do not start again.
         pool.configuration(host).unlink()
     for program in "daemon", "manager":

@@ -114,7 +114,6 @@ class Walk:
                 self.faults.append(note)
 
 
-@pytest.mark.ci
 @pytest.mark.pool(kind=BarePool)
 def test_every_command_in_every_state(pool):
     walk = Walk(pool)

@@ -290,7 +290,7 @@ def making_steps(pool, command):
 def stop_services(pool):
     """The lab starts a host's services again for as long as it has a configuration."""
     for host in pool.machines:
-        within(60, "it is disarmed", lambda: "not armed" in pool.holdfast("status", on=host, check=False).stdout)
+        within(60, "it is disarmed", lambda: not pool.status(host)["fencing"]["isArmed"])
         pool.configuration(host).unlink()
     for program in "daemon", "manager":
         pool.fault(f"kill-{program}", "all")

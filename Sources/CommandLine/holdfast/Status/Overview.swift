@@ -146,7 +146,10 @@ struct Overview: Codable, Equatable {
         if isSure, report.poolState == .active,
             list.vms.contains(where: { $0.haRestartPriority == "restart" })
         {
-            tolerance = most == 0 ? "No host may fail." : "\(PlainWords.count(most, "host")) may fail."
+            // Ceph may run on these very hosts, and the plan knows only their room for VMs.
+            let limit = report.statefile.path.hasPrefix("rados:") ? ", as long as Ceph survives that" : ""
+            tolerance =
+                most == 0 ? "No host may fail." : "\(PlainWords.count(most, "host")) may fail\(limit)."
         }
         let room = "see what would make room with 'holdfast pool status'"
         if promise.isOvercommitted {
@@ -213,6 +216,8 @@ extension Overview.Row {
         if host.phase == .unguarded { return ("unguarded", .bad) }
         if report.isHAOff || report.isRehearsing {
             guard report.sees(host) || summary?.facts != nil else { return ("not answering", .bad) }
+            let isArmed = host.isOwn && report.fencing.isArmed && report.fencing.isUnstoppable != true
+            if !report.isRehearsing, isArmed || host.phase == .member { return ("disarming", .warning) }
             return report.isRehearsing ? ("rehearsing", .info) : ("not armed", .warning)
         }
         if host.phase == .left { return ("out of the pool", .warning) }
@@ -239,5 +244,5 @@ extension Overview.Row {
 
 extension VMReport {
     fileprivate var runs: Bool { state == "running" || state == "leaving" }
-    fileprivate var isDown: Bool { haRestartPriority == "restart" && isWantedOn && !runs }
+    fileprivate var isDown: Bool { !haRestartPriority.isEmpty && isWantedOn && !runs }
 }
