@@ -207,3 +207,19 @@ def test_maintenance(pool):
     pool.holdfast("host", "maintenance", "off", "lab3")
     expect(reboot.wait(240) == 0 and pool.ceph("status")["osdmap"]["num_up_osds"] == 3, "it goes on when Ceph is back")
     expect(not pool.resets(), "no host resets")
+
+
+@pytest.mark.pool(kind=CephPool)
+def test_pool_shutdown(pool):
+    """No host ends its shutdown, and so its part of Ceph, before the slowest has left."""
+    def shut_down(host):
+        pool.holdfast("host", "evacuate", "--ceph-wait", "1", on=host)
+        return pool.begin(pool.command(host, "host", "leave", "--evacuate", "--wait", "180", "--or-fence"))
+
+    within(60, "all know their OSDs", lambda: pool.holdfast("host", "list", "--json").stdout.count('"osd.') == 3)
+    pool.holdfast("pool", "shutdown", "--yes", "--no-poweroff")
+    quick = [shut_down(host) for host in ("lab1", "lab2")]
+    within(60, "two hosts leave", lambda: pool.status("lab3")["members"] == ["lab3"])
+    time.sleep(10)
+    expect(all(command.poll() is None for command in quick), "they wait for lab3")
+    expect([command.wait(60) for command in (shut_down("lab3"), *quick)] == [0, 0, 0] and not pool.resets(), "all leave")

@@ -62,6 +62,7 @@ struct HostLeave: DaemonOrder {
     func run() throws {
         guard !cancel else { return try order(StayCommand(by: asker.name)) }
         try leave()
+        if evacuate, orFence { keepCephForOthers() }
         // Only a system shutdown gives both options.
         guard evacuate, orFence, let status = try? connection.ask(.daemon, StatusCommand()),
             status.phase == .left, !status.hasGuests
@@ -113,6 +114,27 @@ struct HostLeave: DaemonOrder {
                 if now >= deadline { return try fence(status.host, error) }
                 usleep(1_000_000)
             }
+        }
+    }
+
+    /// While all hosts shut down, keeps this host's part of Ceph running until the others have left too.
+    ///
+    /// They need the statefile for that. Without it the slowest would reset instead of powering off.
+    private func keepCephForOthers() {
+        guard let status = try? connection.ask(.daemon, StatusCommand()),
+            status.statefile.path.hasPrefix("rados://")
+        else { return }
+        let deadline = now + wait
+        var hasSaid = false
+        while now < deadline, let list = try? connection.ask(.manager, HostListCommand()) {
+            let runsCeph = list.hosts.contains { $0.name == status.host && $0.facts?.cephDuty != nil }
+            let members = list.hosts.filter {
+                $0.name != status.host && ["member", "leaving"].contains($0.state)
+            }
+            guard runsCeph, !members.isEmpty, members.allSatisfy(\.isInMaintenance) else { return }
+            if !hasSaid { output.note("Ceph keeps running here until the other hosts have left") }
+            hasSaid = true
+            usleep(500_000)
         }
     }
 
