@@ -175,7 +175,7 @@ def test_storm(pool, pytestconfig):
         pool.wait_until_all_write()
 
     # A best-effort VM may stay off after a fault.
-    pool.holdfast("vm", "set", "vm-batch", "--ha-restart-priority", "restart")
+    pool.holdfast("vm", "set", "vm-batch", "ha-restart-priority=restart")
     faults = {name: partial(of_host, name) for name in ("power-off", "reset", "cut-network", "cut-storage", "freeze")}
     faults |= {f"kill-{name}": partial(kill, name) for name in ("holdfastd", "holdfast-manager", "holdfast-ceph", "ceph-osd")}
     faults |= {f"pause-{name}": partial(pause, name) for name in ("ceph-osd", "ceph-mon")}
