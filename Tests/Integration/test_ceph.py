@@ -35,8 +35,9 @@ def lose_power(pool, victim):
         return [vm for vm, record in pool.writers().items() if record["host"] == victim]
 
     if not its_vms():
-        pool.move("vm-db", victim)
+        pool.holdfast("vm", "migrate", "vm-db", "--host", victim)
         within(120, f"a VM writes on {victim}", its_vms)
+        pool.wait_until_whole()
     others = {vm: life for vm, life in runs(pool).items() if vm not in its_vms()}
     begun = time.monotonic()
     pool.power_off(victim)
