@@ -29,6 +29,12 @@ def runs(pool):
     return {vm: record["run"] for vm, record in pool.writers().items()}
 
 
+def protect_alike(pool):
+    """The lab's VMs would start one after the other, and the best-effort one may stay off."""
+    for vm in pool.writers():
+        pool.holdfast("vm", "set", vm, "ha-restart-priority=restart", "order=0")
+
+
 def lose_power(pool, victim):
     """Returns the seconds from the power loss until Ceph serves writes, and until the victim's last VM writes elsewhere."""
     def its_vms():
@@ -56,6 +62,7 @@ def test_vms_survive_a_host_with_its_osd_and_monitor(pool):
 
 @pytest.mark.slow
 def test_ten_power_losses(pool):
+    protect_alike(pool)
     delays = []
     for number in range(10):
         holders = roles(pool)
@@ -71,6 +78,7 @@ def test_ten_power_losses(pool):
 
 @pytest.mark.pool(ceph="separate")
 def test_power_losses_beside_a_separate_cluster(pool):
+    protect_alike(pool)
     delays = []
     for victim in pool.hosts:
         role = "master" if victim == pool.master() else "member"
@@ -175,8 +183,7 @@ def test_storm(pool, pytestconfig):
         pool.heal()
         pool.wait_until_all_write()
 
-    # A best-effort VM may stay off after a fault.
-    pool.holdfast("vm", "set", "vm-batch", "ha-restart-priority=restart")
+    protect_alike(pool)
     faults = {name: partial(of_host, name) for name in ("power-off", "reset", "cut-network", "cut-storage", "freeze")}
     faults |= {f"kill-{name}": partial(kill, name) for name in ("holdfastd", "holdfast-manager", "holdfast-ceph", "ceph-osd")}
     faults |= {f"pause-{name}": partial(pause, name) for name in ("ceph-osd", "ceph-mon")}
