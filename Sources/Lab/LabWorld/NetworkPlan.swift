@@ -74,6 +74,8 @@ package struct NetworkPlan: Sendable {
         let bridges = LabLink.allCases.flatMap { link in
             [
                 "link add \(link.bridge) type bridge stp_state 0 forward_delay 0 mcast_snooping 0",
+                // A bridge would otherwise borrow a port's address, and lose it with that host's power.
+                "link set \(link.bridge) address \(hardwareAddress(0, on: link))",
                 "addr add \(added(254, on: link)) dev \(link.bridge)",
                 "link set \(link.bridge) up",
             ]
