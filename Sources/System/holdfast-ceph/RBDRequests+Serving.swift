@@ -13,11 +13,15 @@ extension RBDInspection: ServedRequest {
         let (watchers, own) = (Set(answer.findings.flatMap(\.watchers)), try OwnPorts.read())
         (answer.address, answer.local) = (try ceph.address(), watchers.filter(own.has))
         // Without the entries the guest's first write is late, which is no reason not to start it.
-        try? ceph.evict(ended.filter(watchers.contains), within: .seconds(1))
+        if !ended.isEmpty {
+            let written = zip(images, answer.findings).filter { $0.0.isWritten && $0.1.error == nil }
+            _ = ParallelCalls.map(written, within: .seconds(1)) { image, finding in
+                (try? ceph.release(image, from: ended, watchers: finding.watchers)) != nil
+            }
+        }
         // A blocklisted client loses its watch.
         if !watchers.isSuperset(of: living) {
-            let list = ceph.command(#"{"prefix":"osd blocklist ls"}"#).output
-            let entries = Set(list.split(whereSeparator: \.isWhitespace).map(String.init))
+            let entries = ceph.blocklistEntries()
             answer.blocklisted = Set(living).filter { client in
                 entries.contains(client) || entries.contains(String(client.prefix { $0 != "/" }) + "/0")
             }
@@ -61,11 +65,60 @@ extension CephConnection {
         for result in results { try (result ?? .failure(.timeout)).get() }
     }
 
-    /// The corresponding C functions are `rbd_open_read_only`, `rbd_read` and `rbd_watchers_list`.
-    fileprivate func readAndListWatchers(of image: RBDImage) throws(CephError) -> [String] {
+    /// The addresses on the blocklist, among other words; empty if Ceph does not answer.
+    fileprivate func blocklistEntries() -> Set<String> {
+        let list = command(#"{"prefix":"osd blocklist ls"}"#).output
+        return Set(list.split(whereSeparator: \.isWhitespace).map(String.init))
+    }
+
+    /// Blocklists those of `ended` that watch or lock the image, and then removes their lock.
+    ///
+    /// The next emulator could do that, but librbd would wait for a second entry, up to 1 s for each VM.
+    /// The corresponding C functions are `rbd_get_id`, `rados_list_lockers` and `rados_break_lock`.
+    fileprivate func release(_ image: RBDImage, from ended: [String], watchers: [String]) throws(CephError) {
+        func text(_ room: [CChar]) -> String {
+            String(decoding: room.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
+        }
+        let room = [CChar](repeating: 0, count: 256)
+        var (id, tag, client, cookie, address) = (room, room, room, room, room)
+        var (isExclusive, tagCount, clientCount, cookieCount, addressCount) = (Int32(0), 256, 256, 256, 256)
+        let context = unsafe try context(pool: image.pool, namespace: image.namespace)
+        try check(unsafe rbd_get_id(openForReading(image), &id, 256), "learn its id")
+        let header = "rbd_header." + text(id)
+        let count = unsafe rados_list_lockers(
+            context,
+            header,
+            "rbd_lock",
+            &isExclusive,
+            &tag,
+            &tagCount,
+            &client,
+            &clientCount,
+            &cookie,
+            &cookieCount,
+            &address,
+            &addressCount
+        )
+        let owner = count == 1 ? ended.first { [$0, "v1:" + $0].contains(text(address)) } : nil
+        let left = Set(ended.filter { $0 == owner || watchers.contains($0) })
+        guard !left.isEmpty else { return }
+        try evict(Array(left.subtracting(blocklistEntries())), within: .seconds(1))
+        guard owner != nil else { return }
+        try waitForLatestMap()
+        try check(unsafe rados_break_lock(context, header, "rbd_lock", client, cookie), "break its lock")
+    }
+
+    /// The corresponding C function is `rbd_open_read_only`.
+    private func openForReading(_ image: RBDImage) throws(CephError) -> rbd_image_t? {
         let context = unsafe try context(pool: image.pool, namespace: image.namespace)
         var opened: rbd_image_t? = nil
         try check(unsafe rbd_open_read_only(context, image.name, &opened, nil), "open it", pool: image.pool)
+        return unsafe opened
+    }
+
+    /// The corresponding C functions are `rbd_read` and `rbd_watchers_list`.
+    fileprivate func readAndListWatchers(of image: RBDImage) throws(CephError) -> [String] {
+        let opened = unsafe try openForReading(image)
         var block = [CChar](repeating: 0, count: 512)
         try check(unsafe rbd_read(opened, 0, 512, &block), "read it", pool: image.pool)
         guard image.isWritten else { return [] }
