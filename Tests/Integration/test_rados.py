@@ -113,7 +113,7 @@ def test_a_daemon_that_may_not_blocklist_stays_in_quarantine(pool):
 
 def test_a_rehearsal(pool):
     pool.holdfast("pool", "ha-disable", "--yes")
-    pool.holdfast("pool", "ha-enable", "--rehearse")
+    within(60, "the disarmed pool begins", lambda: pool.holdfast("pool", "ha-enable", "--rehearse"))
     within(120, "all hosts rehearse", lambda: pool.ask("pool", "rehearsal", check=False).get("rehearsal", {}).get("members") == pool.hosts)
     pool.holdfast("pool", "ha-enable")
     pool.wait_until_whole()
