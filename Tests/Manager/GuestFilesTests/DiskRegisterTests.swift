@@ -20,6 +20,7 @@ final class DiskRegisterTests {
         watch = try LibvirtWatch(LibvirtAddress(uri: "none:///", runDirectory: nil, migrationURI: "")) {}
         inspector = try Inspector(
             watch: watch,
+            rbd: RBDWatch(watch: watch) {},
             DriverSettings(boot: "", directory: root, guestCgroup: nil, totalMiB: 0),
             runDirectory: nil
         )
