@@ -14,17 +14,17 @@ from lab.schemas import Schemas
 # that lacks its confirmation.
 LINES = """
 status; status --verbose; why lab1; why web; events --last 3; metrics; reference; timing; timing --vms
-vm list; vm ledger; vm protect web; vm release web; vm test-failover web; vm set web order=0; vm start web; vm stop none
-vm migrate none; vm register web --memory 64MiB -- /bin/true; vm edit web --file /dev/null; vm rename none other
+vm list; vm ledger; vm protect web; vm release web; vm test-failover web; vm set web order=0 --wait 2; vm start web --wait 2; vm stop none
+vm migrate none; vm register web --memory 64MiB -- /bin/true; vm edit web --print; vm rename none other
 vm remove web; rule list; rule add apart none other --apart; rule remove none
-host list; host maintenance on --dry-run; host what-if lab1; host set lab1 rack=; host evacuate --dry-run
+host list; host maintenance on --dry-run; host what-if lab1; host set lab1 rack= --wait 2; host evacuate --dry-run
 host leave --cancel; host fence lab1; host confirm-dead lab1 --by test; host confirm-off lab1; host clear-hold-out
 host emergency-ha-disable --by test; fence list; fence test lab1; fence verify lab1; alerts status; alerts test
 pool create; pool join /none CONFIG; pool check; pool status; pool status --fail lab1; pool get; pool history; pool versions
-pool set stop-grace=9s --dry-run; pool ha-enable --check; pool ha-disable; pool rehearsal; pool rebalance --dry-run
+pool set stop-grace=9s --dry-run --wait 2; pool ha-enable --check; pool ha-disable; pool rehearsal; pool rebalance --dry-run
 pool tokens list; pool tokens new --uses 0; pool tokens revoke none; pool remove lab1; pool key rotate; pool shutdown
 pool network add spare lab1=10.1.0.1; pool network drop none; pool network address lab1 10.77.0.1
-pool export -; pool import /dev/null; pool set-master none; pool force-form --by test
+pool export -; pool import /none; pool set-master none; pool force-form --by test
 pool recover --statefile /none --dry-run CONFIG; statefile move /none/statefile --dry-run CONFIG
 statefile dump CONFIG; statefile check --rounds 1 CONFIG; watchdog info CONFIG; storage check-fencing /
 drill lab1 --fault daemon --dry-run; support-bundle --flight; xapi status; xapi plan
@@ -38,9 +38,9 @@ STATES = {
     "no pool": ("systemctl|does not answer", {
         "status": (69, "in no pool.*pool create.*pool join"), "vm protect web": (69, "in no pool"),
         "statefile dump CONFIG": (65, "in no pool")}),
-    "disarmed": ("enabling", {
+    "disarmed": ("enabling|left out by|stays on", {
         "status": (3, r"\AHigh availability is off.*pool ha-enable.*lab1 +0 +not armed"),
-        "pool ha-enable --check": (0, "lab3")}),
+        "pool status": (75, "ha-enable"), "pool ha-enable --check": (0, "lab3")}),
     "rehearsing": ("enabling", {
         "status": (3, r"\ARehearsal: nothing is armed.*pool rehearsal.*lab1 +0 +rehearsing")}),
     "member": ("is enabling|is disabled|is down", {
@@ -49,10 +49,11 @@ STATES = {
         "vm stop none": (66, "none"), "host fence lab1": (64, "pass --yes")}),
     "in maintenance": ("lost its storage|storage lost|is not heard", {
         "status": (3, r"\AThis host is in maintenance.*host maintenance off"),
-        "host list": (0, "lab3[^\n]*is in maintenance")}),
+        "host what-if lab1": (1, "cannot judge"), "host list": (0, "lab3[^\n]*is in maintenance")}),
     "without storage": ("lab[12] has lost its storage", {
         "status": (3, r"\AProtection is reduced.*cannot be used.*Repair this host's path")}),
-    "joining": ("enabling", {
+    # The manager of such a host takes the pool for enabling, so the command must say that it cannot judge.
+    "joining": (r"(?s)\A(?!.*cannot judge).*is enabling|has lost its storage", {
         "status": (3, r"\AThis host is not protected.*has not joined yet.*does not hear")}),
 }
 
@@ -91,7 +92,8 @@ class Walk:
             return text
         text = wait_for(120, f"the status of {on} has {pattern}", shows, every=1)
         print(f"[{on}] {text}")
-        assert not re.search(JARGON, text), text
+        if re.search(JARGON, text):
+            self.faults.append(text)
 
     def through(self, state):
         never, wanted = STATES[state]
@@ -103,15 +105,16 @@ class Walk:
             text = result.stdout
             note = f"[{state}] $ holdfast {line} -> {result.returncode}\n{text[:1500]}"
             print(note)
-            assert result.returncode in (0, 1, 3, 64, 65, 66, 69, 73, 75) and text.strip(), note
-            assert not re.search(r"Optional\(|no reason given|Unknown option|Unexpected argument", text), note
-            for advice in re.findall(r"'holdfast (\w[^']*)'", " ".join(text.split())):
-                assert self.schemas.command_of(advice), f"there is no command '{advice}': {note}"
             status, pattern = wanted.get(line, (result.returncode, ""))
-            is_present = not line.startswith(("reference", "metrics", "events", "timing", "xapi"))
-            if result.returncode != status or not re.search(pattern, text, re.S) or (
-                    is_present and re.search(never, text.split("oldest first")[0])):
-                self.faults.append(note)
+            is_present = not line.startswith(("reference", "metrics", "events", "xapi"))
+            advice = re.findall(r"'holdfast (\w[^']*)'", " ".join(text.split()))
+            rules = {
+                "it ends as documented, and says something": result.returncode in (0, 1, 3, 64, 65, 66, 69, 73, 75) and text.strip(),
+                "it shows no internals": not re.search(r"Optional\(|no reason given|Unknown option|Unexpected argument", text),
+                "the commands that it advises exist": all(map(self.schemas.knows, advice)),
+                "it says what this state calls for": result.returncode == status and re.search(pattern, text, re.S),
+                "it does not contradict this state": not (is_present and re.search(never, text.split("oldest first")[0]))}
+            self.faults += [f"NOT SO: {rule}: {note}" for rule, holds in rules.items() if not holds]
 
 
 @pytest.mark.pool(kind=BarePool)
@@ -135,8 +138,7 @@ def test_every_command_in_every_state(pool):
     walk.through("rehearsing")
 
     walk.json("pool ha-enable")
-    walk.json("vm register web --memory 64MiB --ha-restart-priority restart --host lab3 --"
-              f" {pool.programs}/holdfast-lab-guest {{guest}} {pool.root}/{{host}}")
+    walk.json("vm register web --memory 64MiB --ha-restart-priority restart --host lab3 -- /bin/sleep 100000")
     walk.through("member")
     for line in "pool tokens new", "rule add near web --hosts lab3", "rule remove near", "pool set stop-grace=9s --yes":
         walk.json(line)
@@ -158,6 +160,7 @@ def test_every_command_in_every_state(pool):
     pool.fault("cut-storage", "lab3", "--error")
     walk.through("without storage")
     print("answers that fit their schemas:", len(walk.schemas.seen), "not seen:", sorted(set(walk.schemas.validators) - walk.schemas.seen))
+    assert not walk.schemas.faults, "\n".join(walk.schemas.faults)
     expect(not walk.faults, "\n".join(walk.faults))
     assert len(walk.schemas.seen) >= 35
 

@@ -37,12 +37,34 @@ struct Connection: ParsableArguments {
         )
     }
 
+    /// `StatusReport.blindness`; nil also if the daemon does not answer, which the manager's warnings say.
+    var blindness: String? { (try? client(of: .daemon).call(StatusCommand()))?.blindness }
+
+    /// Says so before a text that may be wrong about the other hosts.
+    func noteBlindness(_ output: Output) {
+        if !output.json, let blindness { print(output.ink.warning("! ") + blindness) }
+    }
+
     /// Asks `server` once.
     func ask<Command: AdminCommand>(
         _ server: Server,
         _ command: Command
     ) throws(CommandFailure) -> Command.Reply {
-        try client(of: server).ask(server, command)
+        do throws(AdminClientError) {
+            return try client(of: server).call(command)
+        } catch {
+            // Only a master makes the record and the plan, so waiting would not help.
+            if server == .manager, case .refused(let failure) = error, failure.code == .notReady,
+                (try? client(of: .daemon).call(StatusCommand()))?.isHAOff == true
+            {
+                throw CommandFailure(
+                    .timedOut,
+                    "\(failure.message). High availability is off, and a new pool has neither a record nor a plan"
+                        + " before 'holdfast pool ha-enable'"
+                )
+            }
+            throw CommandFailure(error, server: server)
+        }
     }
 }
 

@@ -52,8 +52,8 @@ struct PoolChanging: ParsableArguments {
         let isSameTimes = former.choice == settings.choice && former.majorityLease == settings.majorityLease
         guard !isSameTimes || former.other != settings.other || !isSameLinks else {
             return
-                "Every member tests this first. Protection stays on. A daemon restarts only if its ports change or"
-                + " it has a ping target."
+                "Every member tests this first. Protection does not change. A daemon restarts only if its ports"
+                + " change or it has a ping target."
         }
         return
             "Every member tests this first. Then the daemons that need it restart, one host after the other;"

@@ -32,7 +32,7 @@ struct PoolRemove: ParsableCommand {
         let isMember = status.poolState == .active && status.members.contains(host)
         let emptying = isMember ? "The VMs of \(host) migrate to other hosts, and it leaves. Then it" : host
         try changing.announce(
-            "\(emptying) is removed from the pool for good. Protection stays on, and no daemon restarts."
+            "\(emptying) is removed from the pool for good. Protection does not change, and no daemon restarts."
         )
         if isMember {
             var maintenance = try HostMaintenance.parse(["on", host])
@@ -69,7 +69,7 @@ struct PoolKeyRotate: ParsableCommand {
     func run() throws {
         _ = try changing.report()
         try changing.announce(
-            "The pool's key is replaced in three steps. Protection stays on, and nothing restarts."
+            "The pool's key is replaced in three steps. Protection does not change, and nothing restarts."
         )
         try changing.finish(.rotateKey, "rotate the key")
     }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import DaemonAPI
 import ManagerAPI
 
 /// `holdfast host list`.
@@ -19,7 +20,13 @@ struct HostList: ParsableCommand {
     @OptionGroup var output: Output
 
     func run() throws {
-        let report = try connection.ask(.manager, HostListCommand())
+        var report = try connection.ask(.manager, HostListCommand())
+        if let status = try? connection.ask(.daemon, StatusCommand()), let blindness = status.blindness {
+            report.warnings.append(blindness)
+            for row in report.hosts.indices where report.hosts[row].name != status.host && !output.json {
+                report.hosts[row].state = "unknown"
+            }
+        }
         try output.show(report) { HostListText.of(report, $0) }
     }
 }
@@ -27,7 +34,7 @@ struct HostList: ParsableCommand {
 /// The hosts as a table.
 enum HostListText {
     static func of(_ report: HostListReport, _ ink: Ink) -> String {
-        var table = TextTable(["HOST", "STATE", "MACHINES", "MEMORY", "FREE", "VERSION", "NOTE"])
+        var table = TextTable(["HOST", "STATE", "VMS", "MEMORY", "FREE", "VERSION", "NOTE"])
         for host in report.hosts { table.add(row(of: host, among: report.hosts)) }
         return ([table.text(ink)] + report.warnings.map { ink.warning("! ") + $0 }).joined(separator: "\n")
     }
@@ -62,6 +69,7 @@ enum HostListText {
 
     private static func remark(on host: HostSummary, among hosts: [HostSummary]) -> String {
         if host.isInMaintenance { return "is in maintenance" }
+        if host.state == "unknown" { return "" }
         let check = EnableCheck.Host(host, among: hosts)
         let errors = check.obstacles + check.remarks
         guard errors.isEmpty else { return errors.joined(separator: "; ") }

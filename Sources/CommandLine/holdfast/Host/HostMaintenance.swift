@@ -76,6 +76,7 @@ struct HostMaintenance: VMRequest {
             var question = HostEvacuationCommand(host: name)
             question.restarts = restart
             let report = try connection.ask(.manager, question)
+            connection.noteBlindness(output)
             try output.show(report) { EvacuationText.of(report, $0) }
             if report.refusal != nil || report.steps.contains(where: { $0.target == nil }) {
                 throw ExitCode(ExitStatus.refused.rawValue)

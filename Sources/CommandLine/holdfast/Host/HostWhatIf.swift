@@ -24,6 +24,7 @@ struct HostWhatIf: ParsableCommand {
     @OptionGroup var output: Output
 
     func run() throws {
+        if let blindness = connection.blindness { throw CommandFailure(.refused, blindness) }
         var report = try connection.ask(.manager, HostLossCommand(host: host))
         let timing = try connection.ask(.daemon, StatusCommand()).timing
         report.certainlyDeadMilliseconds = timing.certainlyDeadMilliseconds

@@ -36,6 +36,7 @@ struct PlanOptions: ParsableArguments {
     func run(_ connection: Connection, _ output: Output) throws {
         let pool = try from.map(SavedPoolFile.read) ?? connection.ask(.manager, PoolPlanCommand()).pool
         if let save { return try TextFile.write(try Output.json(pool), to: save) }
+        if from == nil { connection.noteBlindness(output) }
         let names = (fail ?? "").split(separator: ",").map { $0.trimmed }.filter { !$0.isEmpty }
         let answer: PoolAnswer
         do throws(SavedPoolError) {

@@ -38,6 +38,7 @@ struct PoolCheck: ParsableCommand {
     private static let timeout = TimeSpan.seconds(30)
 
     func run() throws {
+        connection.noteBlindness(output)
         let report = try audit()
         try output.show(report, report.text)
         if report.isOff { throw ExitCode(ExitStatus.reduced.rawValue) }
@@ -89,7 +90,7 @@ struct PoolCheck: ParsableCommand {
         return PoolAudit(
             list,
             results: request.answers?.compactMapValues(\.audit) ?? [:],
-            state: try connection.ask(.daemon, StatusCommand()).poolState,
+            state: try connection.ask(.daemon, StatusCommand()).shownPoolState,
             vms: Set(try connection.ask(.manager, VMListCommand()).vms.map(\.name))
         )
     }

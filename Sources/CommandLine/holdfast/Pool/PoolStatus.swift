@@ -27,6 +27,7 @@ struct PoolStatus: ParsableCommand {
     func run() throws {
         guard !plan.isGiven else { return try plan.run(connection, output) }
         let report = try connection.ask(.manager, PoolPlanCommand())
+        connection.noteBlindness(output)
         try output.show(report) { PoolStatusText(report: report, ink: $0).text }
         if report.isOvercommitted || !report.exceptions.isEmpty || report.answer.brokenRules != nil {
             throw ExitCode(ExitStatus.reduced.rawValue)

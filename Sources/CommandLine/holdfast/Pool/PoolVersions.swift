@@ -30,6 +30,7 @@ struct PoolVersions: ParsableCommand {
             hosts: report.hosts,
             waiting: PoolVersions.waiting(report)
         )
+        connection.noteBlindness(output)
         try output.show(shown) { ink in
             var table = TextTable(["HOST", "VERSION", "FEATURE LEVEL", "MEMBER"])
             for host in report.hosts {

@@ -79,7 +79,7 @@ struct RecoveryOutlook: Codable {
         guard status.poolState == .active else {
             throw CommandFailure(
                 .reduced,
-                "the pool is \(status.poolState.rawValue), so no VM would be restarted"
+                "this host is not a member of an active pool; 'holdfast status' says why"
             )
         }
         self.init(

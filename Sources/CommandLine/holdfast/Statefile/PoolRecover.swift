@@ -68,6 +68,11 @@ struct PoolRecover: ParsableCommand {
         }
         let by = off.isEmpty || dryRun ? asker.name ?? "root" : try asker.answerable()
         let teller = StepTeller(isSilent: output.json)
+        var connection = Connection()
+        (connection.runDirectory, connection.timeout) = (settings.paths.runDirectory, 2)
+        if (try? connection.ask(.daemon, StatusCommand()))?.isRehearsing == true {
+            throw CommandFailure(.refused, "the pool rehearses; first run 'holdfast pool rehearsal --end'")
+        }
         var recovery = try Recovering(settings, to: target, off: off)
         teller.report("every host is asked, and tries \(target)")
         try recovery.survey()

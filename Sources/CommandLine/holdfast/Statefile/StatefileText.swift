@@ -91,7 +91,7 @@ struct StatefileText {
                 .init(slot.host) { $0.strong },
                 .init(slot.verdict) { ink in { ink.verdict(slot.verdict == "valid", $0) } },
                 .init(text(slot.sequence)), .init(text(slot.incarnation)), .init(slot.phase?.rawValue ?? "-"),
-                .init(text(slot.epoch)), .init(slot.netOK.map { $0 ? "ok" : "down" } ?? "-"),
+                .init(text(slot.epoch)), .init(slot.netOK.map { $0 ? "ok" : "unproved" } ?? "-"),
                 .init(slot.hasGuests.map { $0 ? "yes" : "no" } ?? "-"), .init(names(slot.hears)),
                 .init(names(slot.vouches)), .init(slot.lastWords ?? "-"),
             ])

@@ -183,7 +183,8 @@ struct Overview: Codable, Equatable {
         let all = list.vms + outside
         let running = all.count { $0.runs && !silent.contains($0.host ?? "") }
         let names = all.filter(\.haRestartPriority.isEmpty).map(\.name).sorted()
-        var text = "\(running) of \(PlainWords.count(all.count, "VM")) \(running == 1 ? "runs" : "run")."
+        var text =
+            "\(running) of \(PlainWords.count(all.count, "VM")) \(running == 1 || all.count == 1 ? "runs" : "run")."
         if all.isEmpty {
             text = "The pool has no VM."
         } else if report.isHAOff || report.isRehearsing {

@@ -196,10 +196,19 @@ extension StatusReport {
     /// A daemon that starts while high availability is off adopts no view, so `poolState` does not say so.
     var isHAOff: Bool { poolState == .disabled || joinObstacle?.obstacle == .poolDisabled }
 
+    var shownPoolState: PoolStateWord { isHAOff ? .disabled : poolState }
+
     var isRehearsing: Bool { warnings.contains { $0.code == RehearsalReport.warningCode } }
 
     /// This host has left a pool that goes on without it.
     var hasLeft: Bool { phase == .left && !isHAOff }
+
+    /// Why this host's manager has an old or empty picture of the other hosts; nil if it is current.
+    var blindness: String? {
+        guard !isHAOff, hasLeft || epoch == 0 || !statefile.isLive else { return nil }
+        let cause = hasLeft ? "left the pool" : epoch == 0 ? "not joined yet" : "lost the statefile"
+        return "\(host) has \(cause), so it cannot judge the other hosts; ask on one of them"
+    }
 
     /// Whether what the host says in its slot is current.
     func readsSlot(of host: HostReport) -> Bool { statefile.isLive && host.isStorageLive }

@@ -34,6 +34,7 @@ struct WhyHost {
             // The daemon's report is useful even without the manager's.
             failure = error.message
         }
+        if !host.isOwn, report.blindness != nil { vms?.sentences = [] }
         var explanation = Explanation(
             host: host,
             joinObstacle: host.isOwn ? report.joinObstacle : nil,
@@ -95,6 +96,8 @@ struct WhyHost {
     }
 
     private var standing: String {
+        if report.isHAOff { return "High availability is off, so \(host.name) is not protected." }
+        if report.epoch == 0 || report.hasLeft, let blindness = report.blindness { return blindness + "." }
         switch host.standing {
         case .member:
             let role = host.name == report.master ? ", as master" : ""

@@ -6,7 +6,11 @@ struct WhyVM {
     let name: String
 
     func show(_ connection: Connection, _ output: Output) throws(CommandFailure) {
-        let report = try connection.ask(.manager, VMWhyCommand(vm: name))
+        var report = try connection.ask(.manager, VMWhyCommand(vm: name))
+        if let blindness = connection.blindness {
+            report.hosts = [:]
+            report.sentences.append(blindness)
+        }
         try output.show(report) { WhyVM.text(report, $0) }
     }
 

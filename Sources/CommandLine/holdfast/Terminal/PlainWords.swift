@@ -19,7 +19,9 @@ enum PlainWords {
             let id = piece.prefix { $0 != "]" }
             if id.contains("-"), id.prefix(3).allSatisfy(\.isUppercase) { text.replace(" [\(id)]", with: "") }
         }
-        let common: Set<Substring> = ["a", "the", "this", "no", "high", "heartbeat", "watchdog", "statefile"]
+        let common: Set<Substring> = [
+            "a", "the", "this", "no", "one", "high", "heartbeat", "watchdog", "statefile",
+        ]
         if common.contains(text.prefix { $0 != " " }) { text = capital(text) }
         return text.hasSuffix(".") ? text : text + "."
     }

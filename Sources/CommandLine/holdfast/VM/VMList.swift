@@ -15,6 +15,7 @@ struct VMList: ParsableCommand {
 
     func run() throws {
         let report = try connection.ask(.manager, VMListCommand())
+        connection.noteBlindness(output)
         try output.show(report) { VMListText.of(report, $0) }
     }
 }
@@ -25,7 +26,7 @@ enum VMListText {
         // Only libvirt's VMs are tried.
         let proved = report.outside == nil ? [] : ["PROVED"]
         var table = TextTable(
-            ["MACHINE", "STATE", "HOST", "PRIORITY", "ORDER", "DELAY", "MEMORY"] + proved + ["NOTE"]
+            ["VM", "STATE", "HOST", "PRIORITY", "ORDER", "DELAY", "MEMORY"] + proved + ["NOTE"]
         )
         for vm in report.vms + (report.outside ?? []) {
             table.add(row(of: vm) + proved.map { _ in .init(proofs(of: vm)) } + [.init(vm.note)])
