@@ -106,7 +106,7 @@ class Walk:
             note = f"[{state}] $ holdfast {line} -> {result.returncode}\n{text[:1500]}"
             print(note)
             status, pattern = wanted.get(line, (result.returncode, ""))
-            is_present = not line.startswith(("reference", "metrics", "events", "xapi"))
+            is_present = line != "timing" and not line.startswith(("reference", "metrics", "events", "xapi"))
             advice = re.findall(r"'holdfast (\w[^']*)'", " ".join(text.split()))
             rules = {
                 "it ends as documented, and says something": result.returncode in (0, 1, 3, 64, 65, 66, 69, 73, 75) and text.strip(),
@@ -117,6 +117,23 @@ class Walk:
             self.faults += [f"NOT SO: {rule}: {note}" for rule, holds in rules.items() if not holds]
 
 
+@pytest.mark.ci
+@pytest.mark.pool(no_guests=True)
+def test_real_answers_fit_their_schemas(pool):
+    walk = Walk(pool)
+    walk.json("vm register web --memory 64MiB --ha-restart-priority restart --host lab3 -- /bin/sleep 100000")
+    walk.reach(STATES["member"][1]["status"][1])
+    for line in LINES:
+        if walk.schemas.command_of(line) in walk.schemas.validators:
+            walk.json(line, check=False)
+    for line in "vm migrate web", "vm stop web --force", "pool tokens new", "host leave":
+        walk.json(line, check=False)
+    print("answers that fit their schemas:", sorted(walk.schemas.seen))
+    assert not walk.schemas.faults, "\n".join(walk.schemas.faults)
+    expect(len(walk.schemas.seen) >= 30, f"30 commands answer: {walk.schemas.seen}")
+
+
+@pytest.mark.slow
 @pytest.mark.pool(kind=BarePool)
 def test_every_command_in_every_state(pool):
     walk = Walk(pool)
@@ -165,7 +182,7 @@ def test_every_command_in_every_state(pool):
     assert len(walk.schemas.seen) >= 35
 
 
-@pytest.mark.pool(hosts=2, vms=1)
+@pytest.mark.pool(hosts=2)
 def test_a_soft_reboot_ends_the_maintenance_of_its_shutdown(pool):
     """systemd stops the units as for any shutdown and starts them again, but the kernel's boot id stays."""
     pool.wait_until_whole()

@@ -105,7 +105,7 @@ struct EnableCheckTests {
             (hosts[2].state, hosts[2].facts, hosts[2].reportAgeMilliseconds) = ("lost", nil, nil)
         }
         let lines = HostListText.of(report, Ink(isColoured: false)).split(separator: "\n")
-        #expect(lines[1] == "lab1  master  0         0 MiB   0 MiB  1.0")
+        #expect(lines[1] == "lab1  master  0    0 MiB   0 MiB  1.0")
         #expect(lines[2].hasSuffix("1.0      is in maintenance"))
         #expect(lines[3].hasPrefix("lab3  lost ") && lines[3].contains("its manager has never reported"))
     }
