@@ -327,8 +327,10 @@ struct SessionTests {
         bench.kill()
         try bench.start(GaneshaBench.Export(security: "krb5"))
         try bench.client.run {
-            let outcome = try #require(SessionTests.openingError(address))
-            #expect("\(outcome.error)".contains("demands Kerberos"))
+            // The server lets everybody mount, and denies the first look-up.
+            var words = ""
+            do { _ = try Written(address) } catch { words = "\(error)" }
+            #expect(words.contains("demands Kerberos"))
         }
     }
 
