@@ -31,7 +31,7 @@ def first_picture(page):
 def measure(page, pictures):
     page.log_in("ada")
     page.become_administrator()
-    page.sees("#vm-summary", "2,000 of 2,000 running")
+    page.sees("#vm-summary", "Show all 2,000 VMs")
     times = [first_picture(page) for _ in range(RUNS)]
     print(f"first picture: median {median(times):.0f} ms, least {min(times):.0f} ms, most {max(times):.0f} ms"
           f" of {RUNS} loads (bar: 1000 ms)")

@@ -3,6 +3,7 @@
 Screenshots go to the folder page-screenshots beside the folder of the programs.
 """
 
+import re
 import time
 
 import pytest
@@ -16,6 +17,7 @@ from lab.browser import Browser, private_machine, wait  # noqa: E402
 
 pytestmark = [pytest.mark.page, pytest.mark.needs("chromedriver", "/usr/lib/cockpit/cockpit-ws", "sudo")]
 AUDIT = (TREE / "Tests/Integration/lab/audit.js").read_text()
+JARGON = re.compile(r"\b(?:[Ee]poch|[Ii]ncarnation|[Ss]lot|[Ll]iveset|[Vv]iew \d+|[A-Z]{3,}-\d)\b")
 
 
 class Page(Browser):
@@ -32,6 +34,8 @@ class Page(Browser):
         self.driver.save_screenshot(str(self.pictures / f"{name}.png"))
         problems = self.script(AUDIT)
         expect(not problems, f"{name}: {problems}")
+        if self.text("#hosts"):
+            assert not JARGON.findall(self.text("main")), f"{name}: the overview uses the operator's words"
 
     def closes(self):
         wait(60, "the dialog closes", lambda: not self.script("return document.querySelector('dialog').open"))
@@ -59,12 +63,12 @@ def page(visitor):
     """The overview of a healthy pool, as an administrator sees it."""
     visitor.log_in("ada")
     visitor.become_administrator()
-    visitor.sees("#verdict", "nothing is missing", 120)
+    visitor.sees("#verdict h2", "Protected" if visitor.vms() else "No VM is protected yet", 120)
     return visitor
 
 
-def host_row(name):
-    return f"#hosts tr[data-name='{name}']"
+def host_row(name, card="hosts"):
+    return f"#{card} tr[data-name='{name}']"
 
 
 def test_access(visitor):
@@ -84,14 +88,14 @@ def test_looks(page):
     for style in ["Dark", "Light"]:
         page.choose_style(style)
         wait(10, f"the style {style}", lambda: page.script("return document.documentElement.classList.contains('dark')") == (style == "Dark"))
-        for tab, content in [("VMs", "#vms tbody"), ("Events", "#events li"), ("Overview", "#hosts tbody")]:
+        for tab, content in [("VMs", "#vms tbody"), ("Events", "#events li"), ("Details", "#liveset"), ("Overview", "#hosts tbody")]:
             page.find(f"//nav/a[.='{tab}']", "xpath").click()
             page.find(content)
             page.look(f"{tab}-{style}".lower())
-    page.driver.set_window_size(500, 1300)
-    wait(10, "the narrow window", lambda: page.script("return window.innerWidth") <= 500)
-    page.look("narrow")
-    page.driver.set_window_size(1500, 1300)
+        page.driver.set_window_size(500, 1300)
+        wait(10, "the narrow window", lambda: page.script("return window.innerWidth") <= 500)
+        page.look(f"narrow-{style}".lower())
+        page.driver.set_window_size(1500, 1300)
 
 
 def test_keyboard(page):
@@ -99,7 +103,7 @@ def test_keyboard(page):
     def focus():
         return page.driver.switch_to.active_element.get_attribute("aria-label")
     page.find("nav a").send_keys("")
-    for _ in range(30):
+    for _ in range(50):
         if focus() == "Why: lab2":
             break
         page.press(Keys.TAB)
@@ -115,6 +119,7 @@ def test_keyboard(page):
 def test_priority(page, pool):
     """A changed priority reaches the pool record, under the user's name."""
     page.click("VMs")
+    page.find("#vms")
     for label, word in [("Not protected", ""), ("Protected", "restart")]:
         page.click("Edit: vm-web")
         page.click(label)
@@ -138,6 +143,7 @@ def test_vm_actions(page):
     """A VM is stopped, started and migrated."""
     row = "#vms tr[data-name='vm-batch']"
     page.click("VMs")
+    page.find("#vms")
     for action, state in [("Stop", "Off"), ("Start", "Running"), ("Migrate", "Running")]:
         before = page.vms()["vm-batch"].get("host")
         page.click(f"{action}: vm-batch")
@@ -174,12 +180,12 @@ def test_maintenance(page):
     expect(all(vm.get("host") != host for vm in page.vms().values()), f"{host} is not empty")
     page.click("Close")
     page.sees(host_row(host), "In maintenance")
-    page.sees("#verdict", f"In maintenance: {host}")
+    page.sees("#verdict", f"maintenance off {host}")
     page.look("maintenance")
     page.click(f"End maintenance: {host}")
     page.click("End maintenance")
     page.closes()
-    page.sees(host_row(host), "Member", 120)
+    page.sees(host_row(host), "OK", 120)
     wait(120, "the VMs come back", lambda: all(page.vms()[name]["note"] == f"runs on {host}" for name in names))
     page.click("Dismiss")
 
@@ -203,8 +209,9 @@ def test_host_loss(page, pool):
     expect(seen < 3, "that is more than 3 s")
     page.sees("#verdict", "Protection is reduced")
     page.look("silent")
-    page.sees(host_row(host), "Dead")
-    page.sees("#incident", f"{names[0]} on {foretold[names[0]][0]}")
+    page.sees(host_row(host), "Off")
+    page.sees("#incident", f"restarted on {foretold[names[0]][0]}")
+    page.sees("#incident", f"{host} stopped answering at")
     wait(60, "the VMs run where the what-if said", lambda: all(
         page.vms()[name]["note"] == f"runs on {foretold[name][0]}" for name in names))
     print(f"the restarts were shown after {time.time() - died:.0f} s; the what-if said {foretold[names[-1]][2]}")
@@ -217,26 +224,28 @@ def test_host_loss(page, pool):
     page.look("why-host")
     page.click("Close")
     pool.fault("power-on", host)
-    page.sees("#verdict", "nothing is missing", 120)
+    page.sees("#verdict h2", "Protected", 120)
 
 
 def test_cables(page, pool):
     """A lost path to the storage and a link that fails in one direction are told apart."""
     pool.fault("cut-storage", "lab3")
-    page.sees(host_row("lab3"), "Storage lost")
-    page.sees(host_row("lab3"), "vouched")
+    page.sees(host_row("lab3"), "Without storage")
+    page.click("Details")
+    page.sees(host_row("lab3", "heartbeats"), "vouched")
     pool.fault("restore-storage", "lab3")
-    page.sees("#verdict", "nothing is missing")
+    page.sees("#verdict h2", "Protected")
     pool.fault("one-way", "lab3", "lab1")
-    page.sees(host_row("lab3"), "Not heard")
-    page.sees(host_row("lab1"), "not lab3")
+    page.sees(host_row("lab3", "heartbeats"), "Not heard")
+    page.sees(host_row("lab1", "heartbeats"), "not lab3")
     page.look("one-way")
     pool.fault("heal")
-    page.sees("#verdict", "nothing is missing", 120)
+    page.sees("#verdict h2", "Protected", 120)
 
 
 def test_hung_manager(page, pool):
     """A manager that hangs is reported, and does not stop the picture."""
+    page.click("Details")
     pool.fault("stop-manager", "lab1", "--seconds", 10)
     page.sees("#verdict", "manager of this host does not answer")
     before = page.text("#own dd")
@@ -260,14 +269,15 @@ def test_rehearsal(page, pool):
     page.sees("#verdict", "Rehearsal: nothing is armed")
     for host in pool.hosts:
         page.sees(host_row(host), "Rehearsing")
-    page.sees("#own", "Not armed")
     page.look("rehearsal")
+    page.click("Details")
+    page.sees("#own", "Not armed")
     page.click("Show the verdict")
     page.sees("dialog", "0 false fences")
     page.look("rehearsal-verdict")
     page.click("Close")
     pool.holdfast("pool", "ha-enable")
-    page.sees("#verdict", "nothing is missing", 120)
+    page.sees("#verdict h2", "Protected", 120)
 
 
 def test_dead_daemon(page, pool):
@@ -277,14 +287,14 @@ def test_dead_daemon(page, pool):
     expect(not page.text("#hosts"), "the hosts are still shown")
     page.look("no-daemon")
     pool.fault("power-on", "lab1")
-    page.sees(host_row("lab1"), "Member", 120)
+    page.sees(host_row("lab1"), "OK", 120)
 
 
 @pytest.mark.libvirt
 @pytest.mark.pool(kind=LibvirtPool, profile="default")
 def test_one_click_protects(page, pool):
     guest = Guest(pool, "web").define("lab2")
-    page.sees("#verdict", "1 VM is not protected")
+    page.sees("#verdict", "Not protected: web")
     page.click("VMs")
     page.sees("#vms", "outside the pool")
     page.look("unprotected")

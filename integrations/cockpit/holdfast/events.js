@@ -15,14 +15,16 @@ export function eventList(events, when = event => moment(event.wallMilliseconds)
 }
 
 export function incidentCard() {
+    const story = state.overview?.incident ?? (state.incident && `This host noticed a fault at ${moment(state.incident.wallMilliseconds)}.`);
+    const without = state.overview ? "None since this host's daemon started." : "Not known yet.";
+    return card("incident", "Last incident", story && h("a", { href: "#/details" }, "Step by step"),
+        h("p", { class: !story && "faint" }, message(story ?? without)));
+}
+
+export function stepsCard() {
     const { incident } = state;
     const link = h("a", { href: "#/events" }, "All events");
-    if (!incident) {
-        const recent = state.events.filter(event => event.level === "notice").slice(-4).reverse();
-        return card("incident", "Recent events", link,
-            h("p", { class: "faint" }, "No incident since this host's daemon started."), eventList(recent));
-    }
-    return card("incident", "Last incident", link,
+    return incident && card("steps", "Last incident", link,
         h("p", { class: "faint" }, `It began at ${moment(incident.wallMilliseconds)}.`),
         h("div", { class: "scroller steps", role: "group", "aria-label": "Steps of the incident", tabindex: 0 },
             eventList(incident.steps, step => `+${span(step.wallMilliseconds - incident.wallMilliseconds)}`)));

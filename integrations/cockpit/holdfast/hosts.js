@@ -1,4 +1,4 @@
-// The table of hosts.
+// The tables of hosts: a plain one, and one with the heartbeats.
 import { h } from "./dom.js";
 import { beginMaintenance, endMaintenance, explainHost, whatIf } from "./host-dialogs.js";
 import { adminButton, badge, bar, button, card, table } from "./parts.js";
@@ -12,11 +12,11 @@ function hearing(host, hosts) {
 }
 
 function remark(host, { timing, statefile, poolState }) {
-    if (host.word === "Entering maintenance") return `${count(host.summary.vmCount, "VM")} left`;
+    if (host.word === "Entering maintenance" && host.vmCount) return `${count(host.vmCount, "VM")} left`;
     if (poolState !== "active") return "";
     if (!host.isInLiveset || !host.isSilent || host.isStorageLive || !statefile.isLive) return "";
     const left = timing.certainlyDeadMilliseconds - Math.min(host.slotAge ?? 0, host.heartbeatAgeMilliseconds ?? Infinity);
-    return left > 0 ? `certainly dead in about ${Math.ceil(left / 1000)} s` : "not yet certified dead";
+    return left > 0 ? `certainly off in about ${Math.ceil(left / 1000)} s` : "it may still run";
 }
 
 function used({ totalMiB, freeMiB }) {
@@ -34,21 +34,31 @@ function actions({ name, summary, standing }) {
 }
 
 export function hostsCard(hosts, report) {
+    return card("hosts", "Hosts", null, table("Hosts", ["Host", "State", "#VMs", "Memory", "Actions"], hosts.map(host => ({
+        key: host.name,
+        cells: [
+            host.name,
+            [badge(host.tone, host.word), h("div", { class: "faint" }, remark(host, report))],
+            host.vmCount ?? "–",
+            host.summary && host.standing === "member" ? h("span", { class: "whole" }, used(host.summary)) : "–",
+            actions(host),
+        ],
+    }))));
+}
+
+export function heartbeatsCard(hosts) {
     const age = (host, milliseconds, isWell) =>
         h("span", { class: host.isAway ? "faint" : isWell ? null : "trouble" }, span(milliseconds));
-    const titles = ["Host", "State", "Hears", "#Heartbeat", "#Statefile", "#Lease", "#VMs", "Memory", "Actions"];
-    return card("hosts", "Hosts", null, table("Hosts", titles, hosts.map(host => ({
+    const titles = ["Host", "State", "Hears", "#Heartbeat", "#Statefile", "#Lease"];
+    return card("heartbeats", "Heartbeats", null, table("Heartbeats", titles, hosts.map(host => ({
         key: host.name,
         cells: [
             [host.name, host.isMaster && [" ", h("span", { class: "tag" }, "master")]],
-            [badge(host.tone, host.word), h("div", { class: "faint" }, remark(host, report))],
+            badge(host.tone, host.word),
             hearing(host, hosts),
             host.isOwn ? h("span", { class: "faint" }, "this host") : age(host, host.heartbeatAgeMilliseconds, !host.isLate),
             age(host, host.slotAge, host.isStorageLive),
             host.lease.text,
-            host.summary?.vmCount ?? "–",
-            host.summary && host.standing === "member" ? h("span", { class: "whole" }, used(host.summary)) : "–",
-            actions(host),
         ],
     }))));
 }

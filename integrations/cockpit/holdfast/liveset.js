@@ -1,4 +1,4 @@
-// The liveset as a picture. The table of hosts has the same facts as text.
+// The liveset as a picture. The table of heartbeats has the same facts as text.
 import { h } from "./dom.js";
 import { explainHost } from "./host-dialogs.js";
 import { card, icon } from "./parts.js";
@@ -95,7 +95,7 @@ function matrix(hosts, label) {
 export function livesetCard(hosts, report) {
     const broken = hosts.reduce((sum, one) => sum + hosts.filter(two => one !== two && hears(one, two) === false).length, 0);
     const label = `${report.members.length} of ${hosts.length} hosts are members. ` +
-        `${broken ? "Some do not hear each other" : "They all hear each other"}. The table of hosts has the details.`;
+        `${broken ? "Some do not hear each other" : "They all hear each other"}. The table of heartbeats has the details.`;
     const isSmall = hosts.length <= MOST_ARCS;
     return card("liveset", "Liveset", h("span", { class: "faint" }, `${report.members.length} of ${count(hosts.length, "host")} are members`),
         isSmall ? arcs(hosts, report, label) : matrix(hosts, label),

@@ -2,20 +2,20 @@
 import { follow, reasonOf } from "./commands.js";
 import { drawDialog } from "./dialog.js";
 import { h, show } from "./dom.js";
-import { eventsCard, incidentCard } from "./events.js";
-import { hostsCard } from "./hosts.js";
+import { eventsCard, incidentCard, stepsCard } from "./events.js";
+import { heartbeatsCard, hostsCard } from "./hosts.js";
 import { livesetCard } from "./liveset.js";
 import { button, icon, message } from "./parts.js";
 import { changed, drawWith, state } from "./state.js";
-import { summaryCards, verdictBanner } from "./summary.js";
+import { ownCard, promiseCard, verdictBanner } from "./summary.js";
 import { judgeHosts, judgePool } from "./verdicts.js";
-import { vmsCard } from "./vms.js";
+import { firstVMsCard, vmsCard } from "./vms.js";
 import { sentence } from "./words.js";
 
 /** A status arrives twice a second. After this long without one, the picture is marked as stale. */
 const STALE_MILLISECONDS = 3000;
 const RETRY_MILLISECONDS = 3000;
-const TABS = [["", "Overview"], ["vms", "VMs"], ["events", "Events"]];
+const TABS = [["", "Overview"], ["vms", "VMs"], ["events", "Events"], ["details", "Details"]];
 
 let feeds = [];
 let retry;
@@ -35,6 +35,7 @@ function stopFeeds() {
 /** The feeds run only while the page is visible. */
 function restartFeeds() {
     stopFeeds();
+    state.overview = null;
     if (cockpit.hidden) return;
     const ended = error => {
         stopFeeds();
@@ -47,7 +48,7 @@ function restartFeeds() {
 
 /** What to show in place of the pool; null if there is a report. */
 function obstacle() {
-    const verdict = (tone, title, text) => ({ tone, title, text, findings: [] });
+    const verdict = (tone, title, text) => ({ tone, title, text });
     if (state.failure?.exit_status === 77) {
         return verdict("info", "You may not see this pool", "Turn on administrative access, or ask to be added to the group holdfast.");
     }
@@ -61,20 +62,23 @@ function content() {
     const hosts = judgeHosts(state);
     const unsure = new Set(hosts.filter(host => host.isSilent && host.isInLiveset).map(host => host.name));
     const isStale = performance.now() - state.statusAt > STALE_MILLISECONDS;
-    const stale = { tone: "warning", title: "This picture is out of date", text: "This host has stopped sending news.", findings: [] };
+    const stale = { tone: "warning", title: "This picture is out of date", text: "This host has stopped sending news." };
     const tabs = TABS.filter(([path]) => path !== "vms" || !report.isUnderXAPI);
     const tab = tabs.find(([path]) => path === cockpit.location.path[0])?.[0] ?? "";
+    const pair = (...cards) => h("div", { class: "pair" }, cards);
+    const parts = {
+        "": () => report.isUnderXAPI ? pair(hostsCard(hosts, report), incidentCard())
+            : [pair(firstVMsCard(unsure), incidentCard()), pair(hostsCard(hosts, report), promiseCard(report))],
+        vms: () => vmsCard(unsure),
+        events: eventsCard,
+        details: () => [pair(livesetCard(hosts, report), ownCard(report)), heartbeatsCard(hosts), stepsCard()],
+    };
     return [
         verdictBanner(isStale ? stale : judgePool(state, hosts)),
         h("nav", { "aria-label": "Parts of this page" },
             tabs.map(([path, label]) => h("a", { href: `#/${path}`, "aria-current": path === tab && "page" }, label)),
             !state.mayChange && h("span", { class: "faint" }, "Read-only. Turn on administrative access to make changes.")),
-        h("div", { key: tab, class: "tab" },
-            tab === "vms" ? vmsCard(unsure) : tab === "events" ? eventsCard() : [
-                summaryCards(report, unsure),
-                h("div", { class: "pair" }, livesetCard(hosts, report), incidentCard()),
-                hostsCard(hosts, report),
-            ]),
+        h("div", { key: tab, class: "tab" }, parts[tab]()),
     ];
 }
 
@@ -86,15 +90,13 @@ function draw() {
         changed();
     };
     show(document.getElementById("page"),
-        h("header", null, h("h1", null, "High availability"), report && h("p", { class: "faint" },
-            `As ${report.host} sees it · ${report.master ? `master ${report.master}` : "no master"} · view ${report.epoch} · ` +
-            report.timing.choice.replaceAll("\"", ""))),
+        h("header", null, h("h1", null, "High availability"), report && h("p", { class: "faint" }, `As ${report.host} sees it`)),
         blocked ? verdictBanner(blocked) : content(),
         h("div", { key: "notice", id: "notice", role: "status" }, state.notice &&
             h("div", { class: "toast" }, icon("info"), h("p", null, message(state.notice)), button("Dismiss", null, dismiss))));
     drawDialog();
     // Benchmarks/page.py reads this mark. A task that is queued from a frame runs after that frame is painted.
-    if (report && state.vms && state.hosts && state.promise && !performance.getEntriesByName("first-picture").length) {
+    if (report && state.overview && state.vms && state.hosts && state.promise && !performance.getEntriesByName("first-picture").length) {
         setTimeout(() => performance.mark("first-picture"));
     }
 }

@@ -1,6 +1,6 @@
 // All that the page knows. The keys of `holdfast feed` are stored under their own names.
 export const state = {
-    status: null, manager: null, vms: null, promise: null, hosts: null, events: [], incident: null,
+    status: null, overview: null, vms: null, promise: null, hosts: null, events: [], incident: null,
     /** Why the feeds ended, as the error of `cockpit.spawn`. */
     failure: null,
     /** When the last status arrived, by `performance.now()`. */

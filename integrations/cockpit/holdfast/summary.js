@@ -1,23 +1,25 @@
-// The verdict, and the three cards below it: the promise, the VMs and this host.
+// The verdict, and the cards about the room for failures and about this host.
 import { request } from "./commands.js";
 import { open } from "./dialog.js";
 import { h } from "./dom.js";
-import { adminButton, badge, bar, button, card, icon, input, message, unseen } from "./parts.js";
+import { adminButton, badge, bar, button, card, icon, input, message } from "./parts.js";
 import { showRehearsal } from "./rehearsal.js";
 import { changed, state } from "./state.js";
-import { isDown, riskOf, unprotectedCount } from "./verdicts.js";
 import { count, list, memory, sentence, span } from "./words.js";
 
-export function verdictBanner({ tone, title, text, findings, isRehearsal }) {
-    const items = texts => h("ul", null, texts.map(finding => h("li", null, message(finding))));
+export function verdictBanner({ tone, title, text, problems = [], advice = [], warnings = [], isRehearsal }) {
+    const items = texts => h("ul", null, texts.map(one => h("li", null, message(sentence(one)))));
     return h("section", { class: `verdict ${tone}`, id: "verdict", "aria-label": "State of the pool" }, icon(tone),
         h("div", null,
-            // The findings can hold figures that keep changing, so only the title is announced.
+            // The problems can hold figures that keep changing, so only the title is announced.
             h("h2", null, h("span", { role: "status" }, title)),
             text && h("p", null, message(text)),
+            problems.length > 0 && items(problems.slice(0, 5)),
+            problems.length > 5 && h("details", null, h("summary", null, `${problems.length - 5} more`), items(problems.slice(5))),
+            advice.length > 0 && h("div", null, h("h3", null, "What to do"), items(advice.slice(0, 5))),
             isRehearsal && button("Show the verdict so far", null, showRehearsal),
-            findings.length > 0 && items(findings.slice(0, 5)),
-            findings.length > 5 && h("details", null, h("summary", null, `${findings.length - 5} more`), items(findings.slice(5)))));
+            warnings.length > 0 && h("details", null,
+                h("summary", { class: "warning" }, `${count(warnings.length, "warning")} about this host's setup`), items(warnings))));
 }
 
 function changePromise() {
@@ -45,15 +47,14 @@ function limit({ breach, not_restartable: unplaced }, memberCount) {
     return `${cause}, ${list(breach.vms)} ${breach.vms.length === 1 ? "does" : "do"} not fit${missing}.`;
 }
 
-function promiseCard(report) {
+export function promiseCard(report) {
     if (!state.promise) return card("promise", "Room for failures", null, h("p", { class: "faint" }, "Not known yet."));
     const { answer, failuresToTolerate: configured, failuresToTolerateNow: now, isOvercommitted } = state.promise;
     const most = answer.max_failures;
     const remedies = answer.breach?.remedies ?? [];
     const setting = `${count(configured ?? 0, "failure")} configured${now < configured ? `, ${now} during maintenance` : ""}`;
     return card("promise", "Room for failures", adminButton("Change", "failures to tolerate", changePromise),
-        h("p", { class: "figure" }, report.poolState !== "active" ? `Once armed, can lose ${count(most, "host")}`
-            : most ? `Can lose ${count(most, "more host")}` : "Cannot lose another host"),
+        h("p", null, h("strong", null, most ? `There is room to lose ${count(most, "host")}.` : "There is no room to lose a host.")),
         h("p", null, limit(answer, report.members.length)),
         h("p", null, configured === undefined
             ? badge("off", "No room is reserved")
@@ -62,25 +63,8 @@ function promiseCard(report) {
             h("ul", null, remedies.map(remedy => h("li", null, message(sentence(remedy)))))));
 }
 
-function vmCard(unsure) {
-    const vms = state.vms?.vms;
-    if (!vms) return card("vm-summary", "VMs", null, h("p", { class: "faint" }, "Not known yet."));
-    const number = test => vms.filter(test).length;
-    const running = number(vm => ["running", "leaving"].includes(vm.state) && !unsure.has(vm.host));
-    const odd = number(vm => isDown(vm) || unsure.has(vm.host));
-    const atRisk = number(vm => vm.haRestartPriority === "restart" && riskOf(vm, state.promise));
-    const priority = word => number(vm => vm.haRestartPriority === word).toLocaleString("en");
-    return card("vm-summary", "VMs", h("a", { href: "#/vms" }, "Show all", unseen(" VMs")),
-        h("p", { class: "figure" }, `${running.toLocaleString("en")} of ${vms.length.toLocaleString("en")} running`),
-        h("p", null, `${priority("restart")} protected, ${priority("best-effort")} best effort, ${unprotectedCount(state.vms)} not protected.`),
-        h("p", null, odd
-            ? badge("warning", `${count(odd, "VM")} down or unknown`)
-            : atRisk ? badge("warning", `${count(atRisk, "protected VM")} at risk`)
-            : badge("good", "Every VM that should run is running")));
-}
-
-function ownCard(report) {
-    const { lease, fencing, statefile, timing, warnings } = report;
+export function ownCard(report) {
+    const { lease, fencing, statefile, timing } = report;
     const grounds = {
         storage: "", vouched: ", vouched for by peers", "all-lost": ", all hosts lost the storage",
         majority: `; storage is away, and it lives on with ${lease.partners?.join(", ")} for another `
@@ -99,11 +83,7 @@ function ownCard(report) {
                 const isUp = network.isOpen && !network.error && network.pingTargetAnswers !== false &&
                     (Object.keys(network.interfaces).length === 0 || Object.values(network.interfaces).includes(true));
                 return badge(isUp ? "good" : "bad", isUp ? network.name : `${network.name} is down`);
-            }) : "None")),
-        warnings.length > 0 && h("details", null, h("summary", { class: "warning" }, `${count(warnings.length, "warning")} about its setup`),
-            h("ul", null, warnings.map(warning => h("li", null, message(sentence(warning.message)))))));
-}
-
-export function summaryCards(report, unsure) {
-    return h("div", { class: "cards" }, !report.isUnderXAPI && [promiseCard(report), vmCard(unsure)], ownCard(report));
+            }) : "None"),
+            row("View", `${report.epoch}, ${report.master ? `master ${report.master}` : "no master"}`),
+            row("Timing", timing.choice.replaceAll("\"", ""))));
 }

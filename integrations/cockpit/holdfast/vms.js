@@ -7,6 +7,7 @@ import { editVM, explainVM, migrateVM, protectVM, startVM, stopVM } from "./vm-d
 import { PRIORITIES, count, memory, moment } from "./words.js";
 
 const PAGE_SIZE = 50;
+const OVERVIEW_SIZE = 5;
 const byName = new Intl.Collator("en", { numeric: true }).compare;
 const sorted = new WeakMap();
 
@@ -27,7 +28,8 @@ function row({ vm, verdict }) {
         key: vm.isOutside ? `${vm.uuid} ${vm.home}` : vm.name,
         cells: [
             vm.name, badge(verdict.tone, verdict.word), vm.host ?? vm.home ?? "–",
-            h("span", { class: vm.haRestartPriority ? "whole" : "whole faint" }, PRIORITIES[vm.haRestartPriority]),
+            verdict.risk && vm.haRestartPriority ? badge("warning", "At risk")
+                : h("span", { class: vm.haRestartPriority ? "whole" : "whole faint" }, PRIORITIES[vm.haRestartPriority]),
             vm.order === -1 ? "last" : vm.order, memory(vm.memoryMiB), h("div", { class: "note" }, message(verdict.note), proofs(vm)),
             vm.isOutside ? adminButton("Protect", vm.name, () => protectVM(vm)) : [
                 button("Why", vm.name, () => explainVM(vm.name)),
@@ -39,20 +41,39 @@ function row({ vm, verdict }) {
     };
 }
 
-export function vmsCard(unsure) {
-    if (!state.vms) return card("vms", "VMs", null, h("p", { class: "faint" }, "The manager has not listed the VMs yet."));
+/** All VMs by name, also those outside the pool. */
+function judged(unsure) {
     const report = state.vms;
+    if (!report) return [];
     if (!sorted.has(report)) {
         const outside = (report.outside ?? []).map(vm => ({ ...vm, isOutside: true }));
         sorted.set(report, [...report.vms, ...outside].sort((one, two) => byName(one.name, two.name)));
     }
-    if (!sorted.get(report).length) {
-        const text = report.outside ? "libvirt has no VM on any host." : "No VM is registered. 'holdfast vm register' adds one.";
-        return card("vms", "VMs", null, h("p", null, message(text)));
-    }
+    return sorted.get(report).map(vm => ({ vm, verdict: judgeVM(vm, state.promise, unsure) }));
+}
+
+function emptyCard(id) {
+    const text = !state.vms ? "The manager has not listed the VMs yet."
+        : state.vms.outside ? "libvirt has no VM on any host." : "No VM is registered. 'holdfast vm register' adds one.";
+    return card(id, "VMs", null, h("p", null, message(text)));
+}
+
+/** The few VMs of the overview: first those in trouble, then those that are not protected. */
+export function firstVMsCard(unsure) {
+    const rank = ({ vm, verdict }) => verdict.isOdd ? 0 : vm.haRestartPriority ? 2 : 1;
+    const all = judged(unsure).sort((one, two) => rank(one) - rank(two));
+    if (!all.length) return emptyCard("vm-summary");
+    const more = all.length > OVERVIEW_SIZE && h("a", { href: "#/vms" }, `Show all ${count(all.length, "VM")}`);
+    const rows = all.slice(0, OVERVIEW_SIZE).map(row).map(({ key, cells }) => ({ key, cells: [...cells.slice(0, 4), cells.at(-1)] }));
+    return card("vm-summary", "VMs", more, table("VMs", ["VM", "State", "Host", "Protection", "Actions"], rows));
+}
+
+export function vmsCard(unsure) {
+    const all = judged(unsure);
+    if (!all.length) return emptyCard("vms");
     const { text, show } = state.vmFilter;
     const wanted = text.trim().toLowerCase();
-    const found = sorted.get(report).map(vm => ({ vm, verdict: judgeVM(vm, state.promise, unsure) })).filter(({ vm, verdict }) =>
+    const found = all.filter(({ vm, verdict }) =>
         (show === "all" || (show === "odd" ? verdict.isOdd : show === vm.haRestartPriority)) &&
         `${vm.name} ${vm.host ?? ""}`.toLowerCase().includes(wanted));
     const lastPage = Math.max(0, Math.ceil(found.length / PAGE_SIZE) - 1);
