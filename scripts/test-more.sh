@@ -21,6 +21,7 @@ afterwards
 # These steps have no deadlines. They get the processor time that the labs leave, so their limits are four times as long.
 steps_yield=4
 step 2 "no allocation in an engine turn" "$programs/holdfast-alloc-check"
+step 4 "the documentation site" scripts/site.sh "$programs"
 step 2 "no mutant in the programs" scripts/mutants.sh --absent-from "$programs"
 step 12 "every mutant is caught" scripts/mutants.sh "$scratch"
 step 4 "swarm, seeds 1 to 400" "${swarm[@]}" --seeds 1..400
