@@ -13,15 +13,14 @@ DESTDIR ?=
 M ?=
 K ?=
 ARGS ?=
-# What `make packages` builds: deb (with a signed apt repository), rpm, and xcp (the RPM for XCP-ng and XenServer).
-KINDS ?= deb rpm xcp
-# The programs that go into the packages. If this names a folder with ready programs, nothing is compiled.
-BINARIES ?=
-# The GnuPG key that signs the apt repository. If it is empty, a key is made and kept in SCRATCH/apt-key.
-APT_KEY ?=
+# What `make packages` builds. xcp is the RPM for XCP-ng and XenServer, and source the source RPM for EL 9 and 10.
+KINDS ?= debian12 debian13 xcp source
+# With "no", it packs the programs of the last build.
+export COMPILE ?= yes
+# The GnuPG key that signs the packages. If it is empty, a key is made and kept in SCRATCH/signing-key.
+export SIGNING_KEY ?=
 
 binaries = $(SCRATCH)/release
-packaged = $(or $(BINARIES),$(binaries))
 
 .PHONY: help deps build demo test test-all integration mutants fuzz lint format docs bench install uninstall packages clean
 
@@ -69,9 +68,9 @@ lint:  ## Check the formatting and the documentation comments
 format:  ## Format the sources in place
 	swift format format --in-place --parallel --recursive Sources Tests
 
-docs: $(if $(BINARIES),,build)  ## Build the documentation site in SCRATCH/site
+docs: build  ## Build the documentation site in SCRATCH/site
 	@scripts/install-deps.sh --docs
-	@scripts/site.sh $(packaged)
+	@scripts/site.sh $(binaries)
 
 bench: build  ## Measure the simulator, the idle daemon and a flood of heartbeats
 	@Benchmarks/run.sh $(binaries)
@@ -82,20 +81,8 @@ install:  ## Install programs, units and manual pages below PREFIX (after make b
 uninstall:  ## Remove them again; configuration, keys and state stay
 	@scripts/install.sh uninstall $(binaries) "$(DESTDIR)" "$(PREFIX)" "$(SYSCONFDIR)"
 
-packages: $(if $(BINARIES),,build)  ## Build the packages for Debian, for RPM systems and for XCP-ng; KINDS="deb rpm xcp"
-	$(if $(filter-out deb rpm xcp,$(KINDS)),$(error KINDS takes deb, rpm and xcp, not $(filter-out deb rpm xcp,$(KINDS))))
-	@scripts/install-deps.sh --packages
-ifneq ($(filter deb,$(KINDS)),)
-	@packaging/build.sh deb $(packaged) $(SCRATCH)/deb
-	@packaging/apt-repo.sh $(SCRATCH)/deb $(SCRATCH)/apt $(APT_KEY)
-endif
-ifneq ($(filter rpm,$(KINDS)),)
-	@packaging/build.sh rpm $(packaged) $(SCRATCH)/rpm
-endif
-ifneq ($(filter xcp,$(KINDS)),)
-	@scripts/install-deps.sh --xapi
-	@packaging/xcp/build.sh $(packaged) $(SCRATCH)/xcp
-endif
+packages:  ## Build signed packages and repositories (root); KINDS="debian12 debian13 xcp source"
+	@packaging/release.sh $(KINDS)
 
 clean:  ## Remove everything that was built
 	rm -rf $(SCRATCH) $(SCRATCH)-quick $(SCRATCH)-mutants $(SCRATCH)-fuzz $(SCRATCH)-logs

@@ -39,6 +39,7 @@ nav:
           - Prepare the storage: STORAGE.md
           - Make and change a pool: POOL.md
           - how-to/migration.md
+          - how-to/ansible.md
           - Rehearse a failure: REHEARSAL.md
           - Get alerts and metrics: MONITORING.md
           - how-to/ups.md

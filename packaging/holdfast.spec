@@ -1,7 +1,7 @@
-# scripts/install.sh has the list of files, and packaging/debian/holdfast-lab.install says which of them are the lab's.
+# scripts/install.sh has the list of files, and packaging/debian/holdfast-*.install say which package takes which.
 #
-# `make packages` defines holdfast_version, and holdfast_binaries for programs that are ready. Without that, they are
-# compiled here, which needs Swift 6.2 or newer in PATH.
+# packaging/build.sh defines holdfast_version, and holdfast_binaries for programs that are ready. Without that, they are
+# compiled here, which needs Swift 6.2 or newer in PATH, and the network for two Swift packages.
 %{!?holdfast_version: %global holdfast_version 1.0.0}
 %global binaries %{?holdfast_binaries}%{!?holdfast_binaries:.build/release}
 %global step /usr/libexec/holdfast/package-step
@@ -19,7 +19,10 @@ Source0:        holdfast-%{version}.tar.gz
 BuildRequires:  chrpath
 BuildRequires:  file
 BuildRequires:  gcc
+BuildRequires:  gcc-c++
 BuildRequires:  git
+BuildRequires:  librados-devel
+BuildRequires:  librbd-devel
 BuildRequires:  make
 BuildRequires:  pkgconfig(expat)
 BuildRequires:  pkgconfig(fuse3)
@@ -42,6 +45,18 @@ Holdfast restarts virtual machines on another host when their host fails. It
 first proves that the failed host is dead, so a machine never runs twice.
 The package starts nothing until you run "holdfast pool create" or
 "holdfast pool join".
+
+UNTESTED: this package is meant for EL 9 and 10, but its authors have neither
+built nor run it there. It has no SELinux policy.
+
+%package ceph
+Summary:        Ceph support of Holdfast
+Group:          System/Daemons
+Requires:       %{name} = %{version}
+
+%description ceph
+With this package, Holdfast keeps its shared state in a Ceph pool, and protects
+virtual machines whose disks are RBD images.
 
 %package lab
 Summary:        Lab and simulator of Holdfast
@@ -80,10 +95,9 @@ for file in $(find %{buildroot} -type f -name '*holdfast*' -exec file {} + | sed
 done
 gzip -9n %{buildroot}%{_mandir}/man?/*
 packaging/licences.sh %{binaries} >third-party-notices
-sed 's|^|/|' packaging/debian/holdfast-lab.install >lab.files
-sed 's|^|/|' packaging/debian/holdfast-cockpit.install >cockpit.files
-packaging/unclaimed.sh %{buildroot} packaging/debian/holdfast-lab.install packaging/debian/holdfast-cockpit.install >unclaimed
-sed 's|^|/|; s|^/etc/holdfast/|%%config(noreplace) &|; s|/man/man.*|&*|' unclaimed >main.files
+for part in ceph cockpit lab; do sed 's|^|/|' packaging/debian/holdfast-$part.install >$part.files; done
+packaging/unclaimed.sh %{buildroot} packaging/debian/holdfast-*.install >unclaimed
+sed 's|^|/|; s|^/etc/ssh/|%%config(noreplace) &|; s|^/etc/holdfast/|%%config(noreplace) &|; s|/man/man.*|&*|' unclaimed >main.files
 # The package also owns the folders that have its name.
 (cd %{buildroot} && find . -type d -path '*holdfast*' ! -path '*/cockpit/*' -printf '%%%%dir /%%P\n') >>main.files
 
@@ -105,6 +119,9 @@ if [ "$1" -eq 0 ]; then
     systemctl --no-reload disable holdfastd holdfast-manager holdfast-leave holdfast-metrics.timer || :
 fi
 
+%preun ceph
+[ "$1" -ne 0 ] || %{step} before-remove-ceph
+
 %postun
 if [ "$1" -eq 0 ] && [ -d /run/systemd/system ]; then
     # These two refuse a stop while their files exist. Without their files, a stop runs nothing.
@@ -114,7 +131,10 @@ fi
 
 %files -f main.files
 %license LICENSE third-party-notices
-%doc README.md CHANGELOG.md docs/*.md
+%doc README.md CHANGELOG.md docs/*.md docs/how-to docs/reference docs/start
+
+%files ceph -f ceph.files
+%doc docs/CEPH.md
 
 %files lab -f lab.files
 

@@ -1,11 +1,18 @@
 #!/usr/bin/env bash
-# Checks the packages with lintian and rpmlint. Any error or warning fails, unless packaging/debian/*.lintian-overrides or
+# Checks packages with lintian and rpmlint. Any error or warning fails, unless packaging/debian/*.lintian-overrides or
 # packaging/rpmlint.toml gives a reason for it.
 #
-# usage: packaging/lint.sh DEBIAN-PACKAGES RPM-PACKAGES
+# usage: packaging/lint.sh FILE...      (*.changes and *.rpm)
 set -euo pipefail
-usage="usage: packaging/lint.sh DEBIAN-PACKAGES RPM-PACKAGES"
-here=$(dirname "$0")
-lintian --allow-root --fail-on error,warning --tag-display-limit 0 "${1:?$usage}"/*.changes
-echo "lintian: no error and no warning"
-rpmlint --strict --config "$here/rpmlint.toml" "$here/holdfast.spec" "${2:?$usage}"/*.rpm
+: "${1:?usage: packaging/lint.sh FILE...}"
+rpms=()
+for file; do
+    case $file in
+        *.rpm) rpms+=("$file") ;;
+        *)
+            lintian --allow-root --fail-on error,warning --tag-display-limit 0 "$file"
+            echo "lintian: no error and no warning in $file"
+            ;;
+    esac
+done
+[ "${#rpms[@]}" -eq 0 ] || rpmlint --strict --config "$(dirname "$0")/rpmlint.toml" "${rpms[@]}"

@@ -2,7 +2,7 @@
 # Installs the Debian packages that building, testing and the lab need, and only those that are missing.
 #
 # usage: scripts/install-deps.sh [--servers | --xapi | --page | --recovery | --packages | --package-tests | --monitoring |
-#                                 --docs | --ceph | --gluster] [--check]
+#                                 --docs | --ceph | --gluster | --repositories] [--check]
 #   --docs           also what scripts/site.sh needs
 #   --ceph           also Ceph's daemons, for the cases with the marker ceph; they need --servers too
 #   --gluster        also a GlusterFS server, for Tests/Integration/test_stalls.py
@@ -12,6 +12,7 @@
 #   --page    also Cockpit, Chromium, sos and tgt, for the tests of the page and the support bundle
 #   --servers also the iSCSI and NFS servers, libvirtd and QEMU, for the long tests
 #   --packages       also the tools that build the Debian and RPM packages and their repository
+#   --repositories   also those that make a yum repository, and the root of another Debian
 #   --package-tests  also those that check the packages, and what the containers need
 #   --recovery also fence agents, an IPMI simulator and FUSE for Python; their cases need --servers too
 #   --check   say what is missing and install nothing; exit status 1 when something is
@@ -45,11 +46,14 @@ elif [ "${1:-}" = --page ]; then
 elif [ "${1:-}" = --packages ]; then
     packages+=(build-essential chrpath debhelper dpkg-dev apt-utils gpg gpg-agent rpm)
     shift
+elif [ "${1:-}" = --repositories ]; then
+    packages+=(createrepo-c debootstrap)
+    shift
 elif [ "${1:-}" = --package-tests ]; then
     packages+=(lintian rpmlint debootstrap systemd-container tgt)
     shift
 elif [ "${1:-}" = --tools ]; then
-    packages+=(virtinst virtnbdbackup ansible python3-libvirt python3-lxml)
+    packages+=(virtinst virtnbdbackup ansible ansible-lint openssh-client python3-libvirt python3-lxml)
     shift
 elif [ "${1:-}" = --docs ]; then
     packages+=(python3-venv)

@@ -8,7 +8,7 @@ cd "$(dirname "$0")/.."
 case ${1:-} in
     quick) groups=() kernels=() ;;
     page) groups=(page) kernels=() ;;
-    packages) groups=(packages package-tests) kernels=() ;;
+    packages) groups=(packages package-tests servers tools) kernels=() ;;
     libvirt) groups=(servers tools page) kernels=(--short) ;;
     ceph) groups=(servers ceph) kernels=() ;;
     xapi) groups=(servers xapi) kernels=(--xen) ;;

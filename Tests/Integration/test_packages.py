@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from lab import TREE, Broken, expect, run, within
-from lab.debian import base_system, remove
+from lab.debian import base_system, inside, reach_mirror, remove
 
 pytestmark = [pytest.mark.packages, pytest.mark.needs("dpkg-buildpackage", "dh", "chrpath", "apt-ftparchive", "gpg")]
 TARGET = "iqn.2026-01.invalid.holdfast:packages"
@@ -37,7 +37,7 @@ def built(pytestconfig):
     try:
         run(TREE / "packaging/build.sh", "deb", programs, folder / "deb", timeout=1200,
             env={**os.environ, "DPKG_DEB_COMPRESSOR_TYPE": "gzip", "DPKG_DEB_COMPRESSOR_LEVEL": "1"})
-        run(TREE / "packaging/apt-repo.sh", folder / "deb", folder / "apt")
+        run(TREE / "packaging/repository.sh", "apt", folder / "deb", folder / "apt", env={**os.environ, "SCRATCH": str(folder)})
         yield folder
     finally:
         remove(folder)
@@ -49,14 +49,11 @@ def template(built):
     root = built / "template"
     run("cp", "-a", base_system(), root)
     shutil.copytree(built / "apt", root / "opt/holdfast-apt")
-    run("install", "-D", "-m", "644", built / "apt/holdfast.gpg", root / "etc/apt/keyrings/holdfast.gpg")
-    source = "deb [signed-by=/etc/apt/keyrings/holdfast.gpg] file:/opt/holdfast-apt ./\n"
+    run("install", "-D", "-m", "644", built / "apt/holdfast.asc", root / "etc/apt/keyrings/holdfast.asc")
+    source = "deb [signed-by=/etc/apt/keyrings/holdfast.asc] file:/opt/holdfast-apt ./\n"
     (root / "etc/apt/sources.list.d/holdfast.list").write_text(source)
-    settings = re.findall(r"^Acquire::(?:Check-(?:Date|Valid-Until)|https?::Proxy) .*\n", run("apt-config", "dump").stdout, re.M)
-    (root / "etc/apt/apt.conf.d/90machine").write_text("".join(settings))
-    (root / "etc/dpkg/dpkg.cfg.d/90lab").write_text("force-unsafe-io\n")
-    run("cp", "/etc/resolv.conf", "/etc/hosts", root / "etc")
-    run("chroot", root, "sh", "-c", "apt-get update --error-on=any && apt-get install -y --download-only holdfast holdfast-lab")
+    reach_mirror(root)
+    inside(root, "apt-get", "install", "-y", "--download-only", "holdfast", "holdfast-lab")
     run("dpkg-deb", "--extract", *built.glob("apt/holdfast-lab_*.deb"), built / "lab")
     run("dpkg-deb", "--raw-extract", *built.glob("apt/holdfast_*.deb"), built / "upgrade")
     control = built / "upgrade/DEBIAN/control"
@@ -133,7 +130,7 @@ def start_storage(site):
     port = 2000 + os.getpid() % 30000
     run("truncate", "-s", "256M", site.work / "lun")
     Path("/var/run/tgtd").mkdir(exist_ok=True)
-    site.spawn(site.work / "tgtd.log", "ip", "netns", "exec", site.switch, "tgtd", "--foreground", "--control-port", port,
+    site.spawn("ip", "netns", "exec", site.switch, "tgtd", "--foreground", "--control-port", port,
                "--iscsi", "portal=10.90.0.10:3260")
     within(10, "tgtd starts", lambda: tgt("--mode", "target", "--op", "new", "--tid", 1, "--targetname", TARGET))
     tgt("--mode", "logicalunit", "--op", "new", "--tid", 1, "--lun", 1, "--backing-store", site.work / "lun")
@@ -301,7 +298,8 @@ def test_libvirt_vms_outlast_the_purge(new_containers, built, template):
 @pytest.mark.needs("lintian", "rpmbuild", "rpmlint")
 def test_lintian_and_rpmlint_find_nothing(built, pytestconfig):
     run(TREE / "packaging/build.sh", "rpm", pytestconfig.getoption("programs").absolute(), built / "rpm", timeout=1200)
-    run(TREE / "packaging/lint.sh", built / "deb", built / "rpm", timeout=1200)
+    run(TREE / "packaging/build.sh", "srpm", "-", built / "srpm")
+    run(TREE / "packaging/lint.sh", *built.glob("deb/*.changes"), *built.glob("*rpm/*.rpm"), timeout=1200)
 
 
 @pytest.mark.ci
@@ -311,6 +309,7 @@ def test_without_a_pool_nothing_runs_and_a_purge_leaves_no_file(boot):
     assert not running_units(host)
     assert not run("find", host.root / "etc/systemd", "-type", "l", "-name", "holdfast*").stdout, "nothing is enabled"
     host.run("getent", "group", "holdfast")
+    assert not host.succeeds("dpkg", "--status", "librados2"), "only holdfast-ceph needs Ceph"
     for program in ("holdfast-lab", "holdfast-sim"):
         host.run(program, "--version")
     assert not re.search("not found|undefined", host.run("sh", "-c", "ldd -r /usr/lib/holdfast/*.so").stdout)

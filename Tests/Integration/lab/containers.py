@@ -40,7 +40,8 @@ def cgroup_mount(kind, option=""):
 
 class Host:
     def __init__(self, site, number):
-        self.site, self.name, self.address = site, f"lab{number}", f"10.90.0.{number}"
+        self.site, self.name, self.address = site, f"lab{number}", f"{site.network}{number}"
+        self.hostname = f"{site.hostname}{number}"
         self.folder, self.netns = site.work / self.name, f"hfc-{site.name}-{number}"
         self.root, self.cgroup = self.folder / "root", site.cgroup / self.name
         self.container = None
@@ -53,7 +54,7 @@ class Host:
         for folder in (self.folder / "dev", self.folder / "log", self.cgroup):
             folder.mkdir(parents=True)
         run("cp", "-a", template, self.root)
-        (self.root / "etc/hostname").write_text(self.name + "\n")
+        (self.root / "etc/hostname").write_text(self.hostname + "\n")
         for name in ("etc/machine-id", "var/lib/dbus/machine-id"):
             (self.root / name).unlink(missing_ok=True)
         units = self.root / "etc/systemd/system"
@@ -61,8 +62,8 @@ class Host:
         for name, text in SYSRQ_GUARD.items():
             (units / name).parent.mkdir(exist_ok=True)
             (units / name).write_text(text)
-        hardware = self.site.spawn(self.folder / "log/hardware.log", self.site.programs / "holdfast-lab-host", "hardware",
-                                   self.site.work, self.name, stdin=subprocess.PIPE, bufsize=0)
+        hardware = self.site.spawn(self.site.programs / "holdfast-lab-host", "hardware", self.site.work, self.name,
+                                   log=self.folder / "log/hardware.log", stdin=subprocess.PIPE, bufsize=0)
         if nowayout:
             hardware.stdin.write(b"nowayout\n")
         within(30, f"the hardware of {self} is up", (self.folder / "dev/watchdog").exists)
@@ -75,12 +76,13 @@ class Host:
         (self.folder / "boot_id").write_text(f"{uuid.uuid4()}\n")
         enter = "".join(f"echo $$ >{group}/cgroup.procs && " for group in groups)
         self.container = self.site.spawn(
-            self.folder / "log/console.log", "sh", "-c", enter + 'exec "$@"', "sh",
+            "sh", "-c", enter + 'exec "$@"', "sh",
             "systemd-nspawn", "-q", "-D", self.root, "--boot", "--register=no", "--keep-unit",
-            f"--machine={self.site.name}-{self}", f"--hostname={self}", f"--network-namespace-path=/run/netns/{self.netns}",
+            f"--machine={self.site.name}-{self}", f"--hostname={self.hostname}",
+            f"--network-namespace-path=/run/netns/{self.netns}",
             "--console=pipe", "--capability=CAP_IPC_LOCK,CAP_SYS_NICE", f"--bind={self.site.shared}:/srv",
             f"--bind={self.folder}/dev/watchdog:/dev/watchdog", f"--bind={self.folder}/dev/sysrq:/dev/holdfast-sysrq",
-            f"--bind={self.folder}/boot_id:/run/boot_id")
+            f"--bind={self.folder}/boot_id:/run/boot_id", log=self.folder / "log/console.log")
         # Units that fail in a container are not Holdfast's.
         within(120, f"{self} boots",
                lambda: self.run("systemctl", "is-system-running", check=False).stdout.strip() in ("running", "degraded"))
@@ -125,6 +127,8 @@ class Host:
 class Containers:
     """A context manager. `programs` is the folder with holdfast-lab-host."""
 
+    network, hostname = "10.90.0.", "lab"
+
     def __init__(self, programs, name, count):
         self.programs, self.name, self.switch = programs, name, f"hfc-{name}-0"
         self.work = Path("/run/holdfast-lab") / f"{name}-containers"
@@ -144,7 +148,7 @@ class Containers:
         (self.work / "lab.json").write_text(json.dumps(plan, default=str))
         run("ip", "netns", "add", self.switch)
         run("ip", "-n", self.switch, "link", "add", "switch", "up", "type", "bridge")
-        run("ip", "-n", self.switch, "address", "add", "10.90.0.10/24", "dev", "switch")
+        run("ip", "-n", self.switch, "address", "add", f"{self.network}10/24", "dev", "switch")
         for host in self.hosts:
             run("ip", "netns", "add", host.netns)
             run("ip", "-n", self.switch, "link", "add", host, "up", "master", "switch",
@@ -177,16 +181,16 @@ class Containers:
             child.kill()
             child.wait()
         time.sleep(0.5)
-        for host in self.hosts:
-            run("umount", "--lazy", host.folder / "dev", check=False)
+        for folder in self.shared, *(host.folder / "dev" for host in self.hosts):
+            run("umount", "--lazy", folder, check=False)
         for netns in [self.switch, *(host.netns for host in self.hosts)]:
             run("ip", "netns", "delete", netns, check=False)
         for group in filter(None, (self.cgroup, self.named_cgroup)):
             run("find", group, "-depth", "-type", "d", "-exec", "rmdir", "{}", ";", check=False)
         remove(self.work)
 
-    def spawn(self, log, *words, stdin=subprocess.DEVNULL, **options):
-        with open(log, "a") as file:
+    def spawn(self, *words, log=None, stdin=subprocess.DEVNULL, **options):
+        with open(log or self.work / "servers.log", "a") as file:
             self.children.append(subprocess.Popen(list(map(str, words)), stdin=stdin, stdout=file, stderr=file, **options))
         return self.children[-1]
 

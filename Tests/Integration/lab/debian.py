@@ -1,7 +1,8 @@
-"""A bare Debian 12 with systemd. It is made once, and kept in the lab's cache."""
+"""Debian systems for containers. Each is made once, and kept in the lab's cache."""
 
 import fcntl
 import os
+import re
 import shutil
 from pathlib import Path
 
@@ -14,24 +15,67 @@ def remove(folder):
     run("rm", "-rf", "--one-file-system", folder)
 
 
-def base_system():
-    base, new = CACHE / "systemd-root", CACHE / "systemd-root.new"
-    CACHE.mkdir(parents=True, exist_ok=True)
-    with open(CACHE / "systemd-root.lock", "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (base / "lib/systemd/systemd").exists():
-            remove(new)
-            # The mount namespace takes debootstrap's mounts away, however it ends.
-            result = run("unshare", "--mount", "debootstrap", "--variant=minbase",
-                         "--include=systemd,systemd-sysv,dbus,iproute2,procps", "bookworm", new, check=False, timeout=1200)
-            if result.returncode:
-                assert (new / "debootstrap/debpaths").exists(), f"debootstrap failed: {result.stdout[-1000:]}"
-                install_the_rest(new)
-            shutil.rmtree(new / "debootstrap", ignore_errors=True)
-            for package in new.glob("var/cache/apt/archives/*.deb"):
-                package.unlink()
-            new.rename(base)
-    return base
+def cached(make):
+    """Turns a function that fills a new folder into one that returns that folder from the cache."""
+    def folder():
+        root = CACHE / make.__name__.replace("_", "-")
+        CACHE.mkdir(parents=True, exist_ok=True)
+        with open(root.with_suffix(".lock"), "w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            if not root.exists():
+                remove(new := root.with_suffix(".new"))
+                make(new)
+                for package in new.glob("var/cache/apt/archives/*.deb"):
+                    package.unlink()
+                new.rename(root)
+        return root
+    return folder
+
+
+def inside(root, *words):
+    return run("unshare", "--mount", "chroot", root, "sh", "-c", 'mount -t proc -o ro proc /proc && exec "$@"', "sh",
+               "env", "DEBIAN_FRONTEND=noninteractive", *words, timeout=3600)
+
+
+def reach_mirror(root):
+    """Gives a root this machine's way to the Debian mirror, and updates its package lists."""
+    settings = re.findall(r"^Acquire::(?:Check-(?:Date|Valid-Until)|https?::Proxy) .*\n", run("apt-config", "dump").stdout, re.M)
+    (root / "etc/apt/apt.conf.d/90machine").write_text("".join(settings))
+    (root / "etc/dpkg/dpkg.cfg.d/90lab").write_text("force-unsafe-io\n")
+    run("cp", "/etc/resolv.conf", "/etc/hosts", root / "etc")
+    inside(root, "apt-get", "update", "--error-on=any")
+
+
+def install(root, packages):
+    """Installs packages, and starts none of their services."""
+    reach_mirror(root)
+    policy = root / "usr/sbin/policy-rc.d"
+    policy.write_text("#!/bin/sh\nexit 101\n")
+    policy.chmod(0o755)
+    inside(root, "apt-get", "install", "-y", "--no-install-recommends", *packages.split())
+    policy.unlink()
+
+
+@cached
+def base_system(root):
+    """A bare Debian 12 with systemd."""
+    # The mount namespace takes debootstrap's mounts away, however it ends.
+    result = run("unshare", "--mount", "debootstrap", "--variant=minbase",
+                 "--include=systemd,systemd-sysv,dbus,iproute2,procps", "bookworm", root, check=False, timeout=1200)
+    if result.returncode:
+        assert (root / "debootstrap/debpaths").exists(), f"debootstrap failed: {result.stdout[-1000:]}"
+        install_the_rest(root)
+    shutil.rmtree(root / "debootstrap", ignore_errors=True)
+
+
+@cached
+def libvirt_system(root):
+    """A Debian 13 with what a host has before Holdfast comes: libvirt, virt-install and an SSH server."""
+    run("unshare", "--mount", "debootstrap", "--variant=minbase", "trixie", root, timeout=3600)
+    install(root, "systemd systemd-sysv dbus iproute2 procps openssh-server libvirt-daemon-system qemu-system-x86 qemu-utils "
+                  "virt-install python3-apt")
+    for key in root.glob("etc/ssh/ssh_host_*"):
+        key.unlink()
 
 
 def install_the_rest(root):

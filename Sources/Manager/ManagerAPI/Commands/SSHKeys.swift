@@ -21,7 +21,7 @@ package struct SSHKeys: Codable, Hashable, Sendable {
         lines("restrict,command=\"virt-ssh-helper qemu:///system\"", hosts.map(\.client))
     }
 
-    /// The file `known_hosts` for these hosts; they share the alias that integrations/ssh/holdfast.conf names.
+    /// The file `known_hosts` for these hosts; they share the alias in integrations/ssh/holdfast.conf.
     package static func knownHosts(_ hosts: [SSHKeys]) -> String {
         lines("holdfast-pool", hosts.map(\.server))
     }

@@ -1,0 +1,85 @@
+# Publishes a tag such as v1.0.0. docs/PACKAGES.md says what the repository needs for that.
+name: Release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
+  build:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 150
+    permissions:
+      contents: read
+      pages: read
+    container:
+      image: swift:6.3.1-bookworm
+      # The packages for Debian 13 are built in a root with mounts of its own.
+      options: --privileged --init
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: scripts/install-deps.sh --packages && scripts/install-deps.sh --package-tests
+      - name: Check that the tag is the version
+        run: test "$GITHUB_REF_NAME" = "v$(dpkg-parsechangelog -l packaging/debian/changelog -S Version)"
+      - id: pages
+        uses: actions/configure-pages@v5
+      - name: Build the documentation
+        env:
+          SITE_URL: ${{ steps.pages.outputs.base_url }}
+          REPO_URL: ${{ github.server_url }}/${{ github.repository }}
+        run: make docs
+      - name: Build and sign the packages
+        env:
+          SECRET_KEY: ${{ secrets.SIGNING_KEY }}
+        run: |
+          gpg --batch --import <<<"$SECRET_KEY"
+          unset SECRET_KEY
+          key=$(gpg --list-secret-keys --with-colons | awk -F: '$1 == "fpr" && !seen++ { print $10 }')
+          make packages SIGNING_KEY="${key:?the secret SIGNING_KEY holds no private key}"
+      - run: packaging/lint.sh .build/deb/*.changes .build/debian13/deb/*.changes .build/packages/*/*.rpm
+      - name: Gather the files
+        run: |
+          mkdir files
+          cp .build/packages/{*/*.deb,*/*.rpm,SHA256SUMS*,xcp/holdfast.asc} files
+          cp -r .build/packages .build/site
+      - uses: actions/upload-artifact@v4
+        with:
+          name: files
+          path: files
+      - uses: actions/upload-pages-artifact@v3
+        with:
+          path: .build/site
+
+  publish:
+    needs: [test, build]
+    runs-on: ubuntu-24.04
+    environment: github-pages
+    permissions:
+      contents: write
+      pages: write
+      id-token: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: files
+      - name: Publish the packages and their checksums
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          sha256sum --check SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" --verify-tag \
+            --notes "See the [changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md)." ./*
+      - name: Publish the documentation and the repositories
+        uses: actions/deploy-pages@v4

@@ -1,0 +1,77 @@
+"""What the README's quick start asks for: three Debian 13 hosts with libvirt, an NFS server, a VM and our packages.
+
+Names and addresses are those of the README. The hosts are containers. They reach no Debian mirror, so
+apt's cache is filled beforehand.
+"""
+
+import base64
+import shutil
+import uuid
+
+from lab import run, within
+from lab.containers import Containers
+from lab.debian import inside, libvirt_system, reach_mirror
+from lab.nfs.server import ganesha
+
+REPOSITORY = "/opt/holdfast-apt"
+# The VM's boot sector. The next sector holds two counters: its writes, one a second, and its boots.
+BOOT_SECTOR = bytes.fromhex(
+    "31c0 8ed8 8ec0"        # ds = es = 0
+    "bb007e b90200 b600"    # the buffer, and the second sector
+    "b80102 cd13 ff4704"    # read it, and count a boot
+    "66ff07 b80103 cd13"    # again: count a write, and write it
+    "be1200 fb f4 4e 75fb"  # sleep for 18 timer ticks
+    "ebee").ljust(510, b"\0") + b"\x55\xaa"
+
+
+def make_template(system, root, packages, former=None):
+    """Copies a system. The packages are then in /root and in REPOSITORY, and the former ones in /root/former."""
+    run("cp", "-a", system, root, timeout=1800)
+    shutil.copytree(packages, root / REPOSITORY[1:], ignore=shutil.ignore_patterns("*dbgsym*"))
+    run("cp", "-l", *(root / REPOSITORY[1:]).glob("*.deb"), root / "root")
+    if former:
+        run("install", "-D", "-t", root / "root/former", *former.glob("holdfast_*.deb"))
+    reach_mirror(root)
+    inside(root, "sh", "-c", "apt-get install -y --download-only /root/holdfast_*.deb")
+    (root / "etc/resolv.conf").write_text("")
+    (root / "etc/hosts").write_text("127.0.0.1 localhost\n")
+    (root / "etc/machine-id").write_text("")
+    (root / "var/lib/dbus/machine-id").unlink(missing_ok=True)
+    for timer in root.glob("etc/systemd/system/timers.target.wants/*"):
+        timer.unlink()
+
+
+def finish_hosts(hosts):
+    """Gives each host its SSH key, and makes the VM `web` on the first."""
+    for host in hosts:
+        host.run("sh", "-c", "ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key && systemctl reset-failed"
+                             " && systemctl restart ssh && sync -f /")
+    hosts[0].run("sh", "-c", f"echo {base64.b64encode(BOOT_SECTOR).decode()} | base64 -d >/srv/web.img"
+                             " && truncate -s 1M /srv/web.img && chown libvirt-qemu: /srv/web.img")
+    hosts[0].run("virt-install", "--name", "web", "--memory", 32, "--virt-type", "qemu", "--osinfo", "generic", "--import",
+                 "--graphics", "none", "--network", "none", "--noautoconsole", "--autostart",
+                 "--disk", "/srv/web.img,format=raw,bus=virtio,cache=none", timeout=1800)
+
+
+class ContainerSite(Containers):
+    """Watchdog and sysrq are the lab's stand-ins, /srv is a shared folder, and the NFS server is nfs-ganesha."""
+
+    network, hostname = "10.0.0.", "host"
+
+    def start(self, packages, former=None):
+        make_template(libvirt_system(), template := self.work / "template", packages, former)
+        # A container can give its emulators neither devices nor namespaces, and it has this machine's UUID.
+        (template / "etc/libvirt/qemu.conf").write_text("namespaces = []\ncgroup_controllers = []\nremember_owner = 0\n")
+        (template / "etc/libvirt/libvirtd.conf").write_text('host_uuid_source = "machine-id"\n')
+        for name in "export", "disks":
+            (self.work / name).mkdir()
+        # A guest migrates only if its disk is on a file system that is known as shared.
+        self.spawn("bindfs", "-f", "-o", "subtype=glusterfs", self.work / "disks", self.shared)
+        within(30, "bindfs is mounted", self.shared.is_mount)
+        ganesha(self, self.work / "export", version=3, path="/export/holdfast")
+        for host in self.hosts:
+            host.make(template)
+            (host.root / "etc/machine-id").write_text(uuid.uuid4().hex + "\n")
+            host.boot()
+        finish_hosts(self.hosts)
+        return self

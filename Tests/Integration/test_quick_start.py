@@ -1,0 +1,166 @@
+"""Holdfast as a new user meets it on Debian 13: the README's commands as printed, an upgrade, and the Ansible role.
+
+The cases need `--packages=.build/packages/debian13`.
+"""
+
+import json
+import os
+import re
+import shlex
+
+import pytest
+
+from lab import TREE, expect, run, within
+from lab.sites import REPOSITORY, ContainerSite
+
+pytestmark = [pytest.mark.packages, pytest.mark.slow]
+in_containers = pytest.mark.needs("ganesha.nfsd", "rpcbind", "bindfs")
+ANSIBLE = TREE / "integrations/ansible"
+# Seconds for any one step.
+PATIENCE = 600
+
+
+def folder_of(config, option):
+    return config.getoption(option) or pytest.skip(f"name the folder debian13 of 'make packages' with {option}")
+
+
+@pytest.fixture
+def containers(pytestconfig, new_containers):
+    packages = folder_of(pytestconfig, "--packages")
+    return new_containers(3, kind=ContainerSite).start(packages)
+
+
+def quick_start():
+    """The README's commands, each with the number of its host, in order."""
+    section = (TREE / "README.md").read_text().split("## Quick start\n")[1].split("\n## ")[0]
+    blocks = re.findall(r"```sh\n# on (.*?)\n(.*?)```", section, re.S)
+    assert len(blocks) == section.count("```sh"), "each block says where it runs"
+    return [(int(number), command) for where, block in blocks
+            for number in ("123" if where == "every host" else re.findall(r"host(\d)", where)) for command in block.splitlines()]
+
+
+def type_in(site, steps, check=True):
+    """Types each command at a terminal, and answers its question with yes. Returns what the last one prints."""
+    token = "TOKEN"
+    for number, command in steps:
+        command = shlex.quote(command.replace("TOKEN", token))
+        script = f"cd /root; echo y | NO_COLOR=1 TERM=dumb script -qec {command} /dev/null"
+        text = site.hosts[number - 1].run("sh", "-c", script, check=check).stdout
+        print(f"host{number}# {command}\n{text}")
+        token, *_ = *re.findall(r"--token (\w{32,})", text), token
+    return text
+
+
+def counters(host):
+    """How often the VM has written, and how often it has booted."""
+    text = host.run("sh", "-c", "dd if=/srv/web.img iflag=direct bs=4096 count=1 status=none | od -An -tu4 -j512 -N8").stdout
+    return tuple(map(int, text.split()))
+
+
+def expect_writes(hosts, boots):
+    """Waits until the VM writes after so many boots, and returns its host."""
+    before, _ = counters(hosts[0])
+    within(PATIENCE, "the VM writes", lambda: (now := counters(hosts[0]))[0] > before and now[1] >= boots, every=3)
+    assert counters(hosts[0])[1] == boots
+    home, = (host for host in hosts if not host.run("pgrep", "-f", "guest=we[b],", check=False).returncode)
+    return home
+
+
+def wait_until_whole(site):
+    for host in site.hosts:
+        within(PATIENCE, f"{host.hostname} finds the pool whole", lambda: host.run("holdfast", "status"), every=5)
+
+
+def follow_the_readme(site):
+    (*setup, look), (first, *others) = quick_start(), site.hosts
+    assert all(sum(step[0] == number and step[1].startswith("holdfast") for step in [*setup, look]) <= 4 for number in (1, 2, 3))
+    type_in(site, setup)
+    assert expect_writes(site.hosts, 1) is first
+    first.power_off()
+    print(f"back after {within(PATIENCE, 'the VM boots again', lambda: counters(others[0])[1] == 2, every=3):.0f} s")
+    home = expect_writes(others, 2)
+    within(60, "the status tells the story",
+           lambda: f"web restarted on {home.hostname}." in " ".join(type_in(site, [look], check=False).split()), every=10)
+    first.power_on()
+    wait_until_whole(site)
+
+
+def migrate_over_ssh(site):
+    """Nobody has set it up, and host1 has just booted. The pool's keys give no shell."""
+    first = site.hosts[0]
+    first.run("holdfast", "vm", "migrate", "web", "--host", "host1", "--wait", PATIENCE)
+    assert expect_writes(site.hosts, 2) is first
+    text = first.run("holdfast", "pool", "check", check=False).stdout
+    expect("no-migration" not in text and "one-cable" in text, text)
+    assert "uid=" not in first.run("timeout", 60, "ssh", "holdfast-ssh@10.0.0.2", "id", check=False).stdout
+
+
+def purge(site, boots):
+    site.hosts[0].run("holdfast", "pool", "ha-disable", "--yes")
+    for host in site.hosts:
+        host.run("apt-get", "purge", "-y", "holdfast")
+    assert "web" in expect_writes(site.hosts, boots).run("virsh", "list", "--persistent", "--autostart").stdout
+
+
+def upgrade(site):
+    *setup, _ = quick_start()
+    type_in(site, [(number, re.sub(r"\S+\.deb", "./former/*.deb", command)) for number, command in setup])
+    for step in setup[:3]:
+        wait_until_whole(site)
+        assert "the daemon has restarted" in type_in(site, [step])
+    wait_until_whole(site)
+    print(site.hosts[0].run("holdfast", "pool", "versions").stdout)
+    assert expect_writes(site.hosts, 1) is site.hosts[0]
+
+
+@in_containers
+def test_the_quick_start_in_containers(containers):
+    follow_the_readme(containers)
+    migrate_over_ssh(containers)
+    first, _, third = containers.hosts
+    visit = "virsh", "-c", "qemu+ssh://holdfast-ssh@10.0.0.1/system?no_verify=1", "version"
+    third.run(*visit)
+    first.run("holdfast", "pool", "remove", "host3", "--yes")
+    within(60, "a removed host is shut out", lambda: "Permission denied" in third.run(*visit, check=False).stdout, every=5)
+    purge(containers, 2)
+
+
+@in_containers
+def test_an_upgrade_in_containers(pytestconfig, new_containers):
+    folders = folder_of(pytestconfig, "--packages"), folder_of(pytestconfig, "--former-packages")
+    site = new_containers(3, kind=ContainerSite).start(*folders)
+    upgrade(site)
+    purge(site, 1)
+
+
+@pytest.mark.needs("ansible-lint")
+def test_ansible_lint_finds_nothing():
+    run("ansible-lint", "--offline", "--strict", "--profile", "production", "pool.yml", "roles/holdfast", cwd=ANSIBLE)
+
+
+@in_containers
+@pytest.mark.needs("ansible-playbook", "ssh")
+def test_the_ansible_role(containers):
+    """It makes a pool of two, adds a host that stands first in the inventory, and then changes nothing."""
+    def changes(hosts, *words):
+        inventory = {"holdfast": {"hosts": {host.hostname: {"ansible_host": host.address} for host in hosts}, "vars": settings}}
+        (work / "hosts.json").write_text(json.dumps(inventory))
+        text = run("ip", "netns", "exec", containers.switch, "ansible-playbook", "-v", "-i", work / "hosts.json", "--private-key",
+                   work / "key", ANSIBLE / "pool.yml", *words, timeout=1200, env={**os.environ, "LC_ALL": "C.UTF-8"}).stdout
+        assert "joinCommand" not in text, "no token is logged"
+        return {name for name, count in re.findall(r"(host\d) +: ok=\d+ +changed=(\d+)", text) if int(count)}
+
+    work, (first, second, third) = containers.work, containers.hosts
+    settings = {"holdfast_statefile": "nfs://10.0.0.10/export/holdfast", "holdfast_vms": ["web"],
+                "holdfast_repository": f"file:{REPOSITORY}", "holdfast_repository_key": f"{first.root}{REPOSITORY}/holdfast.asc",
+                "ansible_ssh_args": "-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null", "ansible_pipelining": True,
+                "ansible_user": "root", "ansible_python_interpreter": "/usr/bin/python3"}
+    run("ssh-keygen", "-t", "ed25519", "-N", "", "-f", work / "key")
+    for host in containers.hosts:
+        run("install", "-D", "-m", "600", work / "key.pub", host.root / "root/.ssh/authorized_keys")
+    assert changes([first, second]) == {"host1", "host2"}
+    assert changes([third, first, second]) == {"host1", "host3"}, "host1 makes the token"
+    assert not changes(containers.hosts) and not changes(containers.hosts, "--check")
+    wait_until_whole(containers)
+    first.power_off()
+    expect_writes([second, third], 2)

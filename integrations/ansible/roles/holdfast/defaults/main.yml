@@ -1,0 +1,8 @@
+---
+# docs/how-to/ansible.md explains these. holdfast_statefile has no default.
+holdfast_vms: []
+holdfast_repository: ""
+holdfast_repository_key: holdfast.asc
+holdfast_packages: [holdfast]
+holdfast_create_options: []
+holdfast_host_options: []
