@@ -149,7 +149,7 @@ extension ManagerLoop {
 
     /// Reports a running guest before it asks for the permit, so that the host cannot leave in between.
     private func permit(_ order: StartOrder) throws(StartRefusal) -> MonotonicInstant {
-        tellDaemon(running: true)
+        reportToDaemon(running: true)
         if settings.mutation.permitSkipped { return .distantFuture }
         return try daemon.permit(epoch: order.permitEpoch, masterNumber: order.masterNumber)
     }
@@ -182,7 +182,7 @@ extension ManagerLoop {
             }
         }
         // Return an unused permit at once, so that a fence need not allow for a late start.
-        tellDaemon(running: mayRunGuests)
+        reportToDaemon(running: mayRunGuests)
     }
 
     /// Reports why an order waits; a disk lock outranks any other reason.
@@ -234,7 +234,7 @@ extension ManagerLoop {
         guard host.now() >= nextLeaving, trials.current == nil else { return }
         nextLeaving = host.now() + ManagerLoop.leavingInterval
         // The daemon leaves only when it knows that no guest runs here.
-        tellDaemon(running: false)
+        reportToDaemon(running: false)
         do throws(DaemonFailure) {
             try daemon.leave(by: by)
             log.notice("this host is empty and leaves the liveset for its maintenance")

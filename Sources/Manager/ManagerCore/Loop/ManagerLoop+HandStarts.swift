@@ -85,7 +85,7 @@ extension ManagerLoop {
         guard vm == nil || isReady && (isRead || isOff && age > ManagerLoop.statefileLimit)
         else { return start }
         if vm != nil, !isOff, let liveset = view.liveset {
-            tellDaemon(running: true)
+            reportToDaemon(running: true)
             do throws(StartRefusal) {
                 _ = try daemon.permit(epoch: liveset.epoch, masterNumber: liveset.masterNumber)
             } catch {

@@ -81,7 +81,7 @@ extension ManagerLoop {
             } catch { return "may start nothing now: \(error)" }
         }
         trials.current = (uuid, request)
-        tellDaemon(running: true)
+        reportToDaemon(running: true)
         tester.beginTrial(of: uuid, isAwaited: request != nil)
         return nil
     }

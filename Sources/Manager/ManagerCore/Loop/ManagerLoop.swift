@@ -214,7 +214,7 @@ package final class ManagerLoop {
             core?.writeEnded(succeeded: true, sequence: sequence)
             core?.budget = budget
             if core?.slotBeat != nil, errors["daemon"] == nil {
-                tellDaemon(running: mayRunGuests, hasWritten: true)
+                reportToDaemon(running: mayRunGuests, hasWritten: true)
             }
             // Read at once, so that this host also acts on the write without delay.
             if !view.isIdle || core?.slotBeat != nil { reading.begunAt = .distantPast }
@@ -339,10 +339,10 @@ package final class ManagerLoop {
         guard running != reportedRunning || now - reportedRunningAt > ManagerLoop.retellInterval else {
             return
         }
-        tellDaemon(running: running)
+        reportToDaemon(running: running)
     }
 
-    func tellDaemon(running: Bool, hasWritten: Bool? = nil) {
+    func reportToDaemon(running: Bool, hasWritten: Bool? = nil) {
         do throws(DaemonFailure) {
             var command = GuestsCommand(running: running)
             if canRead(host.now()) { command.beat = core?.slotBeat }
