@@ -43,9 +43,10 @@ steps_yield=
 meanwhile
 step 4 "the XCP-ng bundle" packaging/xcp/build.sh "$programs" "$scratch/xcp"
 # Labs with the process driver mostly wait, and the profile `default` keeps its deadlines with four of them.
-cases 25 "lab cases" "${suite[@]}" -n 4 -m "ci and not (libvirt or xapi or kernel or packages or page)"
+cases 25 "lab cases" "${suite[@]}" -n 4 -m "ci and not (libvirt or ceph or xapi or kernel or packages or page)"
 cases 20 "cases below a stand-in for XAPI" "${suite[@]}" -n 2 -m "ci and xapi and not kernel"
-cases 20 "cases with libvirt" "${suite[@]}" -m "ci and libvirt and not kernel"
+cases 20 "cases with libvirt" "${suite[@]}" -m "ci and libvirt and not (ceph or kernel)"
+cases 15 "a pool on Ceph" "${suite[@]}" -m "ci and ceph"
 cases 10 "the Cockpit page and the support bundle" "${suite[@]}" -m "ci and page"
 cases 20 "packages and units in containers" "${suite[@]}" -m "ci and packages"
 

@@ -10,7 +10,7 @@ struct ReadingState {
     /// The rows whose hosts have announced a change; nil if all areas must be read.
     var announced: Set<Int>?
     var absentReadAt = MonotonicInstant.distantPast
-    /// Paces the readings of managers that are late. On slow storage all of them are.
+    /// Paces the readings of managers that are late; on slow storage all of them are.
     var late = DutyCycle(longestPause: absentInterval)
     var checkedAt = MonotonicInstant.distantPast
 
