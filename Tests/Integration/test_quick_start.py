@@ -44,7 +44,8 @@ def type_in(site, steps, check=True):
     token = "TOKEN"
     for number, command in steps:
         command = shlex.quote(command.replace("TOKEN", token))
-        script = f"cd /root; echo y | NO_COLOR=1 TERM=dumb script -qec {command} /dev/null"
+        # apt discards what is typed before its question.
+        script = f"cd /root; while sleep 2 && echo y; do :; done | NO_COLOR=1 TERM=dumb script -qec {command} /dev/null"
         text = site.hosts[number - 1].run("sh", "-c", script, check=check).stdout
         print(f"host{number}# {command}\n{text}")
         token, *_ = *re.findall(r"--token (\w{32,})", text), token
@@ -89,6 +90,7 @@ def migrate_over_ssh(site):
     """Nobody has set it up, and host1 has just booted. The pool's keys give no shell."""
     first = site.hosts[0]
     first.run("holdfast", "vm", "migrate", "web", "--host", "host1", "--wait", PATIENCE)
+    within(PATIENCE, "it has migrated", lambda: "runs on host1" in first.run("holdfast", "vm", "list").stdout, every=3)
     assert expect_writes(site.hosts, 2) is first
     text = first.run("holdfast", "pool", "check", check=False).stdout
     expect("no-migration" not in text and "one-cable" in text, text)
@@ -122,6 +124,7 @@ def test_the_quick_start_in_containers(containers):
     third.run(*visit)
     first.run("holdfast", "pool", "remove", "host3", "--yes")
     within(60, "a removed host is shut out", lambda: "Permission denied" in third.run(*visit, check=False).stdout, every=5)
+    third.run("rm", "/var/lib/libvirt/holdfast/vms")
     purge(containers, 2)
 
 

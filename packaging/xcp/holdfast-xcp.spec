@@ -13,6 +13,7 @@ Version: %{holdfast_version}
 Release: %{holdfast_release}
 Summary: High availability for XCP-ng and XenServer pools, in place of xhad
 License: Apache-2.0, and the licences of the libraries in %{home}/doc
+Group: System/Daemons
 AutoReqProv: no
 Prefix: %{home}
 
@@ -67,3 +68,7 @@ systemctl disable holdfast-xapi-check.timer
 /usr/lib/modules-load.d/holdfast.conf
 /usr/lib/systemd/catalog/holdfast.catalog
 /usr/lib/systemd/system/holdfast-xapi-check.*
+
+%changelog
+* Mon Dec 28 2026 Holdfast maintainers <maintainers@holdfast.example.org> - %{version}-%{release}
+- CHANGELOG.md lists the changes of each version.
