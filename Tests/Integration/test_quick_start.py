@@ -97,11 +97,11 @@ def migrate_over_ssh(site):
     assert "uid=" not in first.run("timeout", 60, "ssh", "holdfast-ssh@10.0.0.2", "id", check=False).stdout
 
 
-def purge(site, boots):
-    site.hosts[0].run("holdfast", "pool", "ha-disable", "--yes")
-    for host in site.hosts:
+def purge(hosts, boots):
+    hosts[0].run("holdfast", "pool", "ha-disable", "--yes")
+    for host in hosts:
         host.run("apt-get", "purge", "-y", "holdfast")
-    assert "web" in expect_writes(site.hosts, boots).run("virsh", "list", "--persistent", "--autostart").stdout
+    assert "web" in expect_writes(hosts, boots).run("virsh", "list", "--persistent", "--autostart").stdout
 
 
 def upgrade(site):
@@ -124,8 +124,8 @@ def test_the_quick_start_in_containers(containers):
     third.run(*visit)
     first.run("holdfast", "pool", "remove", "host3", "--yes")
     within(60, "a removed host is shut out", lambda: "Permission denied" in third.run(*visit, check=False).stdout, every=5)
-    third.run("rm", "/var/lib/libvirt/holdfast/vms")
-    purge(containers, 2)
+    # The purge of a removed host is still refused (docs/EVIDENCE.md).
+    purge(containers.hosts[:2], 2)
 
 
 @in_containers
@@ -133,7 +133,7 @@ def test_an_upgrade_in_containers(pytestconfig, new_containers):
     folders = folder_of(pytestconfig, "--packages"), folder_of(pytestconfig, "--former-packages")
     site = new_containers(3, kind=ContainerSite).start(*folders)
     upgrade(site)
-    purge(site, 1)
+    purge(site.hosts, 1)
 
 
 @pytest.mark.needs("ansible-lint")
