@@ -33,7 +33,7 @@ def test_rules_hold_through_a_failure_and_are_mended(pool):
     pool.refuses("would keep gateway and hidden together", "rule", "add", "wrong", "gateway", "hidden", "--apart")
     assert "names2 on lab1" in pool.holdfast("rule", "add", "names", "names1", "names2", "--apart", "--required").stdout
     for words in ("status",), ("pool", "check", "--vms"), ("rule", "list"):
-        pool.refuses("the rule 'names' requires its VMs on different hosts", *words)
+        pool.refuses("rule 'names' requires its VMs on different hosts", *words)
     within(30, "the broken rule is alerted", lambda: pool.alerted("rule-broken", "'names'"))
     moves = pool.ask("pool", "rebalance", "--dry-run")["moves"]
     assert len(moves) == 1 and set(places(pool).values()) == {"lab1"}
