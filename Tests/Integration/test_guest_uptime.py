@@ -25,7 +25,7 @@ def test_hung_manager(pool):
     pool.power_off("lab3")
     print(f"  restarted after {guest.wait_until_running(besides='lab3'):.0f} s")
     pool.refuses("manager of this host does not answer", "status", on="lab1")
-    pool.refuses("the manager of lab1 is silent", "status")
+    pool.refuses("manager of lab1 is silent", "status")
     within(20, "it is alerted", lambda: pool.alerted("manager-silent", "lab1"))
     script = 'mount -t tmpfs -o ro none "$1/run/guests" && exec "$2" --config "$1/holdfast.toml"'
     text = run("unshare", "-m", "sh", "-c", script, "-", pool.root / "lab2", pool.programs / "holdfast-manager", check=False).stdout
