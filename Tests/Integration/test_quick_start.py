@@ -11,12 +11,12 @@ import shlex
 import pytest
 
 from lab import TREE, expect, run, within
-from lab.sites import REPOSITORY, ContainerSite
+from lab.sites import REPOSITORY, ContainerSite, MachineSite
 
 pytestmark = [pytest.mark.packages, pytest.mark.slow]
 in_containers = pytest.mark.needs("ganesha.nfsd", "rpcbind", "bindfs")
 ANSIBLE = TREE / "integrations/ansible"
-# Seconds for any one step.
+# Seconds for any one step. An emulated machine emulates its guest in turn.
 PATIENCE = 600
 
 
@@ -104,6 +104,25 @@ def purge(hosts, boots):
     assert "web" in expect_writes(hosts, boots).run("virsh", "list", "--persistent", "--autostart").stdout
 
 
+def hang_a_daemon(site):
+    """Only the watchdog card can end this host."""
+    first, *others = site.hosts
+    first.run("systemctl", "freeze", "holdfastd")
+    print(f"reset after {within(120, 'the card resets host1', lambda: not first.is_on()):.0f} s")
+    within(PATIENCE, "the VM boots again", lambda: counters(others[0])[1] == 3, every=3)
+    expect_writes(others, 3)
+
+
+def expect_confinement(site):
+    label = expect_writes(site.hosts, 2).run("ps", "-o", "label:80=", "-C", "qemu-system-x86").stdout
+    assert re.search(r"libvirt-\S+ \(enforce\)", label), label
+    for host in site.hosts:
+        assert "libvirtd (enforce)" in host.run("ps", "-o", "label=", "-C", "libvirtd").stdout
+        assert not re.findall("DENIED.*holdfast.*", host.run("dmesg").stdout)
+        # A host whose hook cannot run would start a second copy.
+        assert "no-hook" not in host.run("holdfast", "pool", "check", check=False).stdout
+
+
 def upgrade(site):
     *setup, _ = quick_start()
     type_in(site, [(number, re.sub(r"\S+\.deb", "./former/*.deb", command)) for number, command in setup])
@@ -134,6 +153,22 @@ def test_an_upgrade_in_containers(pytestconfig, new_containers):
     site = new_containers(3, kind=ContainerSite).start(*folders)
     upgrade(site)
     purge(site.hosts, 1)
+
+
+@pytest.mark.kernel
+def test_the_quick_start_on_machines(pytestconfig, new_pool):
+    site = new_pool(kind=MachineSite).start(folder_of(pytestconfig, "--packages"))
+    follow_the_readme(site)
+    migrate_over_ssh(site)
+    expect_confinement(site)
+    hang_a_daemon(site)
+
+
+@pytest.mark.kernel
+def test_an_upgrade_on_machines(pytestconfig, new_pool):
+    site = new_pool(kind=MachineSite).start(folder_of(pytestconfig, "--packages"), folder_of(pytestconfig, "--former-packages"))
+    upgrade(site)
+    purge(site, 1)
 
 
 @pytest.mark.needs("ansible-lint")

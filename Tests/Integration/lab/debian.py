@@ -1,4 +1,4 @@
-"""Debian systems for containers. Each is made once, and kept in the lab's cache."""
+"""Debian systems for containers and machines. Each is made once, and kept in the lab's cache."""
 
 import fcntl
 import os
@@ -76,6 +76,16 @@ def libvirt_system(root):
                   "virt-install python3-apt")
     for key in root.glob("etc/ssh/ssh_host_*"):
         key.unlink()
+
+
+@cached
+def machine_system(root):
+    """The same with a kernel, AppArmor, and NFS client and server."""
+    run("cp", "-a", libvirt_system(), root)
+    (folder := root / "etc/initramfs-tools").joinpath("conf.d").mkdir(parents=True)
+    (folder / "conf.d/lab").write_text("MODULES=list\n")
+    (folder / "modules").write_text("virtio_pci\nvirtio_blk\next4\ncrc32c_generic\n")
+    install(root, "linux-image-amd64 initramfs-tools udev apparmor nfs-kernel-server")
 
 
 def install_the_rest(root):

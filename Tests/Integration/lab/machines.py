@@ -29,19 +29,32 @@ def pack(pool, name, modules, programs, packages):
 class Machine:
     """A machine on the bridge br-mgmt of the lab's switch."""
 
+    network, megabytes, boot_seconds, kernel, arguments = NETWORK, 512, 400, None, ""
+
     def __init__(self, pool, name, number, initrd, *options):
-        self.pool, self.name, self.address, self.tap = pool, name, f"{NETWORK}{number}", f"tap{number}"
-        self.log, self.numbers, self.is_ready = pool.work / f"{name}.shell", itertools.count(), False
-        self.log.write_text("")
+        self.pool, self.name, self.address, self.tap = pool, name, f"{self.network}{number}", f"tap{number}"
+        self.log, self.numbers = pool.work / f"{name}.shell", itertools.count()
         run("ip", "-n", pool.switch, "tuntap", "add", self.tap, "mode", "tap")
         run("ip", "-n", pool.switch, "link", "set", self.tap, "master", "br-mgmt", "up")
-        self.process = pool.spawn(
-            "ip", "netns", "exec", pool.switch, "qemu-system-x86_64", "-accel", "tcg", "-cpu", "max", "-m", "512",
-            "-nodefaults", "-display", "none", "-no-reboot", "-kernel", linux_kernel(), "-initrd", initrd,
-            "-append", "console=ttyS0 quiet panic=-1 cryptomgr.notests", "-serial", f"file:{pool.work}/{name}.console",
+        self.command = [
+            "ip", "netns", "exec", pool.switch, "qemu-system-x86_64", "-accel", "tcg", "-cpu", "max", "-m", self.megabytes,
+            "-nodefaults", "-display", "none", "-no-reboot", "-kernel", self.kernel or linux_kernel(), "-initrd", initrd,
+            "-append", f"console=ttyS0 quiet panic=-1 cryptomgr.notests {self.arguments}",
+            "-serial", f"file:{pool.work}/{name}.console",
             "-chardev", f"stdio,id=line,logfile={self.log}", "-serial", "chardev:line",
-            "-nic", f"tap,ifname={self.tap},script=no,downscript=no,model=virtio,mac=02:77:00:00:01:{number:02x}",
-            *options, stdin=subprocess.PIPE, bufsize=0)
+            "-nic", f"tap,ifname={self.tap},script=no,downscript=no,model=virtio,mac=02:77:00:00:01:{number:02x}", *options]
+        self.power_on()
+
+    def power_on(self):
+        self.log.write_text("")
+        self.process, self.is_ready = self.pool.spawn(*self.command, stdin=subprocess.PIPE, bufsize=0), False
+
+    def power_off(self):
+        self.process.kill()
+        self.process.wait()
+
+    def is_on(self):
+        return self.process.poll() is None
 
     def text(self):
         return self.log.read_text(errors="replace")
@@ -49,13 +62,13 @@ class Machine:
     def shell(self, command, check=True, seconds=240):
         """Runs a command and returns its output; `status` is then its exit status."""
         if not self.is_ready:
-            within(400, f"{self.name} boots", lambda: "@ready" in self.text())
+            within(self.boot_seconds, f"{self.name} boots", lambda: "@ready" in self.text())
             self.is_ready = True
             self.shell(f"hostname {self.name}; ip address add {self.address}/24 dev eth0; mkdir -p /etc /var/run /var/lock")
         number, start, deadline = next(self.numbers), len(self.text()), time.monotonic() + seconds
         self.process.stdin.write(f"{number} {' '.join(command.split())}\n".encode())
         while not (end := re.search(f"@{number}=(\\d+)@\n", self.text()[start:])):
-            if time.monotonic() > deadline:
+            if time.monotonic() > deadline or not self.is_on():
                 raise Failed(f"{self.name} does not finish '{command}': {self.text()[start:]}")
             time.sleep(0.05)
         output, self.status = end.string[:end.start()].strip(), int(end[1])

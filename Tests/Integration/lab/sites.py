@@ -1,16 +1,19 @@
 """What the README's quick start asks for: three Debian 13 hosts with libvirt, an NFS server, a VM and our packages.
 
-Names and addresses are those of the README. The hosts are containers. They reach no Debian mirror, so
+Names and addresses are those of the README. The hosts are containers or emulated machines. They reach no Debian mirror, so
 apt's cache is filled beforehand.
 """
 
 import base64
+import shlex
 import shutil
+import subprocess
 import uuid
 
 from lab import run, within
 from lab.containers import Containers
-from lab.debian import inside, libvirt_system, reach_mirror
+from lab.debian import inside, libvirt_system, machine_system, reach_mirror, remove
+from lab.machines import SHELL, Bench, Machine
 from lab.nfs.server import ganesha
 
 REPOSITORY = "/opt/holdfast-apt"
@@ -75,3 +78,66 @@ class ContainerSite(Containers):
             host.boot()
         finish_hosts(self.hosts)
         return self
+
+
+class DebianMachine(Machine):
+    """It boots from its own disk, and has a watchdog card. A reset ends the emulator."""
+
+    network, megabytes, boot_seconds = "10.0.0.", 1536, 1800
+
+    def __init__(self, site, name, number):
+        disk, boot = site.work / f"{name}.qcow2", machine_system() / "boot"
+        run("qemu-img", "create", "-f", "qcow2", "-F", "raw", "-b", site.work / "root.img", disk)
+        self.hostname, self.kernel = name, next(boot.glob("vmlinuz-*"))
+        self.arguments = (f"root=/dev/vda rw net.ifnames=0 mitigations=off systemd.hostname={name} "
+                          f"systemd.setenv=ADDRESS={self.network}{number} systemd.default_device_timeout_sec=900 "
+                          "systemd.default_timeout_start_sec=900")
+        super().__init__(site, name, number, next(boot.glob("initrd.img-*")), "-cpu", "qemu64", "-uuid", uuid.uuid4(),
+                         "-drive", f"file={disk},if=virtio", "-device", "i6300esb", "-device", "virtio-rng-pci")
+
+    def run(self, *words, check=True, timeout=1200):
+        """Like `run` of a container host."""
+        script = shlex.join(["env", "LANG=C.UTF-8", "HOME=/root", "DEBIAN_FRONTEND=noninteractive", *map(str, words)])
+        output = self.shell(script, check, timeout)
+        return subprocess.CompletedProcess(words, self.status, output)
+
+
+class MachineSite(Bench):
+    """Nothing is a stand-in. A fourth machine serves the statefile and /srv with the kernel's NFS server."""
+
+    needs = ("qemu-system-x86_64", "qemu-img", "debootstrap", "mke2fs")
+    UNITS = {
+        "lab-network": "Wants=network.target sys-subsystem-net-devices-eth0.device\nBefore=network.target\n"
+                       "After=sys-subsystem-net-devices-eth0.device\n[Service]\nType=oneshot\nRemainAfterExit=yes\n"
+                       "ExecStart=ip address add ${ADDRESS}/24 dev eth0\nExecStart=ip link set eth0 up",
+        "lab-shell": "After=multi-user.target\n[Service]\nExecStart=/bin/sh /etc/lab-shell"}
+
+    def start(self, packages, former=None):
+        make_template(machine_system(), root := self.work / "template", packages, former)
+        (root / "etc/hostname").unlink()
+        (root / "etc/lab-shell").write_text(SHELL)
+        for name, text in self.UNITS.items():
+            (root / f"etc/systemd/system/{name}.service").write_text(f"[Unit]\n{text}\n[Install]\nWantedBy=multi-user.target\n")
+        inside(root, "systemctl", "enable", *self.UNITS)
+        inside(root, "systemctl", "disable", "nfs-server")
+        run("mke2fs", "-q", "-t", "ext4", "-d", root, self.work / "root.img", "6G", timeout=1800)
+        remove(root)
+        self.server = DebianMachine(self, "server", 10)
+        self.hosts = [DebianMachine(self, f"host{number}", number) for number in (1, 2, 3)]
+        self.server.shell("""for folder in /export/holdfast /export/disks; do mkdir -p $folder;
+            echo "$folder 10.0.0.0/24(rw,sync,no_root_squash,no_subtree_check)" >>/etc/exports; done;
+            systemctl start nfs-server""")
+        for host in self.hosts:
+            host.shell("echo 10.0.0.10:/export/disks /srv nfs defaults >>/etc/fstab; systemctl daemon-reload")
+            within(300, "the disks are mounted", lambda: host.run("mount", "/srv"))
+        finish_hosts(self.hosts)
+        return self
+
+    def __exit__(self, kind, *_):
+        try:
+            if kind or self.has_failed:
+                for host in self.hosts:
+                    if isinstance(host, Machine) and host.is_on():
+                        print(host.shell("journalctl --no-pager -n 60 -u 'holdfast*' -u libvirtd -u ssh", check=False))
+        finally:
+            super().__exit__()
