@@ -40,7 +40,8 @@ STATES = {
         "statefile dump CONFIG": (65, "in no pool")}),
     "disarmed": ("enabling|left out by|stays on", {
         "status": (3, r"\AHigh availability is off.*pool ha-enable.*lab1 +0 +not armed"),
-        "pool status": (75, "ha-enable"), "pool ha-enable --check": (0, "lab3")}),
+        "pool status": (75, "ha-enable"), "pool ha-enable --check": (0, "lab3"),
+        "host list": (0, "lab1 +disabled"), "metrics": (0, r'state="disabled"[^\n]*} 1')}),
     "rehearsing": ("enabling", {
         "status": (3, r"\ARehearsal: nothing is armed.*pool rehearsal.*lab1 +0 +rehearsing")}),
     "member": ("is enabling|is disabled|is down", {
@@ -49,7 +50,8 @@ STATES = {
         "vm stop none": (66, "none"), "host fence lab1": (64, "pass --yes")}),
     "in maintenance": ("lost its storage|storage lost|is not heard", {
         "status": (3, r"\AThis host is in maintenance.*host maintenance off"),
-        "host what-if lab1": (1, "cannot judge"), "host list": (0, "lab3[^\n]*is in maintenance")}),
+        "host what-if lab1": (1, "cannot judge"), "pool ha-enable --check": (1, "cannot judge"),
+        "host list": (0, "lab3[^\n]*is in maintenance")}),
     "without storage": ("lab[12] has lost its storage", {
         "status": (3, r"\AProtection is reduced.*cannot be used.*Repair this host's path")}),
     # The manager of such a host takes the pool for enabling, so the command must say that it cannot judge.

@@ -30,9 +30,14 @@ enum Server: String {
             return XAPIStanding(pool: nil).alarm
                 ?? "HA is not running on this host; see 'holdfast xapi status'"
         }
-        // Without that file, the units do not start.
-        if path == "/run/holdfast/" + socketName, !SmallFile.exists(DaemonSettings.defaultFile) {
-            return Self.noPool
+        if path == "/run/holdfast/" + socketName {
+            // In these two cases the units do not start.
+            guard SmallFile.exists(DaemonSettings.defaultFile) else { return Self.noPool }
+            do { _ = try DaemonSettings(contentsOf: DaemonSettings.defaultFile) } catch {
+                if error.description.hasSuffix(ConfigurationFolder.removal) {
+                    return ConfigurationFolder.removal
+                }
+            }
         }
         let consequence =
             switch self {

@@ -8,6 +8,12 @@ package import PoolChange
 package struct ConfigurationFolder: Sendable {
     private let directory: String
     private static let currentName = "configuration.json"
+    /// packaging/package-step looks for it too.
+    private static let markName = "removed"
+    /// What the operator of a removed host needs to know.
+    package static let removal =
+        "this host was removed from the pool or replaced by another machine, so it stays out; remove the package"
+        + " holdfast, or run 'holdfast pool join --force' with a new token"
     /// How many proposals are kept at most.
     private static let proposalLimit = 16
 
@@ -35,8 +41,18 @@ package struct ConfigurationFolder: Sendable {
 
     /// Makes `configuration` the one in use, and removes all proposals.
     package func use(_ configuration: PoolConfiguration) throws(SystemError) {
+        if isRetired { try SmallFile.remove("\(directory)/\(Self.markName)") }
         try write(configuration, as: Self.currentName)
         for name in proposalNames { try SmallFile.remove("\(directory)/\(name)") }
+    }
+
+    /// Whether the pool has removed this host, which has not joined one since.
+    var isRetired: Bool { SmallFile.exists("\(directory)/\(Self.markName)") }
+
+    /// Forgets the pool's keys, and leaves a mark: a host that has only lost its copy would wait for a new one.
+    package func retire() throws(SystemError) {
+        for name in [Self.currentName] + proposalNames { try SmallFile.remove("\(directory)/\(name)") }
+        try WholeFile.write([], as: Self.markName, in: directory)
     }
 
     private struct Memory: Codable {

@@ -17,6 +17,7 @@ extension DaemonSettings {
         else {
             try self.init(toml: text, file: path)
             do throws(ConfigError) { self = try with(try configurations.current()) } catch {
+                if configurations.isRetired { throw ConfigError(path, ConfigurationFolder.removal) }
                 if !mayLackPool { throw error }
             }
             return

@@ -56,7 +56,9 @@ package struct PoolConfiguration: Codable, Equatable, Sendable {
 
     /// The names by row, up to the last row that was ever used; a vacant row has an empty name.
     package var names: [String] {
-        (0..<rowsUsed).map { row in hosts.first { $0.row == row }?.name ?? "" }
+        hosts.reduce(into: Array(repeating: "", count: rowsUsed)) { names, host in
+            if names.indices.contains(host.row) { names[host.row] = host.name }
+        }
     }
 
     /// The vacant rows in which hosts may leave a request to join.

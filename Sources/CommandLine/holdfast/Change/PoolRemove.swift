@@ -46,7 +46,9 @@ struct PoolRemove: ParsableCommand {
         }
         try changing.finish(.remove(host: host), "remove the host \(host)")
         if !changing.output.json {
-            print("on \(host), run: systemctl disable --now holdfastd holdfast-manager")
+            print(
+                "on \(host), remove the package, or run: systemctl disable --now holdfastd holdfast-manager"
+            )
         }
     }
 }

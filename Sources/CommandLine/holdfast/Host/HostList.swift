@@ -23,7 +23,7 @@ struct HostList: ParsableCommand {
         var report = try connection.ask(.manager, HostListCommand())
         if let status = try? connection.ask(.daemon, StatusCommand()), let blindness = status.blindness {
             report.warnings.append(blindness)
-            for row in report.hosts.indices where report.hosts[row].name != status.host && !output.json {
+            for row in report.hosts.indices where report.hosts[row].name != status.host {
                 report.hosts[row].state = "unknown"
             }
         }

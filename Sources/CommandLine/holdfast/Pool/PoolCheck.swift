@@ -90,7 +90,7 @@ struct PoolCheck: ParsableCommand {
         return PoolAudit(
             list,
             results: request.answers?.compactMapValues(\.audit) ?? [:],
-            state: try connection.ask(.daemon, StatusCommand()).shownPoolState,
+            state: try connection.ask(.daemon, StatusCommand()).poolState,
             vms: Set(try connection.ask(.manager, VMListCommand()).vms.map(\.name))
         )
     }

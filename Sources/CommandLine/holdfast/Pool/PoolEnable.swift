@@ -85,6 +85,9 @@ struct PoolEnable: ParsableCommand {
         }
         let address = try address
         let status = try connection.ask(.daemon, StatusCommand())
+        if check, !status.membersElsewhere.isEmpty || status.epoch > 0, let blindness = status.blindness {
+            throw CommandFailure(.refused, blindness)
+        }
         let before = try connection.ask(.manager, HostListCommand())
         let found = EnableCheck(before, statefile: address)
         if status.poolState == .active, status.phase == .member, !check {
@@ -108,10 +111,10 @@ struct PoolEnable: ParsableCommand {
         if !output.json, check || !found.isReady { print(EnableCheckText.of(found, output.ink)) }
         guard found.isReady else {
             let names = found.hosts.filter { !$0.obstacles.isEmpty }.map(\.name).joined(separator: ", ")
-            return try fail(status.shownPoolState, "nothing was changed: \(names) could not be armed", found)
+            return try fail(status.poolState, "nothing was changed: \(names) could not be armed", found)
         }
         if check {
-            return try report(status.shownPoolState, "every host can be armed; nothing was changed", found)
+            return try report(status.poolState, "every host can be armed; nothing was changed", found)
         }
         if status.isRehearsing {
             try rehearsal.goLive()

@@ -1,21 +1,34 @@
 import FoundationEssentials
 import LinuxPlatform
 
-/// Recognises a statefile on a file system that only one host can mount.
+/// Recognises a statefile on a file system or a device that only one host can use.
 enum LocalDisk {
     private static let types: Set<Substring> = [
         "ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs", "vfat", "tmpfs", "overlay",
     ]
 
-    /// A warning for a file on such a file system; nil for any other, and for a device.
+    /// Whether the device with this path below /sys/devices is attached to one machine only.
+    ///
+    /// SAS and virtual disks may be shared, so they do not count.
+    static func isAttachedLocally(_ sysfsPath: String) -> Bool {
+        sysfsPath.split(separator: "/").contains { part in
+            part == "nvme" || ["ata", "usb", "mmc", "loop"].contains { part.hasPrefix($0) }
+        }
+    }
+
+    /// A warning for a file on such a file system, or for such a device; nil for any other.
     ///
     /// It is no refusal, because containers on one machine do share such a file.
     static func warning(for path: String) -> String? {
         let places = [path, URL(filePath: path).deletingLastPathComponent().path]
         let real = URL(filePath: places.first(where: SmallFile.exists) ?? path).resolvingSymlinksInPath().path
-        guard (try? FileStatus.of(path))?.kind ?? .regular == .regular,
-            let bytes = try? SmallFile.read("/proc/self/mounts", limit: 1 << 22)
-        else { return nil }
+        if let status = try? FileStatus.of(path), status.kind != .regular {
+            let link = URL(filePath: "/sys/dev/block/\(status.device.major):\(status.device.minor)")
+            guard isAttachedLocally(link.resolvingSymlinksInPath().path) else { return nil }
+            return
+                "Warning: \(path) is a local disk. Other hosts cannot use it. Name a disk that all hosts share."
+        }
+        guard let bytes = try? SmallFile.read("/proc/self/mounts", limit: 1 << 22) else { return nil }
         var (longest, type) = (0, Substring())
         for line in String(decoding: bytes, as: UTF8.self).split(separator: "\n") {
             let fields: [Substring] = line.split(separator: " ")

@@ -47,9 +47,7 @@ struct MovingPool {
                     + " \(missing.map(\.name).joined(separator: ", ")) is not ('holdfast host list')"
             )
         }
-        // A host without VMs knows no view of its own yet when its daemon has just started.
-        let isOff = status.poolState == .disabled || status.joinObstacle?.obstacle == .poolDisabled
-        guard isOn || isOff else {
+        guard isOn || status.isHAOff else {
             throw CommandFailure(.refused, "the pool is still enabling; try again when it is active")
         }
         return isOn

@@ -193,10 +193,7 @@ extension StatusReport {
     /// The pool has views, and this run of the host's daemon has adopted none of them.
     var isOutsideOfThePool: Bool { epoch == 0 && newestEpochShown > 0 }
 
-    /// A daemon that starts while high availability is off adopts no view, so `poolState` does not say so.
-    var isHAOff: Bool { poolState == .disabled || joinObstacle?.obstacle == .poolDisabled }
-
-    var shownPoolState: PoolStateWord { isHAOff ? .disabled : poolState }
+    var isHAOff: Bool { poolState == .disabled }
 
     var isRehearsing: Bool { warnings.contains { $0.code == RehearsalReport.warningCode } }
 

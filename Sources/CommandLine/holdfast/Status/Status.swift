@@ -88,7 +88,6 @@ struct Status: ParsableCommand {
     private func show(_ report: StatusReport, _ pool: inout PoolWatch) throws(CommandFailure) -> StatusReport
     {
         var report = report
-        report.poolState = report.shownPoolState
         let (hasManager, isStream) = (report.isUnderXAPI != true, watch && output.json)
         if hasManager { pool.refreshManager() }
         if hasManager, report.phase == .member {

@@ -9,7 +9,7 @@ struct Feed: ParsableCommand {
         abstract: "Print the state of the pool as lines of JSON until interrupted, for the Cockpit page.",
         discussion: """
             Each line is an object with one key, and replaces the earlier line with that key. The feed \
-            'status' prints the key status twice a second. The feed 'pool' prints manager, vms, promise, hosts, \
+            'status' prints the key status twice a second. The feed 'pool' prints vms, promise, hosts, \
             events, incident and overview when they change. There are two, so that a slow manager cannot delay \
             the status. The format belongs to the page and may change with it.
 
@@ -33,14 +33,8 @@ struct Feed: ParsableCommand {
 
     private struct StatusLine: Encodable {
         var report: StatusReport?
-        var shortcomings: [String] = []
         /// Why there is no report.
         var error: String?
-    }
-
-    private struct ManagerLine: Encodable, Equatable {
-        var answers: Bool
-        var faults: [String]
     }
 
     /// The page shows this many events.
@@ -57,8 +51,7 @@ struct Feed: ParsableCommand {
         let client = connection.client(of: .daemon)
         repeat {
             do throws(CommandFailure) {
-                let report = try client.ask(.daemon, StatusCommand())
-                send("status", StatusLine(report: report, shortcomings: Protection(of: report).shortcomings))
+                send("status", StatusLine(report: try client.ask(.daemon, StatusCommand())))
             } catch {
                 guard error.status != .forbidden else { throw error }
                 send("status", StatusLine(error: error.message))
@@ -69,10 +62,8 @@ struct Feed: ParsableCommand {
     private func feedPool() {
         var watch = PoolWatch(connection)
         var sent = PoolPicture()
-        var (manager, incident) = (ManagerLine?.none, WatchedIncident?.none)
+        var incident: WatchedIncident?
         func sendNews(_ picture: PoolPicture) {
-            let line = ManagerLine(answers: picture.managerAnswers, faults: picture.managerFaults)
-            if line != manager { send("manager", line) }
             if picture.vms != sent.vms { send("vms", picture.vms) }
             if picture.promise != sent.promise { send("promise", picture.promise) }
             if picture.hosts != sent.hosts { send("hosts", picture.hosts) }
@@ -81,7 +72,7 @@ struct Feed: ParsableCommand {
                 incident = picture.incident
                 send("incident", incident)
             }
-            (sent, manager) = (picture, line)
+            sent = picture
         }
         let daemon = connection.client(of: .daemon)
         var overview: Overview?

@@ -245,8 +245,8 @@ final class DaemonChangePort: ChangePort {
 
     func retire() {
         log("this host is no longer in the pool: it forgets the pool's keys, and the daemon stops")
-        // Without this file the manager stops too; another host may get this row.
-        try? SmallFile.remove(shared.settings.configurations.path)
+        // Without the configuration the manager stops too; another host may get this row.
+        try? shared.settings.configurations.retire()
         kill(getpid(), SIGTERM)
         BootClock().sleep(until: BootClock().now() + .seconds(10))
     }

@@ -7,10 +7,7 @@ import Statefile
 
 /// Compares this host's copy of the pool configuration with the statefile, before an engine runs ([CONF-2]).
 enum PoolCatchUp {
-    private static let removal = ChangeRefusal(
-        "this host was removed from the pool or replaced by another machine, so it stays out; run 'systemctl"
-            + " disable --now holdfastd holdfast-manager', or 'holdfast pool join --force' with a new token"
-    )
+    private static let removal = ChangeRefusal(ConfigurationFolder.removal)
 
     /// A newer configuration that a host of this host's configuration has signed; nil if there is none.
     ///

@@ -47,7 +47,8 @@ extension StatusReport {
 
     private mutating func take(_ engine: EngineStatus, _ facts: DaemonFacts) {
         phase = PhaseWord(engine.phase)
-        poolState = PoolStateWord(engine.view.state)
+        // A daemon that starts while high availability is off adopts no view.
+        poolState = engine.joinObstacle == .poolDisabled ? .disabled : PoolStateWord(engine.view.state)
         epoch = engine.view.epoch.rawValue
         incarnation = IncarnationReport(engine.incarnation)
         members = facts.names(engine.view.members)

@@ -1,3 +1,4 @@
+import DaemonAPI
 import FailoverPlanner
 package import ManagerAPI
 package import PoolModel
@@ -48,6 +49,7 @@ extension ReportBuilder {
     /// The phase that the host reports, unless it is silent or the liveset contradicts it.
     private func state(of row: Int, _ facts: HostFacts?, isSilent: Bool) -> String {
         let isMember = liveset.members[row] != nil
+        if facts?.phase == "joining", liveset.poolState == .disabled { return "disabled" }
         let isStale = !isMember && facts?.phase == "member"
         if let phase = facts?.phase, !phase.isEmpty, !isStale { return phase }
         if isMember { return isSilent ? "silent" : "member" }
