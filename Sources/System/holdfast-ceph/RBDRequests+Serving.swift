@@ -15,7 +15,7 @@ extension RBDInspection: ServedRequest {
         // Without the entries the guest's first write is late, which is no reason not to start it.
         if !ended.isEmpty {
             let written = zip(images, answer.findings).filter { $0.0.isWritten && $0.1.error == nil }
-            _ = ParallelCalls.map(written, within: .seconds(1)) { image, finding in
+            _ = ParallelCalls.map(written, within: .seconds(5)) { image, finding in
                 (try? ceph.release(image, from: ended, watchers: finding.watchers)) != nil
             }
         }
@@ -102,7 +102,7 @@ extension CephConnection {
         let owner = count == 1 ? ended.first { [$0, "v1:" + $0].contains(text(address)) } : nil
         let left = Set(ended.filter { $0 == owner || watchers.contains($0) })
         guard !left.isEmpty else { return }
-        try evict(Array(left.subtracting(blocklistEntries())), within: .seconds(1))
+        try evict(Array(left.subtracting(blocklistEntries())), within: .seconds(5))
         guard owner != nil else { return }
         try waitForLatestMap()
         try check(unsafe rados_break_lock(context, header, "rbd_lock", client, cookie), "break its lock")

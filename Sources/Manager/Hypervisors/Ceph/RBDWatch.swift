@@ -116,8 +116,14 @@ final class RBDWatch: Sendable {
 
     private func objection(to checks: StartChecks, _ former: FormerClients) -> HypervisorError? {
         let name = checks.domain.name
-        let findings = Dictionary(grouping: checks.rbdDisks, by: \.account).flatMap { account, disks in
-            zip(disks, account.inspect(disks, checks.connection) { $0.ended = former.ended }.findings)
+        let (groups, connection) = (Dictionary(grouping: checks.rbdDisks, by: \.account), checks.connection)
+        let findings = groups.flatMap { account, disks in
+            zip(disks, account.inspect(disks, connection) { _ in }.findings)
+        }
+        // The monitors need a second for a blocklist entry. The emulator starts meanwhile.
+        for (account, disks) in groups
+        where !former.ended.isEmpty && findings.contains(where: { $0.1.error == nil }) {
+            queue.add { _ = account.inspect(disks, connection) { $0.ended = former.ended } }
         }
         let watchers = Set(findings.flatMap(\.1.watchers))
         book.withLock { $0.predecessors[checks.domain.uuid] = watchers }
