@@ -59,7 +59,7 @@ elif [ "${1:-}" = --docs ]; then
     packages+=(python3-venv)
     shift
 elif [ "${1:-}" = --ceph ]; then
-    packages+=(ceph-mon ceph-mgr ceph-osd ceph-common python3-rados python3-rbd)
+    packages+=(ceph-mon ceph-mgr ceph-osd ceph-mds ceph-common python3-rados python3-rbd)
     shift
 elif [ "${1:-}" = --gluster ]; then
     packages+=(glusterfs-server)

@@ -26,6 +26,7 @@ step 2 "no mutant in the programs" scripts/mutants.sh --absent-from "$programs"
 step 12 "every mutant is caught" scripts/mutants.sh "$scratch"
 step 4 "swarm, seeds 1 to 400" "${swarm[@]}" --seeds 1..400
 step 4 "swarm of all features, seeds 1 to 50" "${swarm[@]}" --managers --seeds 1..50
+step 2 "swarm with the statefile in RADOS" "${swarm[@]}" --managers --seeds 1000001..1000012
 step 4 "swarm of clones and lost files" "${swarm[@]}" --managers --seeds 1..200 --profile fast \
     --faults clone lostTraces ownFile array storage network disable unguarded power
 step 4 "swarm with early starts" "${swarm[@]}" --early-start --seeds 1..40

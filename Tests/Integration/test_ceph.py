@@ -9,6 +9,7 @@ import pytest
 from lab import Broken, expect, run, within
 from lab.bare import BarePool
 from lab.ceph import CephPool
+from lab.machines import Machine, pack
 from lab.storm import storm
 
 pytestmark = [pytest.mark.ceph, pytest.mark.pool(kind=CephPool, no_guests=False)]
@@ -176,7 +177,7 @@ def test_storm(pool, pytestconfig):
     def stirred(fault, host, chance):
         """The fault strikes while a VM migrates to its host, unless one runs there."""
         if host not in [record["host"] for record in pool.writers().values()]:
-            pool.holdfast("vm", "migrate", chance.choice(["vm-db", "vm-web"]), "--host", host)
+            pool.holdfast("vm", "migrate", chance.choice(["vm-db", "vm-web"]), "--host", host, "--no-wait")
             time.sleep(chance.uniform(0, 4))
         return fault(host, chance)
 
@@ -223,3 +224,34 @@ def test_each_mistake_names_the_command_that_mends_it(pool):
         pool.ceph("auth caps", entity="client.libvirt", caps=["mon", mon, "osd", osd])
         mend(r"ceph auth caps client.libvirt( \w+ '[^']+')+")
     pool.create()
+
+
+@pytest.mark.kernel
+@pytest.mark.needs("ceph-mds")
+@pytest.mark.pool(kind=BareCephPool)
+def test_cephfs_and_a_mapped_image_are_refused(pool):
+    """An emulated machine uses the kernel's clients."""
+    holdfast = pool.programs / "holdfast"
+    machine = Machine(pool, "client", 100, pack(pool, "client", "rbd ceph cbc softdog", [holdfast], ""))
+    for name in "names", "files":
+        pool.ceph("osd pool create", pool=name, pg_num=1)
+    pool.ceph("fs new", fs_name="fs", metadata="names", data="files")
+    keyring = pool.work / "mds.keyring"
+    pool.tool("ceph", "auth", "get-or-create", "mds.a", "mon", "profile mds", "osd", "allow *", "mds", "allow", "-o", keyring)
+    pool.spawn("ip", "netns", "exec", pool.switch, "ceph-mds", "-f", "-c", pool.conf, "-i", "a", "-k", keyring, "--admin-socket=")
+    key = pool.ceph("auth get-or-create", entity="client.kernel", caps=["mon", "allow *", "osd", "allow *", "mds", "allow *"])[0]["key"]
+    monitor, login = re.search(r"v2:([\d.:]+)", pool.conf.read_text())[1], f"name=kernel,secret={key},ms_mode=crc"
+    machine.shell("ip route add default dev eth0")
+    for image, features in ("locked", "layering,exclusive-lock"), ("plain", "layering"):
+        pool.tool("rbd", "create", image, "--size", "1G", "--image-feature", features)
+        machine.shell(f"echo '{monitor} {login} rbd {image} -' >/sys/bus/rbd/add_single_major")
+    within(120, "CephFS is mounted", lambda: machine.shell(f"mount -t ceph -o {login} {monitor}:/ /mnt && echo mounted"))
+
+    def create(path):
+        """No daemon runs there, so a command that has made its pool waits."""
+        command = f"timeout 30 {holdfast} pool create --statefile {path} --set fencing.allow-softdog=true --yes"
+        return " ".join(machine.shell(command, check=False).split())
+
+    assert re.search("is on CephFS.* use rados://POOL/holdfast", create("/mnt/statefile"))
+    assert re.search("with exclusive-lock.* use rados://rbd/holdfast", create("/dev/rbd0"))
+    assert "start holdfastd" in create("/dev/rbd1")

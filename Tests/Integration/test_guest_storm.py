@@ -92,7 +92,7 @@ def virsh_migrate(guest, chance):
 
 def pool_migrate(guest, chance):
     """The next fault strikes while it is under way."""
-    guest.ask("migrate")
+    guest.ask("migrate", "--no-wait")
 
 
 def check(pool, guests):

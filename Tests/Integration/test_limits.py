@@ -26,7 +26,7 @@ def wait_for_phase(pool, phase):
 def stays_out_until_cleared(pool, reason):
     wait_for_phase(pool, "held-out")
     within(10, "lab1 is disarmed", lambda: not pool.status("lab1")["fencing"]["isArmed"])
-    why = pool.holdfast("why", "lab1").stdout
+    why = pool.holdfast("why", "lab1", "--verbose").stdout
     assert f"stays out, with fencing disarmed ({reason})" in why
     assert "clear-hold-out" in why
     pool.holdfast("host", "clear-hold-out", "--by", "test")

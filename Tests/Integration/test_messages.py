@@ -113,6 +113,7 @@ class Walk:
             rules = {
                 "it ends as documented, and says something": result.returncode in (0, 1, 3, 64, 65, 66, 69, 73, 75) and text.strip(),
                 "it shows no internals": not re.search(r"Optional\(|no reason given|Unknown option|Unexpected argument", text),
+                "it explains in the operator's words": not (line.startswith("why") and re.search(JARGON, text)),
                 "the commands that it advises exist": all(map(self.schemas.knows, advice)),
                 "it says what this state calls for": result.returncode == status and re.search(pattern, text, re.S),
                 "it does not contradict this state": not (is_present and re.search(never, text.split("oldest first")[0]))}

@@ -110,7 +110,7 @@ def test_keyboard(page):
     time.sleep(2)
     expect(focus() == "Why: lab2", f"the focus is on {focus()}")
     page.press(Keys.ENTER)
-    page.sees("dialog", "lab2 is in the liveset")
+    page.sees("dialog", "lab2 is a member of the pool")
     page.press(Keys.ESCAPE)
     page.closes()
     expect(focus() == "Why: lab2", f"after the dialog, the focus is on {focus()}")

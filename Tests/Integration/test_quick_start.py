@@ -7,11 +7,12 @@ import json
 import os
 import re
 import shlex
+import time
 
 import pytest
 
 from lab import TREE, expect, run, within
-from lab.sites import REPOSITORY, ContainerSite, MachineSite
+from lab.sites import REPOSITORY, CephSite, ContainerSite, MachineSite
 
 pytestmark = [pytest.mark.packages, pytest.mark.slow]
 in_containers = pytest.mark.needs("ganesha.nfsd", "rpcbind", "bindfs")
@@ -54,7 +55,8 @@ def type_in(site, steps, check=True):
 
 def counters(host):
     """How often the VM has written, and how often it has booted."""
-    text = host.run("sh", "-c", "dd if=/srv/web.img iflag=direct bs=4096 count=1 status=none | od -An -tu4 -j512 -N8").stdout
+    text = host.run("sh", "-c", "if [ -e /etc/ceph/ceph.conf ]; then rbd export web - 2>/dev/null;"
+                    " else dd if=/srv/web.img iflag=direct bs=4096 count=1 status=none; fi | od -An -tu4 -j512 -N8").stdout
     return tuple(map(int, text.split()))
 
 
@@ -89,8 +91,7 @@ def follow_the_readme(site):
 def migrate_over_ssh(site):
     """Nobody has set it up, and host1 has just booted. The pool's keys give no shell."""
     first = site.hosts[0]
-    first.run("holdfast", "vm", "migrate", "web", "--host", "host1", "--wait", PATIENCE)
-    within(PATIENCE, "it has migrated", lambda: "runs on host1" in first.run("holdfast", "vm", "list").stdout, every=3)
+    assert "web runs on host1" in first.run("holdfast", "vm", "migrate", "web", "--host", "host1", "--wait", PATIENCE).stdout
     assert expect_writes(site.hosts, 2) is first
     text = first.run("holdfast", "pool", "check", check=False).stdout
     expect("no-migration" not in text and "one-cable" in text, text)
@@ -113,6 +114,15 @@ def hang_a_daemon(site):
     expect_writes(others, 3)
 
 
+def soft_reboot(site):
+    """The kernel and its watchdog go on, and all services start again."""
+    host = site.hosts[2]
+    host.run("systemd-run", "--on-active=2", "systemctl", "soft-reboot")
+    within(PATIENCE, "host3 is back", lambda: host.text().count("@ready") == 2)
+    wait_until_whole(site)
+    within(120, "its maintenance is over", lambda: "maintenance" not in host.run("holdfast", "host", "list").stdout, every=5)
+
+
 def expect_confinement(site):
     label = expect_writes(site.hosts, 2).run("ps", "-o", "label:80=", "-C", "qemu-system-x86").stdout
     assert re.search(r"libvirt-\S+ \(enforce\)", label), label
@@ -123,7 +133,7 @@ def expect_confinement(site):
         assert "no-hook" not in host.run("holdfast", "pool", "check", check=False).stdout
 
 
-def upgrade(site):
+def upgrade(site, boots):
     *setup, _ = quick_start()
     type_in(site, [(number, re.sub(r"\S+\.deb", "./former/*.deb", command)) for number, command in setup])
     for step in setup[:3]:
@@ -131,7 +141,7 @@ def upgrade(site):
         assert "the daemon has restarted" in type_in(site, [step])
     wait_until_whole(site)
     print(site.hosts[0].run("holdfast", "pool", "versions").stdout)
-    assert expect_writes(site.hosts, 1) is site.hosts[0]
+    assert expect_writes(site.hosts, boots) is site.hosts[0]
 
 
 @in_containers
@@ -143,7 +153,8 @@ def test_the_quick_start_in_containers(containers):
     third.run(*visit)
     first.run("holdfast", "pool", "remove", "host3", "--yes")
     within(60, "a removed host is shut out", lambda: "Permission denied" in third.run(*visit, check=False).stdout, every=5)
-    # The purge of a removed host is still refused (docs/EVIDENCE.md).
+    assert "was removed from the pool" in third.run("holdfast", "status", check=False).stdout
+    third.run("apt-get", "purge", "-y", "holdfast")
     purge(containers.hosts[:2], 2)
 
 
@@ -151,24 +162,57 @@ def test_the_quick_start_in_containers(containers):
 def test_an_upgrade_in_containers(pytestconfig, new_containers):
     folders = folder_of(pytestconfig, "--packages"), folder_of(pytestconfig, "--former-packages")
     site = new_containers(3, kind=ContainerSite).start(*folders)
-    upgrade(site)
+    upgrade(site, 1)
     purge(site.hosts, 1)
+
+
+@in_containers
+def test_ceph_under_systemd(pytestconfig, new_containers):
+    """The quick start with rados://, then crashes of the daemon, two shutdowns at once, and the removal."""
+    site = new_containers(3, kind=CephSite).start(folder_of(pytestconfig, "--packages"))
+    first, second, third = site.hosts
+    steps = [(number, re.sub(r"nfs://[^' ]+", "rados://rbd/holdfast", command).replace("install", "install ./holdfast-ceph_*.deb"))
+             for number, command in quick_start()[:-1]]
+    type_in(site, steps)
+    wait_until_whole(site)
+    for host in site.hosts:
+        host.run("systemctl", "kill", "-s", "KILL", "--kill-whom=main", "holdfastd")
+        time.sleep(6)
+        wait_until_whole(site)
+    assert "stays installed" in first.run("apt-get", "remove", "-y", "holdfast-ceph", check=False).stdout
+
+    first.run("systemctl", "--no-block", "poweroff", check=False)
+    within(180, "host1 is off", lambda: not first.is_on())
+    expect_writes([second, third], 1)
+    assert "--ignore-ceph" in second.run("holdfast", "host", "maintenance", "on", check=False).stdout
+    second.run("systemctl", "--no-block", "poweroff", check=False)
+    time.sleep(40)
+    assert second.is_on() and expect_writes([third], 1), "host2 waits for Ceph"
+    first.power_on()
+    within(240, "host2 goes on", lambda: not second.is_on())
+    second.power_on()
+    wait_until_whole(site)
+    assert not any(host.was_reset() for host in site.hosts)
+
+    (home := expect_writes(site.hosts, 1)).power_off()
+    expect_writes([host for host in site.hosts if host is not home], 2)
+    home.power_on()
+    wait_until_whole(site)
+    purge(site.hosts, 2)
 
 
 @pytest.mark.kernel
 def test_the_quick_start_on_machines(pytestconfig, new_pool):
-    site = new_pool(kind=MachineSite).start(folder_of(pytestconfig, "--packages"))
+    """The machines boot slowly, so the same ones then serve for the upgrade."""
+    site = new_pool(kind=MachineSite).start(folder_of(pytestconfig, "--packages"), folder_of(pytestconfig, "--former-packages"))
     follow_the_readme(site)
     migrate_over_ssh(site)
     expect_confinement(site)
+    soft_reboot(site)
+    purge(site.hosts, 2)
+    site.server.shell("rm /export/holdfast/*")
+    upgrade(site, 2)
     hang_a_daemon(site)
-
-
-@pytest.mark.kernel
-def test_an_upgrade_on_machines(pytestconfig, new_pool):
-    site = new_pool(kind=MachineSite).start(folder_of(pytestconfig, "--packages"), folder_of(pytestconfig, "--former-packages"))
-    upgrade(site)
-    purge(site, 1)
 
 
 @pytest.mark.needs("ansible-lint")

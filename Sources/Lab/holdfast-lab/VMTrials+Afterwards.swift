@@ -19,7 +19,8 @@ extension VMTrials {
             var wrong: [String] = []
             if let obstacle = try drill.obstacleAfterWaiting(seconds: 300) { wrong.append(obstacle) }
             for asked in drill.pool.hosts {
-                let answer = drill.pool.ask(asked, "holdfast why \(host.name) --host")?.output ?? "nothing"
+                let answer =
+                    drill.pool.ask(asked, "holdfast why \(host.name) --host --verbose")?.output ?? "nothing"
                 if !answer.contains("\"fenced itself at 20") { wrong.append("\(asked.name) says: \(answer)") }
             }
             if host.line(with: "this host fenced itself; its last words: fenced itself at 20", since: end.at)

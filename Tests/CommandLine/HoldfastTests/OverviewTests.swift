@@ -63,6 +63,26 @@ struct OverviewTests {
         #expect(overview.problems == ["No other host would restart web."])
     }
 
+    @Test("a host that waits after its boot blames neither its storage nor the operator")
+    mutating func booting() {
+        (report.phase, report.statefile.isLive, report.daemonAgeMilliseconds) = (.empty, false, 3000)
+        report.joinObstacle = JoinObstacleReport(obstacle: .earlierLife, hosts: [], sentence: "It waits.")
+        #expect(overview.headline == "This host is joining")
+        #expect(overview.advice == ["Wait: it joins by itself, usually within 18 s."])
+        report.daemonAgeMilliseconds = 60_000
+        #expect(overview.tone == .bad && overview.problems == ["This host has not joined yet. It waits."])
+        report.statefile.error = "no route"
+        #expect(overview.advice == ["Repair this host's path to the storage."])
+    }
+
+    @Test("a disk on this machine's own bus is local, and one that may be shared is not")
+    func localDisk() {
+        #expect(LocalDisk.isAttachedLocally("/sys/devices/pci0000:00/0000:00:1f.2/ata1/host0/block/sda"))
+        #expect(LocalDisk.isAttachedLocally("/sys/devices/pci0000:00/0000:01:00.0/nvme/nvme0/nvme0n1"))
+        #expect(!LocalDisk.isAttachedLocally("/sys/devices/platform/host3/session1/block/sdb"))
+        #expect(!LocalDisk.isAttachedLocally("/sys/devices/virtual/nvme-fabrics/ctl/nvme1/nvme1n1"))
+    }
+
     @Test("links that have just come up are not down")
     mutating func settling() {
         (report.netOK, report.hosts[1].netOK) = (false, false)

@@ -57,7 +57,7 @@ struct StatusTests {
             ($0.netOK, $0.networks[0].interfaces) = (false, ["eth0": false])
         },
         Weakness(words: "heartbeat network storage-a") { $0.networks[0].error = "eth0 has no carrier" },
-        Weakness(words: "not in the liveset: lab3") { $0.hosts[2].standing = .removed },
+        Weakness(words: "out of the pool: lab3") { $0.hosts[2].standing = .removed },
         Weakness(words: "lab2 runs unguarded") { $0.hosts[1].phase = .unguarded },
         Weakness(words: "lab2 is not heard") { $0.hosts[1].isHeard = false },
         Weakness(words: "lab3 has lost its storage") { $0.hosts[2].isStorageLive = false },

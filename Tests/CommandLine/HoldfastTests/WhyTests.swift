@@ -5,8 +5,8 @@ import Testing
 
 @Suite("holdfast why")
 struct WhyTests {
-    private func explanation(_ report: StatusReport, _ index: Int) -> String {
-        let why = WhyHost(report: report, host: report.hosts[index])
+    private func explanation(_ report: StatusReport, _ index: Int, isVerbose: Bool = true) -> String {
+        let why = WhyHost(report: report, host: report.hosts[index], isVerbose: isVerbose)
         let explanation = WhyHost.Explanation(
             host: report.hosts[index],
             joinObstacle: nil,
@@ -66,6 +66,9 @@ struct WhyTests {
         let text = explanation(report, 2)
         #expect(text.contains("lab3 was left out by view 4 because nobody heard it"))
         #expect(text.contains("[FAULT-1]"))
+        let plain = explanation(report, 2, isVerbose: false)
+        #expect(plain.hasPrefix("lab3 was left out of the pool because nobody heard it"))
+        #expect(["[", "view", "Incarnation", "slot"].allSatisfy { !plain.contains($0) })
         #expect(text.contains("[DEAD-1]: no sign of life for 11.5 s, 11.0 s had to pass."))
         #expect(text.contains("Certified 8.5 s ago by lab1."))
         #expect(text.contains("Its last words: \"fenced itself"))
@@ -85,6 +88,6 @@ struct WhyTests {
         var report = SampleReports.healthy()
         report.hosts[2] = HostReport()
         report.hosts[2].name = "lab3"
-        #expect(explanation(report, 2).contains("lab3 has never been in the liveset."))
+        #expect(explanation(report, 2).contains("lab3 has never been a member of the pool."))
     }
 }

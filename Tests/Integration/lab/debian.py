@@ -79,8 +79,15 @@ def libvirt_system(root):
 
 
 @cached
+def ceph_system(root):
+    """A libvirt host with Ceph's daemons and their units."""
+    run("cp", "-a", libvirt_system(), root)
+    install(root, "ceph-mon ceph-mgr ceph-osd qemu-block-extra")
+
+
+@cached
 def machine_system(root):
-    """The same with a kernel, AppArmor, and NFS client and server."""
+    """A libvirt host with a kernel, AppArmor, and NFS client and server."""
     run("cp", "-a", libvirt_system(), root)
     (folder := root / "etc/initramfs-tools").joinpath("conf.d").mkdir(parents=True)
     (folder / "conf.d/lab").write_text("MODULES=list\n")

@@ -9,10 +9,11 @@ import shlex
 import shutil
 import subprocess
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 
 from lab import run, within
 from lab.containers import Containers
-from lab.debian import inside, libvirt_system, machine_system, reach_mirror, remove
+from lab.debian import ceph_system, inside, libvirt_system, machine_system, reach_mirror, remove
 from lab.machines import SHELL, Bench, Machine
 from lab.nfs.server import ganesha
 
@@ -44,25 +45,26 @@ def make_template(system, root, packages, former=None):
         timer.unlink()
 
 
-def finish_hosts(hosts):
-    """Gives each host its SSH key, and makes the VM `web` on the first."""
+def finish_hosts(hosts, disk="/srv/web.img", prepare=lambda: None):
+    """Gives each host its SSH key, and makes the VM `web` on the first. `prepare` makes `disk` from /srv/web.img."""
     for host in hosts:
         host.run("sh", "-c", "ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key && systemctl reset-failed"
                              " && systemctl restart ssh && sync -f /")
     hosts[0].run("sh", "-c", f"echo {base64.b64encode(BOOT_SECTOR).decode()} | base64 -d >/srv/web.img"
                              " && truncate -s 1M /srv/web.img && chown libvirt-qemu: /srv/web.img")
+    prepare()
     hosts[0].run("virt-install", "--name", "web", "--memory", 32, "--virt-type", "qemu", "--osinfo", "generic", "--import",
                  "--graphics", "none", "--network", "none", "--noautoconsole", "--autostart",
-                 "--disk", "/srv/web.img,format=raw,bus=virtio,cache=none", timeout=1800)
+                 "--disk", f"{disk},format=raw,bus=virtio,cache=none", timeout=1800)
 
 
 class ContainerSite(Containers):
     """Watchdog and sysrq are the lab's stand-ins, /srv is a shared folder, and the NFS server is nfs-ganesha."""
 
-    network, hostname = "10.0.0.", "host"
+    network, hostname, system = "10.0.0.", "host", staticmethod(libvirt_system)
 
     def start(self, packages, former=None):
-        make_template(libvirt_system(), template := self.work / "template", packages, former)
+        make_template(self.system(), template := self.work / "template", packages, former)
         # A container can give its emulators neither devices nor namespaces, and it has this machine's UUID.
         (template / "etc/libvirt/qemu.conf").write_text("namespaces = []\ncgroup_controllers = []\nremember_owner = 0\n")
         (template / "etc/libvirt/libvirtd.conf").write_text('host_uuid_source = "machine-id"\n')
@@ -76,8 +78,58 @@ class ContainerSite(Containers):
             host.make(template)
             (host.root / "etc/machine-id").write_text(uuid.uuid4().hex + "\n")
             host.boot()
-        finish_hosts(self.hosts)
+        self.finish()
         return self
+
+    def finish(self):
+        finish_hosts(self.hosts)
+
+
+class CephSite(ContainerSite):
+    """Debian's units run a monitor, a manager and an OSD on each host. The VM's disk is the image rbd/web."""
+
+    system, secret = staticmethod(ceph_system), uuid.uuid4()
+    SETTINGS = f"""[global]
+        fsid = {uuid.uuid4()}
+        mon_initial_members = host1 host2 host3
+        mon_host = 10.0.0.1 10.0.0.2 10.0.0.3
+        public_network = 10.0.0.0/24
+        mon_data_avail_crit = 0
+        bluestore_block_size = 2G
+        osd_pool_default_pg_autoscale_mode = off
+        osd_mclock_skip_benchmark = true
+        osd_op_num_shards = 1
+        mgr_module_path = /mnt
+        mgr_initial_modules =
+        """
+
+    def everywhere(self, script):
+        with ThreadPoolExecutor() as threads:
+            list(threads.map(lambda host: host.run("bash", "-ec", script, timeout=600), self.hosts))
+
+    def make_cluster(self):
+        self.hosts[0].run("sh", "-ec", """ceph-authtool -C /srv/keyring -g -n mon. --cap mon 'allow *'
+            ceph-authtool /srv/keyring -g -n client.admin --cap mon 'allow *' --cap osd 'allow *' --cap mgr 'allow *'""")
+        self.everywhere(f"""echo '{self.SETTINGS}' >/etc/ceph/ceph.conf; cd /var/lib/ceph
+            echo CEPH_USE_RANDOM_NONCE=1 >>/etc/default/ceph; cp /srv/keyring /etc/ceph/ceph.client.admin.keyring
+            ceph-mon --mkfs -i $HOSTNAME --keyring /srv/keyring; chown -R ceph: . /var/log/ceph
+            systemctl enable --now ceph-mon@$HOSTNAME
+            ceph mon enable-msgr2; uuid=$(cat /proc/sys/kernel/random/uuid); id=$(ceph osd new $uuid)
+            mkdir -p osd/ceph-$id mgr/ceph-$HOSTNAME
+            ceph auth get-or-create osd.$id mon 'profile osd' mgr 'profile osd' osd 'allow *' >osd/ceph-$id/keyring
+            ceph auth get-or-create mgr.$HOSTNAME mon 'profile mgr' osd 'allow *' >mgr/ceph-$HOSTNAME/keyring
+            ceph-osd --mkfs -i $id --osd-uuid $uuid; chown -R ceph: . /var/log/ceph
+            systemctl enable --now ceph-osd@$id ceph-mgr@$HOSTNAME""")
+        self.hosts[0].run("sh", "-ec", "ceph osd pool create rbd 8; rbd pool init rbd; rbd import /srv/web.img web")
+        self.everywhere(f"""
+            ceph auth get-or-create client.libvirt mon 'profile rbd' osd 'profile rbd pool=rbd' >/etc/ceph/ceph.client.libvirt.keyring
+            virsh secret-define <(echo '<secret><uuid>{self.secret}</uuid><usage type="ceph"><name>rbd</name></usage></secret>')
+            virsh secret-set-value {self.secret} --file <(ceph auth get-key client.libvirt)""")
+
+    def finish(self):
+        monitors = "".join(f"source.host{index}.name={host.address}," for index, host in enumerate(self.hosts))
+        finish_hosts(self.hosts, f"source.protocol=rbd,source.name=rbd/web,{monitors}xpath1.set=./auth/@username=libvirt,"
+                     f"xpath2.set=./auth/secret/@type=ceph,xpath3.set=./auth/secret/@uuid={self.secret}", self.make_cluster)
 
 
 class DebianMachine(Machine):
@@ -89,7 +141,7 @@ class DebianMachine(Machine):
         disk, boot = site.work / f"{name}.qcow2", machine_system() / "boot"
         run("qemu-img", "create", "-f", "qcow2", "-F", "raw", "-b", site.work / "root.img", disk)
         self.hostname, self.kernel = name, next(boot.glob("vmlinuz-*"))
-        self.arguments = (f"root=/dev/vda rw net.ifnames=0 mitigations=off systemd.hostname={name} "
+        self.arguments = (f"root=/dev/vda rw net.ifnames=0 mitigations=off nokaslr systemd.ssh_auto=no systemd.hostname={name} "
                           f"systemd.setenv=ADDRESS={self.network}{number} systemd.default_device_timeout_sec=900 "
                           "systemd.default_timeout_start_sec=900")
         super().__init__(site, name, number, next(boot.glob("initrd.img-*")), "-cpu", "qemu64", "-uuid", uuid.uuid4(),
@@ -109,7 +161,7 @@ class MachineSite(Bench):
     UNITS = {
         "lab-network": "Wants=network.target sys-subsystem-net-devices-eth0.device\nBefore=network.target\n"
                        "After=sys-subsystem-net-devices-eth0.device\n[Service]\nType=oneshot\nRemainAfterExit=yes\n"
-                       "ExecStart=ip address add ${ADDRESS}/24 dev eth0\nExecStart=ip link set eth0 up",
+                       "ExecStart=ip address replace ${ADDRESS}/24 dev eth0\nExecStart=ip link set eth0 up",
         "lab-shell": "After=multi-user.target\n[Service]\nExecStart=/bin/sh /etc/lab-shell"}
 
     def start(self, packages, former=None):
@@ -120,6 +172,10 @@ class MachineSite(Bench):
             (root / f"etc/systemd/system/{name}.service").write_text(f"[Unit]\n{text}\n[Install]\nWantedBy=multi-user.target\n")
         inside(root, "systemctl", "enable", *self.UNITS)
         inside(root, "systemctl", "disable", "nfs-server")
+        # Each of these would take an emulated machine a minute. libvirt's AppArmor profiles stay.
+        inside(root, "sh", "-ec", """cd /var/cache/apt; ! ls archives/*.deb || dpkg -i archives/*.deb; rm -rf *.bin /var/lib/apt/lists/*
+            grep -ls 'flags=(unconfined' /etc/apparmor.d/* | xargs rm; rm /usr/bin/qemu-system-i386
+            systemctl mask getty.target ldconfig systemd-hwdb-update systemd-journal-catalog-update e2scrub_reap""")
         run("mke2fs", "-q", "-t", "ext4", "-d", root, self.work / "root.img", "6G", timeout=1800)
         remove(root)
         self.server = DebianMachine(self, "server", 10)

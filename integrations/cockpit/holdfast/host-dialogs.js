@@ -103,7 +103,7 @@ export function endMaintenance(name) {
         ],
         action: {
             label: "End maintenance",
-            run: () => dialog.conclude(request("host maintenance", ["off", name], movesBack ? ["--move-back"] : [])),
+            run: () => dialog.conclude(request("host maintenance", ["off", name], ["--no-wait", ...movesBack ? ["--move-back"] : []])),
         },
     }));
 }

@@ -63,7 +63,8 @@ export function editVM(vm) {
     }));
 }
 
-function placeVM(vm, label, command, options) {
+function placeVM(vm, label, command) {
+    const options = ["--no-wait"];
     let host = "";
     const choices = (state.hosts?.hosts ?? []).filter(one => one.name !== vm.host)
         .map(one => [one.name, `${one.name} (${one.objection ?? `${memory(one.freeMiB)} free`})`]);
@@ -74,8 +75,8 @@ function placeVM(vm, label, command, options) {
     }));
 }
 
-export const startVM = vm => placeVM(vm, "Start", "vm start", ["--no-wait"]);
-export const migrateVM = vm => placeVM(vm, "Migrate", "vm migrate", []);
+export const startVM = vm => placeVM(vm, "Start", "vm start");
+export const migrateVM = vm => placeVM(vm, "Migrate", "vm migrate");
 
 export function stopVM(vm) {
     let isForced = false;

@@ -176,8 +176,8 @@ extension AuditFinding.Kind {
         .warning,
         "A somewhat slower request misses its deadline, and several in a row can fence the host.",
         remedy:
-            "Measure with 'holdfast statefile check'. If the delay was no single outage, use a slower"
-            + " profile or faster storage."
+            "One slow request does no harm; 'holdfast status --verbose' shows the usual times. If it recurs,"
+            + " use faster storage, or run 'holdfast pool set timing.profile=conservative'."
     )
     static let cephMinSize = Self(
         "ceph-min-size",

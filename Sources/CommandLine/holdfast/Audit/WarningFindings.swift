@@ -14,6 +14,9 @@ enum WarningFindings {
         return (text.map { [$0] } ?? messages).map { AuditFinding(kind, hosts: [host], $0) }
     }
 
+    /// Whether this is only a hint, which the first screen leaves to `pool check`.
+    static func isNote(_ code: String) -> Bool { of(code, [""], host: "").first?.severity == .note }
+
     /// A text of nil stands for the daemon's message.
     private static let known: [(kind: AuditFinding.Kind, text: String?)] = [
         (
@@ -102,7 +105,9 @@ enum WarningFindings {
                 "no-guest-cgroup",
                 .note,
                 "The VMs of a host that fences itself restart later than they could.",
-                remedy: "Set fencing.guest-cgroup."
+                remedy:
+                    "On a host with cgroup v2, set fencing.guest-cgroup in holdfast.toml; for libvirt it is"
+                    + " /sys/fs/cgroup/machine.slice."
             ),
             "fencing.guest-cgroup is not set"
         ),

@@ -6,10 +6,10 @@ import ManagerAPI
 struct HostMaintenance: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "maintenance",
-        abstract: "Empty a host and take it out of the liveset, or bring it back.",
+        abstract: "Empty a host and take it out of the pool, or bring it back.",
         discussion: """
             on: all VMs of the host migrate to other hosts, including unprotected VMs. Then the host leaves \
-            the liveset and disarms its watchdog. It can now reboot without causing restarts or alerts. The \
+            the pool and disarms its watchdog. It can now reboot without causing restarts or alerts. The \
             request is refused if a VM cannot migrate, or if the pool could no longer tolerate the configured \
             failures. The refusal names each affected VM. A host in maintenance counts as one failure. \
             --dry-run makes the same checks and changes nothing.
@@ -53,7 +53,7 @@ struct HostMaintenance: VMRequest {
     )
     var untilLeft = 3600.0
 
-    @Flag(help: "Return once the master has accepted, instead of waiting until the host has left.")
+    @Flag(help: "Return once the master has accepted, instead of waiting until the host has left or joined.")
     var noWait = false
 
     @OptionGroup var asker: Operator
@@ -89,7 +89,23 @@ struct HostMaintenance: VMRequest {
         command.ignoresCeph = ignoreCeph ? true : nil
         command.by = asker.name
         try request(command)
-        if state == .on, untilLeft > 0, !noWait, waiting.wait > 0 { try waitUntilLeft(name) }
+        guard untilLeft > 0, !noWait, waiting.wait > 0 else { return }
+        if state == .on { try waitUntilLeft(name) } else { waitUntilBack(name) }
+    }
+
+    /// The maintenance is over even if the host is still off, so that is no failure.
+    private func waitUntilBack(_ name: String) {
+        for _ in 0..<60 {
+            // The host's services restart meanwhile.
+            let host = (try? connection.ask(.manager, HostListCommand()))?.hosts.first { $0.name == name }
+            if host?.state == "member", host?.isInMaintenance == false {
+                return output.note(
+                    "\(name) has joined the pool again" + (moveBack ? "; its VMs move back now" : "")
+                )
+            }
+            usleep(500_000)
+        }
+        output.note("\(name) has not joined after 30 s. Switch it on, or run 'holdfast status' there")
     }
 
     func waitUntilLeft(_ name: String) throws {
@@ -163,7 +179,7 @@ enum EvacuationText {
                 line += "; the migration of \(step.vm) has failed: \(failure)"
             }
         }
-        if report.steps.isEmpty { line += "; leaving the liveset" }
+        if report.steps.isEmpty { line += "; leaving the pool" }
         return line
     }
 }

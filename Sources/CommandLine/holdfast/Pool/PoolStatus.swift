@@ -1,4 +1,5 @@
 import ArgumentParser
+import DaemonAPI
 import ManagerAPI
 
 /// `holdfast pool status`.
@@ -28,7 +29,8 @@ struct PoolStatus: ParsableCommand {
         guard !plan.isGiven else { return try plan.run(connection, output) }
         let report = try connection.ask(.manager, PoolPlanCommand())
         connection.noteBlindness(output)
-        try output.show(report) { PoolStatusText(report: report, ink: $0).text }
+        let hostCount = (try? connection.ask(.daemon, StatusCommand()))?.members.count
+        try output.show(report) { PoolStatusText(report: report, ink: $0, hostCount: hostCount).text }
         if report.isOvercommitted || !report.exceptions.isEmpty || report.answer.brokenRules != nil {
             throw ExitCode(ExitStatus.reduced.rawValue)
         }
@@ -46,6 +48,8 @@ extension PoolPlanReport {
 struct PoolStatusText {
     let report: PoolPlanReport
     let ink: Ink
+    /// How many hosts are members; nil if that is not known.
+    var hostCount: Int?
 
     var text: String {
         var lines = [promise, possible]
@@ -58,7 +62,11 @@ struct PoolStatusText {
             ink.warning("~ ") + "\(vm): \(report.answer.reasons[vm] ?? "it is not agile")"
         }
         lines += PlanText.racksAndRules(report.answer, ink)
-        if let breach = report.answer.breach {
+        if let breach = report.answer.breach, !report.isOvercommitted, bound.isEmpty,
+            breach.failures == hostCount
+        {
+            lines.append("one host alone can run all protected VMs")
+        } else if let breach = report.answer.breach {
             lines.append("what breaks it \(breach.occasion): \(breach.sentence)")
             lines += breach.remedies.map { "what would help: \($0)" }
         }
@@ -80,6 +88,7 @@ struct PoolStatusText {
         let less = now < failures ? " (\(failures) promised, minus the hosts in maintenance)" : ""
         let words = PoolAnswer.Explanation.words(now) + less
         let may = report.allowsOvercommit ? "; operations that break the plan are allowed" : ""
+        if now == 0, !report.isOvercommitted { return "no further host failure is promised\(less)\(may)" }
         if !report.isOvercommitted, !report.exceptions.isEmpty {
             let names = report.exceptions.joined(separator: ", ")
             return ink.warning("the pool can tolerate \(words), except that \(names) would stay down") + may

@@ -101,9 +101,11 @@ struct HostSetup {
         let devices = isNamed || numbered.isEmpty ? [wanted.fencing.watchdog] : numbered.sorted()
         guard let device = devices.first(where: { wanted.watchdogObstacles(of: $0).isEmpty }) else {
             let reasons = devices.flatMap { wanted.watchdogObstacles(of: $0) }.joined(separator: "; ")
+            let trial = reasons.contains("allow-softdog") ? "" : "run 'modprobe softdog', and "
             throw CommandFailure(
                 .refused,
-                "this host has no watchdog that can be used, so nothing was changed: \(reasons)"
+                "this host has no watchdog that can be used, so nothing was changed: \(reasons). Only for a"
+                    + " trial: \(trial)pass --allow-softdog"
             )
         }
         tree.set("fencing.watchdog", toText: device)
@@ -226,7 +228,7 @@ struct HostSetup {
                 } else {
                     // Only an obstacle that lasts is worth telling.
                     let lasts = status.daemonAgeMilliseconds > 5000
-                    step = (lasts ? status.joinObstacle?.sentence : nil) ?? "joining the liveset"
+                    step = (lasts ? status.joinObstacle?.sentence : nil) ?? "joining the pool"
                 }
             }
             progress.show(step)
@@ -238,11 +240,15 @@ struct HostSetup {
         )
     }
 
-    /// Prints the findings of `pool check`; they do not make the setup fail.
+    /// Prints the critical findings of `pool check`, and counts its warnings; none makes the setup fail.
     func runCheck() {
-        let check = try? PoolCheck.parse(["--run-directory", settings.paths.runDirectory])
-        do { try check?.run() } catch let failure as CommandFailure {
-            if !failure.message.isEmpty { print("holdfast pool check: \(failure.message)") }
-        } catch {}
+        let report = try? PoolCheck.parse(["--run-directory", settings.paths.runDirectory]).audit()
+        for finding in report?.findings ?? [] where finding.severity == .critical {
+            print("! \(finding.line). \(finding.consequence) \(finding.remedy)")
+        }
+        let count = Set((report?.findings ?? []).filter { $0.severity == .warning }.map(\.code)).count
+        guard report == nil || count > 0 else { return }
+        let found = count > 0 ? "; it has \(PlainWords.count(count, "warning")) now" : ""
+        print("Before you rely on the pool, run 'holdfast pool check'\(found).")
     }
 }

@@ -100,7 +100,7 @@ struct PoolJoin: ParsableCommand {
                 if confirmation.yes, !output.json { print(proposal) }
                 let effect =
                     session.isArmed
-                    ? "The pool stays protected. This host's watchdog will be armed."
+                    ? "High availability stays on. This host's watchdog will be armed."
                     : "High availability stays off."
                 try confirmation.ask(proposal + "\n" + effect)
                 try setup.writeKey()

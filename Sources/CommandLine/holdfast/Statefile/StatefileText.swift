@@ -43,7 +43,8 @@ struct StatefileText {
         let longest = max(result.reads.longestSeconds, result.writes?.longestSeconds ?? 0)
         let worst = "worst \(result.writes == nil ? "read" : "request") \(milliseconds(longest))"
         if let profile = result.safeProfile {
-            lines.append("  \(worst): " + ink.good("'\(profile)' is safe"))
+            let reads = "reads alone would allow '\(profile)'; writes are often slower"
+            lines.append("  \(worst): " + (result.writes == nil ? reads : ink.good("'\(profile)' is safe")))
         } else {
             lines.append(
                 "  \(worst): " + ink.bad("no profile is safe")
@@ -71,7 +72,7 @@ struct StatefileText {
     private var summary: String {
         let hosts = contents.hosts.joined(separator: ", ")
         let size =
-            "\(contents.usedBytes) of \(contents.byteCount) bytes used, blocks of \(contents.blockBytes)"
+            "\(contents.usedBytes) of \(contents.byteCount) bytes formatted, blocks of \(contents.blockBytes)"
         return "  hosts \(hosts); timing \(contents.timing), largest D \(contents.largestDSeconds) s,"
             + " majority lease \(contents.majorityLeaseSeconds) s; \(size)"
     }

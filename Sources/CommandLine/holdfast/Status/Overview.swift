@@ -62,9 +62,13 @@ struct Overview: Codable, Equatable {
     private mutating func judge(_ report: StatusReport, _ pool: PoolPicture) {
         let shortcomings = Protection(of: report).all
         for one in shortcomings where one.kind == .fault { add(one.sentence, one.advice) }
+        defer { for one in shortcomings where one.kind == .passing { add(one.sentence, one.advice) } }
         guard report.phase == .member, !report.isHAOff else {
             tone = .bad
             headline = report.isHAOff ? "High availability is off" : "This host is not protected"
+            if problems.isEmpty, report.secondsToJoin != nil {
+                (tone, headline) = (.warning, "This host is joining")
+            }
             return
         }
         judgeHosts(report, pool)
@@ -78,7 +82,6 @@ struct Overview: Codable, Equatable {
         } else if shortcomings.contains(where: { $0.kind == .passing }) {
             (tone, headline) = (.info, "Protection is starting")
         }
-        for one in shortcomings where one.kind == .passing { add(one.sentence, one.advice) }
     }
 
     private mutating func judgeHosts(_ report: StatusReport, _ pool: PoolPicture) {
@@ -103,7 +106,9 @@ struct Overview: Codable, Equatable {
             } else {
                 add(
                     "\(host.name) is \(row.state)",
-                    "bring \(host.name) back; 'holdfast why \(host.name)' says what happened"
+                    row.state == "joining"
+                        ? "wait a moment; if this stays, run 'holdfast status' on \(host.name)"
+                        : "bring \(host.name) back; 'holdfast why \(host.name)' says what happened"
                 )
             }
         }

@@ -38,8 +38,10 @@ struct OverviewText {
     }
 
     private var warnings: [String] {
-        let sentences = report.warnings.filter { $0.code != RehearsalReport.warningCode }
-            .map { PlainWords.sentence($0.message) }.filter { !overview.problems.contains($0) }
+        let sentences = report.warnings.filter {
+            $0.code != RehearsalReport.warningCode && !WarningFindings.isNote($0.code)
+        }
+        .map { PlainWords.sentence($0.message) }.filter { !overview.problems.contains($0) }
         return sentences.isEmpty ? [] : [ink.strong("Warnings")] + sentences.flatMap { item("  ~ ", $0) }
     }
 

@@ -53,7 +53,13 @@ struct Protection {
                 "start the hosts that are missing"
             )
         }
-        if report.phase != .member {
+        if let seconds = report.secondsToJoin {
+            add(
+                "this host has just started, and is not protected yet",
+                "wait: it joins by itself, usually within \(seconds) s",
+                kind: .passing
+            )
+        } else if report.phase != .member {
             let rejoin = report.phase == .left && report.isUnderXAPI != true
             add(
                 Protection.sentence(of: report.phase)
@@ -77,6 +83,8 @@ struct Protection {
     private mutating func addStatefile(_ report: StatusReport) {
         let (statefile, repair) = (report.statefile, "repair this host's path to the storage")
         guard statefile.isLive else {
+            // Such a host only reads so far.
+            if statefile.error == nil, report.phase == .empty || report.secondsToJoin != nil { return }
             let place = "statefile \(statefile.path)"
             var error = statefile.error ?? "it has not answered lately"
             // Do not repeat the long address.
@@ -119,7 +127,7 @@ struct Protection {
         }
         if !settling.isEmpty, report.phase == .member {
             add(
-                "the links of \(PlainWords.list(settling)) are up, and count once they have been up for"
+                "the network of \(PlainWords.list(settling)) has just come up, and is trusted after"
                     + " \(report.timing.settlingSeconds) s",
                 "wait a moment; if this stays, run 'holdfast status' on \(settling[0])",
                 kind: .passing
@@ -151,7 +159,7 @@ struct Protection {
         let gone = report.hosts.filter { $0.standing != .member && !$0.isOwn }.map(\.name)
         if !gone.isEmpty, report.phase == .member {
             add(
-                "not in the liveset: \(gone.joined(separator: ", ")); see 'holdfast why \(gone[0])'",
+                "out of the pool: \(gone.joined(separator: ", ")); see 'holdfast why \(gone[0])'",
                 kind: .absence
             )
         }
@@ -173,8 +181,7 @@ struct Protection {
 
     private static func sentence(of phase: PhaseWord) -> String {
         switch phase {
-        case .empty: "this host has not started to join"
-        case .joining: "this host has not joined yet"
+        case .empty, .joining: "this host has not joined yet"
         case .member: "this host is a member"
         case .leaving: "this host is leaving"
         case .left: "this host has left the pool, and is not armed"
@@ -196,6 +203,13 @@ extension StatusReport {
     var isHAOff: Bool { poolState == .disabled }
 
     var isRehearsing: Bool { warnings.contains { $0.code == RehearsalReport.warningCode } }
+
+    /// How long a daemon that has just started may still wait, by design; nil if it is late or hindered.
+    var secondsToJoin: Int? {
+        let left = (timing.largestCertainlyDeadMilliseconds + 10_000 - daemonAgeMilliseconds) / 1000
+        let waits = [nil, .earlierLife, .quarantine].contains(joinObstacle?.obstacle)
+        return [.empty, .joining].contains(phase) && waits && statefile.error == nil && left > 0 ? left : nil
+    }
 
     /// This host has left a pool that goes on without it.
     var hasLeft: Bool { phase == .left && !isHAOff }

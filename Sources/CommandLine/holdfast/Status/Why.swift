@@ -21,25 +21,37 @@ struct Why: ParsableCommand {
     @Flag(help: "Treat the name as a VM, even if a host has the same name.")
     var vm = false
 
+    @Flag(
+        name: .shortAndLong,
+        help: "Add the evidence: the protocol's rules and figures, the ledger and the events."
+    )
+    var verbose = false
+
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
+
+    static let hint = "For the history and the evidence, add --verbose."
 
     func validate() throws {
         guard !host || !vm else { throw ValidationError("--host and --vm exclude each other") }
     }
 
     func run() throws {
-        guard !vm else { return try WhyVM(name: name).show(connection, output) }
+        guard !vm else { return try WhyVM(name: name, isVerbose: verbose).show(connection, output) }
         let report = try connection.ask(.daemon, StatusCommand())
         if report.isUnderXAPI == true { return try explainUnderXAPI(report) }
         if let found = report.hosts.first(where: { $0.name == name }) {
-            return try WhyHost(report: report, host: found).show(connection, output)
+            return try WhyHost(report: report, host: found, isVerbose: verbose).show(connection, output)
         }
         guard !host else {
             let names = report.hosts.map(\.name).joined(separator: ", ")
             throw CommandFailure(.missing, "no host of this pool is called '\(name)'; there are: \(names)")
         }
-        try WhyVM(name: name).show(connection, output)
+        do throws(CommandFailure) { try WhyVM(name: name, isVerbose: verbose).show(connection, output) } catch
+        {
+            guard error.status == .missing else { throw error }
+            throw CommandFailure(.missing, "no host is called '\(name)', and \(error.message)")
+        }
     }
 
     /// Hosts are known by UUID there.
@@ -56,7 +68,10 @@ struct Why: ParsableCommand {
                 "'\(name)' matches \(found.count) hosts; give one of these UUIDs: \(names)"
             )
         }
-        try WhyHost(report: report, host: found[0], labels: labels).show(connection, output)
+        try WhyHost(report: report, host: found[0], isVerbose: verbose, labels: labels).show(
+            connection,
+            output
+        )
         if let alarm = XAPIStanding(pool: try? xapi?.pool()).alarm { throw CommandFailure(.reduced, alarm) }
     }
 }

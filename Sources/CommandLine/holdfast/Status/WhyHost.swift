@@ -5,6 +5,8 @@ import ManagerAPI
 struct WhyHost {
     let report: StatusReport
     let host: HostReport
+    /// Whether to add the protocol's terms, the ledger and the events.
+    let isVerbose: Bool
     /// Under XAPI: the names to show in place of UUIDs.
     var labels: [String: String] = [:]
 
@@ -43,7 +45,7 @@ struct WhyHost {
             vms: vms,
             managerError: failure
         )
-        let sentences = [standing] + certificate + present + history + [advice] + (vms?.sentences ?? [])
+        let sentences = [standing] + reasons + [advice] + (vms?.sentences ?? [])
         explanation.sentences = sentences.map { String($0.drop(while: \.isWhitespace)) }.filter {
             !$0.isEmpty
         }
@@ -65,12 +67,14 @@ struct WhyHost {
 
     func text(_ explanation: Explanation, _ ink: Ink) -> String {
         let events = explanation.events
-        var lines = [ink.strong(standing)] + certificate + present + history
+        var lines = [ink.strong(standing)] + reasons
         if host.isOwn {
-            lines += Protection(of: report).shortcomings.map { "  now: " + ink.bad($0) }
+            lines += Protection(of: report).shortcomings.map { "  now: " + ink.bad(shown($0)) }
         }
         lines += vms(explanation, ink)
-        if !events.isEmpty {
+        if !isVerbose {
+            lines.append(ink.faint(Why.hint))
+        } else if !events.isEmpty {
             lines.append("")
             lines.append(ink.faint("What the daemon of \(report.host) noticed, oldest first:"))
             lines += events.map { "  " + EventText.line($0, ink) }
@@ -87,7 +91,7 @@ struct WhyHost {
         lines += found.vms.map {
             "  VM \($0.name): \($0.state)" + ($0.note.isEmpty ? "" : ", \($0.note)")
         }
-        if !found.ledger.isEmpty {
+        if isVerbose, !found.ledger.isEmpty {
             lines += ["", ink.faint("The ledger, oldest first:")]
             let names = report.hosts.map(\.name)
             lines += found.ledger.flatMap { LedgerText.lines($0, hosts: names, ink) }.map { "  " + $0 }
@@ -95,25 +99,30 @@ struct WhyHost {
         return lines
     }
 
+    private var reasons: [String] { (certificate + (isVerbose ? present : []) + history).map(shown) }
+
+    private func shown(_ text: String) -> String { isVerbose ? text : PlainWords.withoutClauses(text) }
+
     private var standing: String {
         if report.isHAOff { return "High availability is off, so \(host.name) is not protected." }
         if report.epoch == 0 || report.hasLeft, let blindness = report.blindness { return blindness + "." }
         switch host.standing {
         case .member:
             let role = host.name == report.master ? ", as master" : ""
-            return "\(host.name) is in the liveset of view \(report.epoch)\(role)."
+            let place = isVerbose ? "in the liveset of view \(report.epoch)" : "a member of the pool"
+            return "\(host.name) is \(place)\(role)."
         case .absent where host.incarnation.number == 0:
-            return "\(host.name) has never been in the liveset."
+            return "\(host.name) has never been a member of the pool."
         case .absent, .removed:
             let view = host.removedIn.map { "view \($0)" } ?? "an earlier view"
             let reason = host.removedFor.map(WhyHost.sentence) ?? "for a reason that is not on record"
-            return "\(host.name) was left out by \(view) \(reason)."
+            return shown("\(host.name) was left out \(isVerbose ? "by \(view)" : "of the pool") \(reason).")
         }
     }
 
     private static func sentence(_ reason: RemovalWord) -> String {
         switch reason {
-        case .silent: "because nobody heard it, its slot stopped changing and nobody vouched for it [FAULT-1]"
+        case .silent: "because nobody heard it, and it stopped writing to the statefile [FAULT-1]"
         case .partitioned: "because it was on the wrong side of a network partition [FAULT-2]"
         case .storageLost: "because it was without its storage for longer than storage-loss-limit [FAULT-4]"
         case .askedOut: "because an operator asked for it [FAULT-6]"
@@ -145,6 +154,10 @@ struct WhyHost {
                     + " \(TimeText.span(report.timing.largestCertainlyDeadMilliseconds)) after its last sign"
                     + " of life."
             ]
+        }
+        guard isVerbose else {
+            let isLost = host.standing != .member && host.removedFor != .left
+            return isLost ? ["  It is certified dead, so its VMs may restart elsewhere."] : []
         }
         var text =
             "  Incarnation \(certificate.number) is certified dead: " + CertificateText.sentence(certificate)
@@ -190,7 +203,7 @@ struct WhyHost {
             lines.append("  Its last self-fence: \(WhyHost.sentence(fence)).")
         }
         if host.recentRemovals > 0 {
-            lines.append("  Removals within the last hour: \(host.recentRemovals).")
+            lines.append("  Failures within the last hour: \(host.recentRemovals).")
         }
         if host.selfFences > 0 { lines.append("  Self-fences in a row: \(host.selfFences).") }
         if !host.lastWords.isEmpty { lines.append("  Its last words: \"\(host.lastWords)\"") }

@@ -4,6 +4,7 @@ import ManagerAPI
 /// Explains one VM's state from the local manager's report.
 struct WhyVM {
     let name: String
+    let isVerbose: Bool
 
     func show(_ connection: Connection, _ output: Output) throws(CommandFailure) {
         var report = try connection.ask(.manager, VMWhyCommand(vm: name))
@@ -11,7 +12,12 @@ struct WhyVM {
             report.hosts = [:]
             report.sentences.append(blindness)
         }
-        try output.show(report) { WhyVM.text(report, $0) }
+        try output.show(report) { ink in
+            guard !isVerbose else { return WhyVM.text(report, ink) }
+            var short = report
+            (short.proofs, short.ledger) = ([], [])
+            return WhyVM.text(short, ink) + "\n" + ink.faint(Why.hint)
+        }
     }
 
     static func text(_ report: VMWhyReport, _ ink: Ink) -> String {

@@ -14,16 +14,21 @@ enum PlainWords {
     ///
     /// Names of hosts, VMs and settings keep their spelling, so only common first words get a capital.
     static func sentence(_ message: String) -> String {
-        var text = message
-        for piece in message.split(separator: "[").dropFirst() {
-            let id = piece.prefix { $0 != "]" }
-            if id.contains("-"), id.prefix(3).allSatisfy(\.isUppercase) { text.replace(" [\(id)]", with: "") }
-        }
+        var text = withoutClauses(message)
         let common: Set<Substring> = [
             "a", "the", "this", "no", "one", "high", "heartbeat", "watchdog", "statefile",
         ]
         if common.contains(text.prefix { $0 != " " }) { text = capital(text) }
         return text.hasSuffix(".") ? text : text + "."
+    }
+
+    static func withoutClauses(_ message: String) -> String {
+        var text = message
+        for piece in message.split(separator: "[").dropFirst() {
+            let id = piece.prefix { $0 != "]" }
+            if id.contains("-"), id.prefix(3).allSatisfy(\.isUppercase) { text.replace(" [\(id)]", with: "") }
+        }
+        return text
     }
 
     static func capital(_ text: String) -> String { text.prefix(1).uppercased() + text.dropFirst() }

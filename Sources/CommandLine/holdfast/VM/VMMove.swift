@@ -25,6 +25,8 @@ struct VMMove: VMRequest {
     var host: String?
     @Flag(help: "Abort the migration; the VM stays where it is.")
     var cancel = false
+    @Flag(help: "Return once the master has accepted, instead of waiting until the VM has moved.")
+    var noWait = false
 
     @OptionGroup var asker: Operator
     @OptionGroup var waiting: Waiting
@@ -40,12 +42,32 @@ struct VMMove: VMRequest {
         var command = VMMoveCommand(vm: name)
         command.host = host
         command.by = asker.name
+        let source = try look()?.host
         try request(command)
+        guard !noWait, waiting.wait > 0 else { return }
+        if let source { return try waitUntilMoved(from: source) }
         // The next command is often a start on the new home.
         for _ in 0..<Int(waiting.wait * 5) {
-            let vm = try connection.ask(.manager, VMListCommand()).vms.first { $0.name == name }
-            guard vm?.host == nil, vm?.awaitsHome == true else { return }
+            guard let vm = try look(), vm.host == nil, vm.awaitsHome == true else { return }
             usleep(200_000)
         }
+    }
+
+    private func look() throws(CommandFailure) -> VMReport? {
+        try connection.ask(.manager, VMListCommand()).vms.first { $0.name == name }
+    }
+
+    private func waitUntilMoved(from source: String) throws(CommandFailure) {
+        let advice = "'holdfast vm ledger \(name)' says why"
+        for _ in 0..<7200 {
+            usleep(500_000)
+            guard let vm = try look() else { throw CommandFailure(.missing, "\(name) has left the pool") }
+            if vm.isMoving == true || ["starting", "unknown"].contains(vm.state) { continue }
+            guard vm.state == "running", let host = vm.host, host != source else {
+                throw CommandFailure(.refused, "\(name) has not migrated (\(vm.note)); \(advice)")
+            }
+            return output.note("\(name) runs on \(host)")
+        }
+        throw CommandFailure(.timedOut, "\(name) still migrates after an hour; \(advice)")
     }
 }

@@ -196,7 +196,10 @@ struct VMProtect: VMRequest {
             check.unanswered.map { "\($0) has not checked the VMs yet; run 'holdfast pool check'" }
             + after.warnings
         if restartsAtShutdown, !outcome.vms.isEmpty {
-            outcome.notes.append("note: \(GuestShutdownRule.agentRemark)")
+            outcome.notes.append(
+                "note: after a shutdown inside the guest or through the guest agent, the VM starts again;"
+                    + " 'holdfast vm stop' keeps it off"
+            )
         }
         outcome.notes.append(after.unprotectedWords)
         try outcome.conclude(output) { vm in

@@ -41,7 +41,7 @@ package enum RequestRules {
             accepted = "removed"
         case .move(let name, let host):
             refusal = MoveRules.refusal(name, to: host, transaction)
-            accepted = "it is being moved; 'holdfast vm list' shows where it is"
+            accepted = "it is being moved"
         case .pool(let requested):
             refusal =
                 refusalOf(requested, record.settings, liveset)

@@ -154,12 +154,13 @@ package struct ReportBuilder {
                 switch startOrder.cause {
                 case .requested: "the operator wants it on"
                 case .found: "it was found running there"
-                case .hostLost, .crashed, .failedStart, .orderVoid, .moved:
+                case .moved: "it was moved there"
+                case .hostLost: "its former host has failed"
+                case .crashed, .failedStart, .orderVoid:
                     entry.release?.text ?? startOrder.cause.rawValue
                 }
             sentences.append(
-                "\(name(startOrder.host)) was chosen by order \(startOrder.orderID)"
-                    + " at \(time(startOrder.wallSeconds)): \(cause)"
+                "\(name(startOrder.host)) was chosen at \(time(startOrder.wallSeconds)): \(cause)"
             )
         } else if let release = entry.release {
             sentences.append("before that: \(release.text)")
@@ -233,8 +234,7 @@ package struct ReportBuilder {
             return ["its manager has never written into the pool record"]
         }
         var sentences = [
-            "its manager has shown epoch \(report.epoch) and acts on record \(report.seen); it has"
-                + " \(report.totalMiB) MiB for guests and reports \(report.running.count) running"
+            "its last report: \(report.totalMiB) MiB for VMs, \(report.running.count) running"
         ]
         if let versions = view.hypervisorVersions[name(row)] { sentences.append("it has \(versions)") }
         if let objection = record.flatMap({ transaction($0).targetObjection(row) }) {

@@ -156,7 +156,7 @@ class XAPIPool(Pool):
         with open(self.root / "disks/statefile", "r+b") as statefile:
             statefile.seek(4096 * (1 + sorted(self.hosts, key=uuid_of).index(host)) + 64)
             statefile.write(b"damaged")
-        within(10, "the damage is seen", lambda: self.cli(self.coordinator, "why", host, says="read as torn"))
+        within(10, "the damage is seen", lambda: self.cli(self.coordinator, "why", host, "--verbose", says="read as torn"))
 
     def wait_for_xapi(self, *hosts):
         for host in hosts:
