@@ -122,12 +122,13 @@ class CephSite(ContainerSite):
             systemctl enable --now ceph-osd@$id ceph-mgr@$HOSTNAME""")
         self.hosts[0].run("sh", "-ec", "ceph osd pool create rbd 8; rbd pool init rbd; rbd import /srv/web.img web")
         self.everywhere(f"""
-            ceph auth get-or-create client.libvirt mon 'profile rbd' osd 'profile rbd pool=rbd' >/etc/ceph/ceph.client.libvirt.keyring
+            ceph auth get-or-create client.libvirt mon 'profile rbd' osd 'profile rbd pool=rbd' mgr 'allow r' \
+                >/etc/ceph/ceph.client.libvirt.keyring
             virsh secret-define <(echo '<secret><uuid>{self.secret}</uuid><usage type="ceph"><name>rbd</name></usage></secret>')
             virsh secret-set-value {self.secret} --file <(ceph auth get-key client.libvirt)""")
 
     def finish(self):
-        monitors = "".join(f"source.host{index}.name={host.address}," for index, host in enumerate(self.hosts))
+        monitors = "".join(f"xpath{number + 3}.set=./source/host[{number}]/@name={self.network}{number}," for number in (1, 2, 3))
         finish_hosts(self.hosts, f"source.protocol=rbd,source.name=rbd/web,{monitors}xpath1.set=./auth/@username=libvirt,"
                      f"xpath2.set=./auth/secret/@type=ceph,xpath3.set=./auth/secret/@uuid={self.secret}", self.make_cluster)
 

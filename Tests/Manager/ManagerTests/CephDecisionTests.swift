@@ -45,6 +45,13 @@ struct CephDecisionTests {
         return former
     }
 
+    @Test func aDiskWithOneMonitorIsFound() {
+        #expect(ReportBuilder.soleMonitor("tcp:10.0.0.3:3300 or tcp:10.0.0.3:6789") == "10.0.0.3")
+        for other in ["tcp:10.0.0.2:6789 or tcp:10.0.0.3:6789", "tcp:10.0.0.3:3260", "/srv/web.img"] {
+            #expect(ReportBuilder.soleMonitor(other) == nil)
+        }
+    }
+
     @Test mutating func aRecordedClientIsStillKnownAfterItsHostsNextBoot() throws {
         recordClient()
         loseHost()

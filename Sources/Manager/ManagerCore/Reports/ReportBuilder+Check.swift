@@ -64,9 +64,24 @@ extension ReportBuilder {
             if let parts = transaction.uncheckedParts(of: vm, on: hosts) {
                 add(.notChecked, "not checked: \(parts)")
             }
+            for monitor in (vm.needs?.storages ?? []).compactMap(Self.soleMonitor) {
+                add(
+                    .obstacle,
+                    "a disk names only the Ceph monitor \(monitor), so no host can start the VM while that one is"
+                        + " down; name all monitors with 'virsh edit', or none to use ceph.conf"
+                )
+            }
             for text in NFSFindings.about(disks: vm.needs?.storages ?? [], mounts: mounts) { add(.nfs, text) }
         }
         return report
+    }
+
+    /// The address in an entry of `GuestNeeds.storages` that has one Ceph monitor only.
+    static func soleMonitor(_ storage: String) -> String? {
+        let servers = storage.split(separator: " ").filter { $0.hasPrefix("tcp:") }
+        let addresses = Set(servers.map { String($0.dropFirst(4).dropLast(5)) })
+        let isCeph = servers.allSatisfy { $0.hasSuffix(":3300") || $0.hasSuffix(":6789") }
+        return isCeph && addresses.count == 1 ? addresses.first : nil
     }
 
     /// What the verdicts on the hosts mean for one VM.
