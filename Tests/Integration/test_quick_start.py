@@ -91,7 +91,7 @@ def follow_the_readme(site):
 def migrate_over_ssh(site):
     """Nobody has set it up, and host1 has just booted. The pool's keys give no shell."""
     first = site.hosts[0]
-    assert "web runs on host1" in first.run("holdfast", "vm", "migrate", "web", "--host", "host1", "--wait", PATIENCE).stdout
+    assert "on host1" in first.run("holdfast", "vm", "migrate", "web", "--host", "host1", "--wait", PATIENCE).stdout
     assert expect_writes(site.hosts, 2) is first
     text = first.run("holdfast", "pool", "check", check=False).stdout
     expect("no-migration" not in text and "one-cable" in text, text)
@@ -154,6 +154,9 @@ def test_the_quick_start_in_containers(containers):
     first.run("holdfast", "pool", "remove", "host3", "--yes")
     within(60, "a removed host is shut out", lambda: "Permission denied" in third.run(*visit, check=False).stdout, every=5)
     assert "was removed from the pool" in third.run("holdfast", "status", check=False).stdout
+    third.run("virsh", "define", "/dev/stdin", input=first.run("virsh", "dumpxml", "--inactive", "web").stdout)
+    assert "second copy of these VMs of the pool: web" in third.run("apt-get", "purge", "-y", "holdfast", check=False).stdout
+    third.run("virsh", "undefine", "--keep-nvram", "--keep-tpm", "web")
     third.run("apt-get", "purge", "-y", "holdfast")
     purge(containers.hosts[:2], 2)
 

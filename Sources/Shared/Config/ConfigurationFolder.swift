@@ -49,7 +49,7 @@ package struct ConfigurationFolder: Sendable {
     /// Whether the pool has removed this host, which has not joined one since.
     var isRetired: Bool { SmallFile.exists("\(directory)/\(Self.markName)") }
 
-    /// Forgets the pool's keys, and leaves a mark: a host that has only lost its copy would wait for a new one.
+    /// Forgets the pool's keys, and leaves a mark; without it, the daemon would wait for a new copy.
     package func retire() throws(SystemError) {
         for name in [Self.currentName] + proposalNames { try SmallFile.remove("\(directory)/\(name)") }
         try WholeFile.write([], as: Self.markName, in: directory)

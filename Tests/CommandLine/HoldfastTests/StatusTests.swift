@@ -62,7 +62,7 @@ struct StatusTests {
         Weakness(words: "lab2 is not heard") { $0.hosts[1].isHeard = false },
         Weakness(words: "lab3 has lost its storage") { $0.hosts[2].isStorageLive = false },
         Weakness(words: "a heartbeat link of lab3 is down") { $0.hosts[2].netOK = false },
-        Weakness(words: "has not joined yet") { $0.phase = .joining },
+        Weakness(words: "has not joined yet") { ($0.phase, $0.daemonAgeMilliseconds) = (.joining, 60_000) },
         Weakness(words: "unguarded") { $0.phase = .unguarded },
     ]
 

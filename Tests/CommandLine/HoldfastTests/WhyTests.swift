@@ -63,6 +63,8 @@ struct WhyTests {
         certificate.issuedAtNanoseconds = 91_500_000_000
         certificate.boundMilliseconds = 11_009
         report.hosts[2].certificate = certificate
+        #expect(explanation(report, 2).contains("It is not certified dead yet"))
+        report.hosts[2].isInLiveset = false
         let text = explanation(report, 2)
         #expect(text.contains("lab3 was left out by view 4 because nobody heard it"))
         #expect(text.contains("[FAULT-1]"))

@@ -1,6 +1,8 @@
 import ArgumentParser
 import Glibc
+import LinuxPlatform
 import ManagerAPI
+import PoolModel
 
 /// `holdfast host maintenance`.
 struct HostMaintenance: VMRequest {
@@ -95,7 +97,8 @@ struct HostMaintenance: VMRequest {
 
     /// The maintenance is over even if the host is still off, so that is no failure.
     private func waitUntilBack(_ name: String) {
-        for _ in 0..<60 {
+        let deadline = BootClock().now() + .seconds(30)
+        while BootClock().now() < deadline {
             // The host's services restart meanwhile.
             let host = (try? connection.ask(.manager, HostListCommand()))?.hosts.first { $0.name == name }
             if host?.state == "member", host?.isInMaintenance == false {

@@ -84,7 +84,11 @@ struct Protection {
         let (statefile, repair) = (report.statefile, "repair this host's path to the storage")
         guard statefile.isLive else {
             // Such a host only reads so far.
-            if statefile.error == nil, report.phase == .empty || report.secondsToJoin != nil { return }
+            if statefile.error == nil,
+                report.joinObstacle?.obstacle == .earlierLife || report.secondsToJoin != nil
+            {
+                return
+            }
             let place = "statefile \(statefile.path)"
             var error = statefile.error ?? "it has not answered lately"
             // Do not repeat the long address.

@@ -146,7 +146,8 @@ struct WhyHost {
                 "  If you know that it is off, 'holdfast host confirm-dead \(host.name)' ends the wait.",
             ]
         }
-        guard let certificate = host.certificate else {
+        // While a removed host still counts as alive, its certificate is that of an earlier failure.
+        guard let certificate = host.certificate, host.standing != .removed || !host.isInLiveset else {
             guard host.standing == .removed, host.isInLiveset else { return [] }
             guard advice.isEmpty else { return [] }
             return [

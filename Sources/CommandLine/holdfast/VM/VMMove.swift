@@ -1,6 +1,8 @@
 import ArgumentParser
 import Foundation
+import LinuxPlatform
 import ManagerAPI
+import PoolModel
 
 /// `holdfast vm migrate`.
 struct VMMove: VMRequest {
@@ -58,16 +60,26 @@ struct VMMove: VMRequest {
     }
 
     private func waitUntilMoved(from source: String) throws(CommandFailure) {
-        let advice = "'holdfast vm ledger \(name)' says why"
-        for _ in 0..<7200 {
+        let (clock, advice) = (BootClock(), "'holdfast vm ledger \(name)' says why")
+        let begun = clock.now()
+        var progress = ProgressBar(output)
+        while clock.now() < begun + .seconds(900) {
             usleep(500_000)
-            guard let vm = try look() else { throw CommandFailure(.missing, "\(name) has left the pool") }
-            if vm.isMoving == true || ["starting", "unknown"].contains(vm.state) { continue }
-            guard vm.state == "running", let host = vm.host, host != source else {
-                throw CommandFailure(.refused, "\(name) has not migrated (\(vm.note)); \(advice)")
+            // A restart of the manager does not end the migration.
+            guard let vm = try? look() else { continue }
+            guard vm.isMoving == true || ["starting", "unknown"].contains(vm.state) else {
+                guard let place = vm.host, place != source, place == host ?? place else {
+                    throw CommandFailure(.refused, "\(name) has not migrated (\(vm.note)); \(advice)")
+                }
+                return output.note("\(name) is \(vm.state) on \(place)")
             }
-            return output.note("\(name) runs on \(host)")
+            if clock.now() > begun + .seconds(5) {
+                progress.show("waiting (Ctrl-C ends only the wait): \(vm.note)")
+            }
         }
-        throw CommandFailure(.timedOut, "\(name) still migrates after an hour; \(advice)")
+        throw CommandFailure(
+            .timedOut,
+            "\(name) has not arrived after 15 minutes; \(advice). The request stands until you pass --cancel"
+        )
     }
 }

@@ -20,6 +20,8 @@ final class RBDWatch: Sendable {
     let book = Mutex(RBDBook())
     /// By UUID.
     private let gates = Mutex<[String: Gate]>([:])
+    /// The UUIDs of the VMs whose former clients are being blocklisted.
+    private let releasing = Mutex<Set<String>>([])
     private let isClosed = Atomic(false)
     private let watch: LibvirtWatch
     private let queue: CallQueue
@@ -120,13 +122,20 @@ final class RBDWatch: Sendable {
         let findings = groups.flatMap { account, disks in
             zip(disks, account.inspect(disks, connection) { _ in }.findings)
         }
+        let uuid = checks.domain.uuid
         // The monitors need a second for a blocklist entry. The emulator starts meanwhile.
-        for (account, disks) in groups
-        where !former.ended.isEmpty && findings.contains(where: { $0.1.error == nil }) {
-            queue.add { _ = account.inspect(disks, connection) { $0.ended = former.ended } }
+        if !former.ended.isEmpty, findings.contains(where: { $0.1.error == nil }),
+            releasing.withLock({ $0.insert(uuid).inserted })
+        {
+            queue.add { [self] in
+                for (account, disks) in groups {
+                    _ = account.inspect(disks, connection) { $0.ended = former.ended }
+                }
+                _ = releasing.withLock { $0.remove(uuid) }
+            }
         }
         let watchers = Set(findings.flatMap(\.1.watchers))
-        book.withLock { $0.predecessors[checks.domain.uuid] = watchers }
+        book.withLock { $0.predecessors[uuid] = watchers }
         for (disk, finding) in findings {
             if let error = finding.error {
                 // An upgraded host may lack the package, or a private secret's keyring. Its VMs must still
