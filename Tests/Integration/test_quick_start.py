@@ -46,7 +46,7 @@ def type_in(site, steps, check=True):
     for number, command in steps:
         command = shlex.quote(command.replace("TOKEN", token))
         # apt discards what is typed before its question.
-        script = f"cd /root; while sleep 2 && echo y; do :; done | NO_COLOR=1 TERM=dumb script -qec {command} /dev/null"
+        script = f"cd /root; while sleep 2 && echo y 2>/dev/null; do :; done | NO_COLOR=1 TERM=dumb script -qec {command} /dev/null"
         text = site.hosts[number - 1].run("sh", "-c", script, check=check).stdout
         print(f"host{number}# {command}\n{text}")
         token, *_ = *re.findall(r"--token (\w{32,})", text), token

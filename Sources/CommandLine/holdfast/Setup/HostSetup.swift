@@ -227,8 +227,10 @@ struct HostSetup {
                     step = "waiting for holdfast-manager"
                 } else {
                     // Only an obstacle that lasts is worth telling.
-                    let lasts = status.daemonAgeMilliseconds > 5000
-                    step = (lasts ? status.joinObstacle?.sentence : nil) ?? "joining the pool"
+                    let lasts = status.daemonAgeMilliseconds > 5000 && status.secondsToJoin == nil
+                    step =
+                        (lasts ? status.statefile.error ?? status.joinObstacle?.sentence : nil)
+                        ?? "joining the pool"
                 }
             }
             progress.show(step)
