@@ -63,7 +63,7 @@ def counters(host):
 def expect_writes(hosts, boots):
     """Waits until the VM writes after so many boots, and returns its host."""
     before, _ = counters(hosts[0])
-    within(PATIENCE, "the VM writes", lambda: (now := counters(hosts[0]))[0] > before and now[1] >= boots, every=3)
+    within(PATIENCE, "the VM writes", lambda: (now := counters(hosts[0]))[0] > before and now[1] >= boots, every=5)
     assert counters(hosts[0])[1] == boots
     home, = (host for host in hosts if not host.run("pgrep", "-f", "guest=we[b],", check=False).returncode)
     return home
@@ -80,7 +80,7 @@ def follow_the_readme(site):
     type_in(site, setup)
     assert expect_writes(site.hosts, 1) is first
     first.power_off()
-    print(f"back after {within(PATIENCE, 'the VM boots again', lambda: counters(others[0])[1] == 2, every=3):.0f} s")
+    print(f"back after {within(PATIENCE, 'the VM boots again', lambda: counters(others[0])[1] == 2, every=5):.0f} s")
     home = expect_writes(others, 2)
     within(60, "the status tells the story",
            lambda: f"web restarted on {home.hostname}." in " ".join(type_in(site, [look], check=False).split()), every=10)
@@ -110,15 +110,15 @@ def hang_a_daemon(site):
     first, *others = site.hosts
     first.run("systemctl", "freeze", "holdfastd")
     print(f"reset after {within(120, 'the card resets host1', lambda: not first.is_on()):.0f} s")
-    within(PATIENCE, "the VM boots again", lambda: counters(others[0])[1] == 3, every=3)
+    within(PATIENCE, "the VM boots again", lambda: counters(others[0])[1] == 3, every=5)
     expect_writes(others, 3)
 
 
 def soft_reboot(site):
     """The kernel and its watchdog go on, and all services start again."""
     host = site.hosts[2]
-    host.run("systemd-run", "--on-active=2", "systemctl", "soft-reboot")
-    within(PATIENCE, "host3 is back", lambda: host.text().count("@ready") == 2)
+    host.run("systemctl", "--no-block", "soft-reboot", check=False)
+    within(PATIENCE, "host3 is back", lambda: host.run("systemctl", "show", "-P", "SoftRebootsCount").stdout.strip() == "1")
     wait_until_whole(site)
     within(120, "its maintenance is over", lambda: "maintenance" not in host.run("holdfast", "host", "list").stdout, every=5)
 
@@ -133,8 +133,8 @@ def expect_confinement(site):
         assert "no-hook" not in host.run("holdfast", "pool", "check", check=False).stdout
 
 
-def upgrade(site, boots):
-    *setup, _ = quick_start()
+def upgrade(site, boots, profile="default"):
+    setup = [(number, command.replace("create", f"create --profile {profile}")) for number, command in quick_start()[:-1]]
     type_in(site, [(number, re.sub(r"\S+\.deb", "./former/*.deb", command)) for number, command in setup])
     for step in setup[:3]:
         wait_until_whole(site)
@@ -148,6 +148,7 @@ def upgrade(site, boots):
 def test_the_quick_start_in_containers(containers):
     follow_the_readme(containers)
     migrate_over_ssh(containers)
+    soft_reboot(containers)
     first, _, third = containers.hosts
     visit = "virsh", "-c", "qemu+ssh://holdfast-ssh@10.0.0.1/system?no_verify=1", "version"
     third.run(*visit)
@@ -211,10 +212,10 @@ def test_the_quick_start_on_machines(pytestconfig, new_pool):
     follow_the_readme(site)
     migrate_over_ssh(site)
     expect_confinement(site)
-    soft_reboot(site)
     purge(site.hosts, 2)
-    site.server.shell("rm /export/holdfast/*")
-    upgrade(site, 2)
+    # The daemon of 0.1.0 could not use a privileged port. No emulated daemon restarts within the default profile's 3 s.
+    site.server.shell("rm /export/holdfast/*; sed -i s/sync/sync,insecure/ /etc/exports; exportfs -r")
+    upgrade(site, 2, "conservative")
     hang_a_daemon(site)
 
 

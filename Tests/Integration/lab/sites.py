@@ -73,7 +73,7 @@ class ContainerSite(Containers):
         # A guest migrates only if its disk is on a file system that is known as shared.
         self.spawn("bindfs", "-f", "-o", "subtype=glusterfs", self.work / "disks", self.shared)
         within(30, "bindfs is mounted", self.shared.is_mount)
-        ganesha(self, self.work / "export", version=3, path="/export/holdfast")
+        ganesha(self, self.work / "export", version=3, path="/export/holdfast", privileged=not former)
         for host in self.hosts:
             host.make(template)
             (host.root / "etc/machine-id").write_text(uuid.uuid4().hex + "\n")

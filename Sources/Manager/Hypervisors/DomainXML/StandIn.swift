@@ -139,8 +139,9 @@ package struct StandIn {
             own["driver"]?.attributes.filter { options.contains($0.key) } ?? [:]
         )
         disk["driver"]?.attributes.merge(["name": "qemu", "type": "raw"]) { $1 }
-        disks.append("disk\(disks.count)")
-        disk["source"] = XMLTree("source", ["file": "\(folder)/disk\(disks.count - 1)"])
+        // AppArmor lets libvirt's helper read only files with a usual suffix.
+        disks.append("disk\(disks.count).img")
+        disk["source"] = XMLTree("source", ["file": "\(folder)/disk\(disks.count - 1).img"])
         return disk
     }
 
