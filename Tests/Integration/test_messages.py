@@ -165,7 +165,7 @@ def test_every_command_in_every_state(pool):
 
     assert "lab3 is empty and has left" in walk.run("host maintenance on", check=True).stdout
     walk.through("in maintenance")
-    walk.reach(r"\AProtected.*1 host may fail.*lab3 +0 +in maintenance", on="lab1")
+    walk.reach(r"\AProtected.*1 more host may fail.*lab3 +0 +in maintenance", on="lab1")
     walk.json("host maintenance off --move-back")
     walk.reach(r"this host\) +1 +ok")
 

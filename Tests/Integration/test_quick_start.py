@@ -93,8 +93,6 @@ def migrate_over_ssh(site):
     first = site.hosts[0]
     assert "on host1" in first.run("holdfast", "vm", "migrate", "web", "--host", "host1", "--wait", PATIENCE).stdout
     assert expect_writes(site.hosts, 2) is first
-    text = first.run("holdfast", "pool", "check", check=False).stdout
-    expect("no-migration" not in text and "one-cable" in text, text)
     assert "uid=" not in first.run("timeout", 60, "ssh", "holdfast-ssh@10.0.0.2", "id", check=False).stdout
 
 
@@ -129,8 +127,10 @@ def expect_confinement(site):
     for host in site.hosts:
         assert "libvirtd (enforce)" in host.run("ps", "-o", "label=", "-C", "libvirtd").stdout
         assert not re.findall("DENIED.*holdfast.*", host.run("dmesg").stdout)
-        # A host whose hook cannot run would start a second copy.
-        assert "no-hook" not in host.run("holdfast", "pool", "check", check=False).stdout
+    # A host whose hook cannot run would start a second copy.
+    site.hosts[0].run("sh", "-c", "virsh dumpxml --migratable web >/srv/web.xml")
+    refusal = site.hosts[1].run("virsh", "create", "/srv/web.xml", check=False).stdout
+    assert re.search("Hook script execution failed.*(host1|Holdfast pool)", refusal, re.S), refusal
 
 
 def upgrade(site, boots, profile="default"):
@@ -150,6 +150,8 @@ def test_the_quick_start_in_containers(containers):
     migrate_over_ssh(containers)
     soft_reboot(containers)
     first, _, third = containers.hosts
+    text = first.run("holdfast", "pool", "check", check=False).stdout
+    expect("no-migration" not in text and "one-cable" in text, text)
     visit = "virsh", "-c", "qemu+ssh://holdfast-ssh@10.0.0.1/system?no_verify=1", "version"
     third.run(*visit)
     first.run("holdfast", "pool", "remove", "host3", "--yes")

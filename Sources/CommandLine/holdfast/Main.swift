@@ -16,7 +16,7 @@ struct Holdfast: ParsableCommand {
               status            Am I safe, and what should I do now?
               vm list           Where each VM runs
               why               Why a host or a VM is as it is
-              events            What has happened
+              vm ledger         When VMs restarted or moved, and why
               pool check        What would fail, and how to mend it
 
             Work on it:

@@ -21,7 +21,7 @@ struct HostMaintenance: VMRequest {
             off: the host joins again; with --move-back its VMs return.
 
             EXAMPLE: holdfast host maintenance on lab2 --dry-run
-            EXAMPLE: holdfast host maintenance on lab2 && systemctl reboot
+            EXAMPLE: holdfast host maintenance on && systemctl reboot
             EXAMPLE: holdfast host maintenance off lab2 --move-back
             """
     )

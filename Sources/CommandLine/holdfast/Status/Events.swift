@@ -43,6 +43,9 @@ struct Events: ParsableCommand {
         var events = try daemon.take() + manager.takeIfThere()
         events.sort { $0.atNanoseconds < $1.atNanoseconds }
         try show(since == nil ? Array(wanted(events).suffix(last)) : wanted(events), [])
+        if !follow {
+            output.note(output.ink.faint("-- for restarts and migrations of VMs, run 'holdfast vm ledger'"))
+        }
         while follow {
             usleep(500_000)
             var next = try daemon.take() + manager.takeIfThere()

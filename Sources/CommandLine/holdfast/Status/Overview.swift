@@ -153,8 +153,9 @@ struct Overview: Codable, Equatable {
         {
             // Ceph may run on these very hosts, and the plan knows only their room for VMs.
             let limit = report.statefile.path.hasPrefix("rados:") ? ", as long as Ceph survives that" : ""
+            let noun = report.members.count < report.hosts.count ? "more host" : "host"
             tolerance =
-                most == 0 ? "No host may fail." : "\(PlainWords.count(most, "host")) may fail\(limit)."
+                most == 0 ? "No host may fail." : "\(PlainWords.count(most, noun)) may fail\(limit)."
         }
         let room = "see what would make room with 'holdfast pool status'"
         if promise.isOvercommitted {

@@ -210,8 +210,11 @@ extension StatusReport {
 
     /// How long a daemon that has just started may still wait, by design; nil if it is late or hindered.
     var secondsToJoin: Int? {
-        let left = (timing.largestCertainlyDeadMilliseconds + 10_000 - daemonAgeMilliseconds) / 1000
-        let waits = [nil, .earlierLife, .quarantine].contains(joinObstacle?.obstacle)
+        // A host that hears working members forms no pool of its own. It is about to be admitted.
+        let isAwaited = joinObstacle?.obstacle == .notCertified && !membersElsewhere.isEmpty
+        let margin = isAwaited ? 30_000 : 10_000
+        let left = (timing.largestCertainlyDeadMilliseconds + margin - daemonAgeMilliseconds) / 1000
+        let waits = isAwaited || [nil, .earlierLife, .quarantine].contains(joinObstacle?.obstacle)
         return [.empty, .joining].contains(phase) && waits && statefile.error == nil && left > 0 ? left : nil
     }
 
