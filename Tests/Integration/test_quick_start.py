@@ -216,7 +216,7 @@ def test_the_quick_start_on_machines(pytestconfig, new_pool):
     expect_confinement(site)
     purge(site.hosts, 2)
     # The daemon of 0.1.0 could not use a privileged port. No emulated daemon restarts within the default profile's 3 s.
-    site.server.shell("rm /export/holdfast/*; sed -i s/sync/sync,insecure/ /etc/exports; exportfs -r")
+    site.server.shell("rm -r /export/holdfast/*; sed -i s/sync/sync,insecure/ /etc/exports; exportfs -r")
     upgrade(site, 2, "conservative")
     hang_a_daemon(site)
 

@@ -48,7 +48,7 @@ def private_machine(programs, run_directory):
         # Cockpit would load its pages about systemd in the background, and they need a running systemd.
         Path("/etc/cockpit/systemd.override.json").write_text('{"preload": null}')
         # Debian 13's Cockpit would ask a systemd socket for its sessions.
-        Path("/etc/cockpit/cockpit.conf").write_text("[basic]\ncommand = /usr/lib/cockpit/cockpit-session\n")
+        Path("/etc/cockpit/cockpit.conf").write_text("[basic]\ncommand = /usr/lib/cockpit/cockpit-session\n[negotiate]\naction = none\n")
         run("groupadd", "--force", "holdfast")
         for name, groups in ACCOUNTS.items():
             run("userdel", name, check=False)
@@ -149,7 +149,8 @@ class Browser:
     def complaints(self):
         """The console's errors and warnings since the last call.
 
-        Two kinds are Cockpit's own: the refusal that brings up the login form, and the lack of a D-Bus on this machine.
+        Some are Cockpit's own: the refusal that brings up the login form, its shell's fonts, and the lack of a D-Bus here.
         """
         lines = {entry["message"] for entry in self.driver.get_log("browser") if entry["level"] in ("SEVERE", "WARNING")}
-        return [line for line in lines if "/cockpit/login " not in line and '"Could not connect: ' not in line]
+        cockpits = "/cockpit/login ", "/shell/assets/fonts/", '"Could not connect: ', "sd_bus_default_system"
+        return [line for line in lines if not any(phrase in line for phrase in cockpits)]
