@@ -69,9 +69,11 @@ struct OverviewTests {
         report.joinObstacle = JoinObstacleReport(obstacle: .earlierLife, hosts: [], sentence: "It waits.")
         #expect(overview.headline == "This host is joining")
         #expect(overview.advice == ["Wait: it joins by itself, usually within 18 s."])
-        (report.joinObstacle?.obstacle, report.daemonAgeMilliseconds) = (.notCertified, 25_000)
+        report.joinObstacle?.obstacle = .notCertified
+        report.daemonAgeMilliseconds = 25_000
         #expect(overview.headline == "This host is joining")
-        (report.joinObstacle?.obstacle, report.daemonAgeMilliseconds) = (.earlierLife, 60_000)
+        report.joinObstacle?.obstacle = .earlierLife
+        report.daemonAgeMilliseconds = 60_000
         #expect(overview.tone == .bad && overview.problems == ["This host has not joined yet. It waits."])
         report.statefile.error = "no route"
         #expect(overview.advice == ["Repair this host's path to the storage."])
