@@ -65,11 +65,8 @@ extension ReportBuilder {
                 add(.notChecked, "not checked: \(parts)")
             }
             for monitor in (vm.needs?.storages ?? []).compactMap(Self.soleMonitor) {
-                add(
-                    .obstacle,
-                    "a disk names only the Ceph monitor \(monitor), so no host can start the VM while that one is"
-                        + " down; name all monitors with 'virsh edit', or none to use ceph.conf"
-                )
+                let risk = "no host can start the VM while that one is down; name all with 'virsh edit'"
+                add(.obstacle, "a disk names only the Ceph monitor \(monitor), so \(risk)")
             }
             for text in NFSFindings.about(disks: vm.needs?.storages ?? [], mounts: mounts) { add(.nfs, text) }
         }
