@@ -44,7 +44,9 @@ struct StandInTests {
         let text = standIn.tree.document
         #expect(!["real", own.uuid, "persistent_state", "qcow2"].contains { text.contains($0) })
         #expect(
-            ["Nehalem", "partial", "e1000", "state='down'", "/scratch/disk0.img"].allSatisfy { text.contains($0) }
+            ["Nehalem", "partial", "e1000", "state='down'", "/scratch/disk0.img"].allSatisfy {
+                text.contains($0)
+            }
         )
         #expect(standIn.untried.isEmpty && standIn.disks == ["disk0.img"])
     }
