@@ -24,7 +24,10 @@ extension DaemonSettings {
         if WatchdogDriver.of(kernel.identity ?? "") == .softdog, !fencing.allowSoftdog {
             obstacles.append("\(path) is the software watchdog, and fencing.allow-softdog is not set")
         }
-        for holder in WatchdogHolder.all(of: path) where holder.name != "holdfastd" {
+        // A watchdog can be opened only once. So if the daemon has it, systemd only stores that descriptor.
+        let holders = WatchdogHolder.all(of: path)
+        let isOurs = holders.contains { $0.name == "holdfastd" }
+        for holder in holders where holder.name != "holdfastd" && !(isOurs && holder.process == 1) {
             obstacles.append("\(path) is held by \(holder)")
         }
         return obstacles
