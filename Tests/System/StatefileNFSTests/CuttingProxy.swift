@@ -167,7 +167,7 @@ final class CuttingProxy: Sendable {
         }
     }
 
-    private static func listener(_ port: UInt16) throws -> Int32 {
+    static func listener(_ port: UInt16) throws -> Int32 {
         let number = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
         var on: Int32 = 1
         _ = unsafe setsockopt(number, SOL_SOCKET, SO_REUSEADDR, &on, 4)
@@ -195,7 +195,7 @@ final class CuttingProxy: Sendable {
         return count > 0 ? Array(bytes[..<count]) : nil
     }
 
-    private static func send(_ bytes: [UInt8], to number: Int32) {
+    static func send(_ bytes: [UInt8], to number: Int32) {
         var done = 0
         while done < bytes.count {
             let count = unsafe bytes.withUnsafeBytes { room in

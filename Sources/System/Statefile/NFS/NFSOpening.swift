@@ -24,6 +24,7 @@ struct NFSOpening {
         guard let socket = SocketAddress(address.server, defaultPort: 0), socket.port == 0 else {
             throw .notAnAddress(address)
         }
+        UnansweredSockets.closeAnswered()
         let ports = try ports(isIPv4: socket.family == 4)
         let root = try mount(port: ports.mount)
         var connection = try connect(to: "NFS", port: ports.nfs)
@@ -176,7 +177,9 @@ struct NFSOpening {
         let start = BootClock().now()
         switch connection.wait(forFirst: 1, until: deadline) {
         case .answered: return
-        case .timedOut: throw .timedOut(address, step, after: max(deadline - start, .zero))
+        case .timedOut:
+            if step == .askingLimits { UnansweredSockets.keep(connection.socket) }
+            throw .timedOut(address, step, after: max(deadline - start, .zero))
         case .broken: throw .disconnected(address, step, words: connection.lastWords())
         }
     }

@@ -50,6 +50,9 @@ struct RPCConnection: ~Copyable {
         unsafe rpc_destroy_context(context)
     }
 
+    /// The socket's descriptor; negative if there is none.
+    var socket: Int32 { unsafe rpc_get_fd(context) }
+
     /// The call object at `index`, which counts from 0 in each wait.
     mutating func call(_ index: Int) -> RPCCall {
         while calls.count <= index { calls.append(RPCCall()) }
@@ -111,9 +114,8 @@ struct RPCConnection: ~Copyable {
         let events = unsafe rpc_which_events(context)
         // With no events requested, poll would report only HUP and ERR, repeatedly. Leave the socket out
         // then.
-        let number = unsafe rpc_get_fd(context)
         var entry = pollfd(
-            fd: events == 0 ? -1 : number,
+            fd: events == 0 ? -1 : socket,
             events: Int16(truncatingIfNeeded: events),
             revents: 0
         )

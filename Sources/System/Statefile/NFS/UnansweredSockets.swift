@@ -1,0 +1,34 @@
+import Glibc
+import Synchronization
+
+/// Keeps the sockets of openings that timed out, until the NFS service has answered on them.
+///
+/// A slow nfsd of Linux 6.12.117 came to refuse all new connections while clients gave up on it
+/// (docs/STORAGE.md). Nothing more is sent on these sockets, and no write is in flight on them.
+enum UnansweredSockets {
+    /// Each holds a port. Beyond this count, the oldest is closed.
+    static let limit = 8
+    private static let sockets = Mutex<[Int32]>([])
+
+    /// Keeps a duplicate of `socket`.
+    static func keep(_ socket: Int32) {
+        let copy = fcntl(socket, F_DUPFD_CLOEXEC, 0)
+        guard copy >= 0 else { return }
+        sockets.withLock { sockets in
+            sockets.append(copy)
+            if sockets.count > limit { _ = close(sockets.removeFirst()) }
+        }
+    }
+
+    /// Closes those that have an answer or have failed; does not wait.
+    static func closeAnswered() {
+        sockets.withLock { sockets in
+            sockets.removeAll { socket in
+                var entry = pollfd(fd: socket, events: Int16(POLLIN), revents: 0)
+                guard unsafe poll(&entry, 1, 0) > 0 else { return false }
+                _ = close(socket)
+                return true
+            }
+        }
+    }
+}
