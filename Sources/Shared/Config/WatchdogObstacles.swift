@@ -24,10 +24,7 @@ extension DaemonSettings {
         if WatchdogDriver.of(kernel.identity ?? "") == .softdog, !fencing.allowSoftdog {
             obstacles.append("\(path) is the software watchdog, and fencing.allow-softdog is not set")
         }
-        // A watchdog can be opened only once. So if the daemon has it, systemd only stores that descriptor.
-        let holders = WatchdogHolder.all(of: path)
-        let isOurs = holders.contains { $0.name == "holdfastd" }
-        for holder in holders where holder.name != "holdfastd" && !(isOurs && holder.process == 1) {
+        for holder in WatchdogHolder.all(of: path) where holder.name != "holdfastd" {
             obstacles.append("\(path) is held by \(holder)")
         }
         return obstacles

@@ -34,10 +34,17 @@ package struct WatchdogHolder: Hashable, Sendable, CustomStringConvertible {
                 WatchdogSysfs.isLegacy(device) || (WatchdogSysfs.isLegacy(status) && path == "/dev/watchdog0")
             if isPair { names.append(status) }
         }
-        return (try? Folder.names(in: "/proc"))?.compactMap { Int32($0) }.filter { holds($0, names) }
-            .map {
+        let processes = ((try? Folder.names(in: "/proc")) ?? []).compactMap { Int32($0) }
+        return owners(
+            among: processes.filter { holds($0, names) }.map {
                 WatchdogHolder(process: $0, name: SmallFile.firstLine(of: "/proc/\($0)/comm") ?? "unknown")
-            } ?? []
+            }
+        )
+    }
+
+    /// A watchdog can be opened only once. So if the daemon has it, systemd only stores that descriptor.
+    static func owners(among holders: [WatchdogHolder]) -> [WatchdogHolder] {
+        holders.contains { $0.name == "holdfastd" } ? holders.filter { $0.process != 1 } : holders
     }
 
     /// Whether both paths exist and refer to the same device.

@@ -116,6 +116,14 @@ struct WatchdogHolderTests {
         #expect(WatchdogHolder.all(of: "/nonexistent").isEmpty)
     }
 
+    @Test("systemd owns the watchdog only if the daemon does not have it")
+    func storedDescriptor() {
+        let systemd = WatchdogHolder(process: 1, name: "systemd")
+        let daemon = WatchdogHolder(process: 700, name: "holdfastd")
+        #expect(WatchdogHolder.owners(among: [systemd, daemon]) == [daemon])
+        #expect(WatchdogHolder.owners(among: [systemd]) == [systemd])
+    }
+
     @Test("a holder that is known says what to do about it")
     func hints() {
         #expect(WatchdogHolder(process: 1, name: "systemd").description.contains("RuntimeWatchdogSec=off"))

@@ -101,7 +101,10 @@ struct HostSetup {
         let devices = isNamed || numbered.isEmpty ? [wanted.fencing.watchdog] : numbered.sorted()
         guard let device = devices.first(where: { wanted.watchdogObstacles(of: $0).isEmpty }) else {
             let reasons = devices.flatMap { wanted.watchdogObstacles(of: $0) }.joined(separator: "; ")
-            let trial = reasons.contains("allow-softdog") ? "" : "run 'modprobe softdog', and "
+            let isLoaded = devices.contains {
+                WatchdogDriver.of(WatchdogSysfs($0).identity ?? "") == .softdog
+            }
+            let trial = isLoaded ? "" : "run 'modprobe softdog', and "
             throw CommandFailure(
                 .refused,
                 "this host has no watchdog that can be used, so nothing was changed: \(reasons). Only for a"
