@@ -99,10 +99,12 @@ private func freshStatus() -> EngineStatus {
         )
         #expect(record.fields["LIVESET"] == "lab1, lab2, lab3")
         #expect(record.fields["EPOCH"] == "7")
+        view.entries[HostIndex(2)].reason = .left
+        #expect(!self.record(.viewAdopted(view)).sentence.contains("dead"))
     }
 
     @Test func aCertificateReportsClauseAndHowLongWasWaited() {
-        let certificate = DeathCertificate(
+        var certificate = DeathCertificate(
             host: HostIndex(2),
             number: IncarnationNumber(4),
             clause: .leaseExpiry,
@@ -120,6 +122,9 @@ private func freshStatus() -> EngineStatus {
         )
         #expect(record.fields["PEER"] == "lab3")
         #expect(record.fields["REASON"] == "DEAD-1")
+        // A host in maintenance is not called dead.
+        certificate.clause = .tombstone
+        #expect(self.record(.certified(certificate)).sentence.contains("has left or stopped"))
     }
 
     @Test func aProposalToRemoveReportsWhyAndWhatWasSeen() {

@@ -37,7 +37,7 @@ package enum JoinSentence {
             "The host waits for the pool to be enabled. Every configured host must join first; missing: \(names)."
         case .notCertified:
             "The host cannot form the liveset: these former members are not certified dead:"
-                + " \(names);"
+                + " \(names). If they run, wait until they admit it. If they are off,"
                 + " start them, or confirm that they are off with 'holdfast host confirm-dead NAME'."
         case .heldOut:
             "The host stays out by itself, with fencing disarmed, because it flapped or fenced itself too"

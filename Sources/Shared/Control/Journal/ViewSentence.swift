@@ -60,8 +60,8 @@ extension EventRecord {
         for host in view.removed {
             let entry = view.entries[host]
             let why = entry.reason.map { ProtocolWords.word($0) } ?? "no reason given"
-            sentence +=
-                "; left out and not certified dead yet: \(context.name(host)) incarnation \(entry.number)"
+            let standing = entry.reason == .left ? "leaving" : "left out and not certified dead yet"
+            sentence += "; \(standing): \(context.name(host)) incarnation \(entry.number)"
             sentence += " (\(why), since view \(entry.removedIn))"
         }
         let liveset = view.members.union(view.removed)
@@ -126,7 +126,9 @@ extension EventRecord {
         }
         let removal =
             certificate.removedIn == .zero ? "" : ", left out by view \(certificate.removedIn),"
-        let sentence = "\(host)\(removal) is certified dead: \(why)"
+        // A host in maintenance writes such a record too.
+        let end = certificate.clause == .tombstone ? "has left or stopped" : "is certified dead"
+        let sentence = "\(host)\(removal) \(end): \(why)"
         let fields = [
             "PEER": context.name(certificate.host), "REASON": ProtocolWords.word(certificate.clause),
         ]
