@@ -44,9 +44,9 @@ struct VMMove: VMRequest {
         var command = VMMoveCommand(vm: name)
         command.host = host
         command.by = asker.name
+        guard !noWait, waiting.wait > 0 else { return try request(command) }
         let source = try look()?.host
         try request(command)
-        guard !noWait, waiting.wait > 0 else { return }
         if let source { return try waitUntilMoved(from: source) }
         // The next command is often a start on the new home.
         for _ in 0..<Int(waiting.wait * 5) {
@@ -66,7 +66,10 @@ struct VMMove: VMRequest {
         while clock.now() < begun + .seconds(900) {
             usleep(500_000)
             // A restart of the manager does not end the migration.
-            guard let vm = try? look() else { continue }
+            guard let list = try? connection.ask(.manager, VMListCommand()) else { continue }
+            guard let vm = list.vms.first(where: { $0.name == name }) else {
+                throw CommandFailure(.refused, "\(name) is no longer in the pool's list of VMs; \(advice)")
+            }
             guard vm.isMoving == true || ["starting", "unknown"].contains(vm.state) else {
                 guard let place = vm.host, place != source, place == host ?? place else {
                     throw CommandFailure(.refused, "\(name) has not migrated (\(vm.note)); \(advice)")
