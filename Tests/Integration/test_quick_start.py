@@ -124,6 +124,8 @@ def soft_reboot(site):
 def expect_confinement(site):
     label = expect_writes(site.hosts, 2).run("ps", "-o", "label:80=", "-C", "qemu-system-x86").stdout
     assert re.search(r"libvirt-\S+ \(enforce\)", label), label
+    # An emulated libvirt needs most of a trial's time limit.
+    within(PATIENCE, "a stand-in starts", lambda: site.hosts[0].run("holdfast", "vm", "test-failover", "web", "--host", "host2"), every=10)
     for host in site.hosts:
         assert "libvirtd (enforce)" in host.run("ps", "-o", "label=", "-C", "libvirtd").stdout
         assert not re.findall("DENIED.*holdfast.*", host.run("dmesg").stdout)
@@ -215,7 +217,7 @@ def test_the_quick_start_on_machines(pytestconfig, new_pool):
     migrate_over_ssh(site)
     expect_confinement(site)
     purge(site.hosts, 2)
-    # The daemon of 0.1.0 could not use a privileged port. No emulated daemon restarts within the default profile's 3 s.
+    # The daemon of 0.1.0 could not use a privileged port. An emulated daemon's restart needs most of the default profile's 3 s.
     site.server.shell("rm -r /export/holdfast/*; sed -i s/sync/sync,insecure/ /etc/exports; exportfs -r")
     upgrade(site, 2, "conservative")
     hang_a_daemon(site)

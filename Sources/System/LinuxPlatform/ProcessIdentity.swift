@@ -1,3 +1,5 @@
+package import PoolModel
+
 /// Identifies a process by PID and start time, so that a reused PID is detected.
 package struct ProcessIdentity: Hashable, Sendable {
     package let pid: Int32
@@ -29,6 +31,16 @@ package struct ProcessIdentity: Hashable, Sendable {
             return nil
         }
         return State(startTicks: ticks, letter: letter, parent: Int32(fields[1]) ?? 0)
+    }
+
+    /// How long ago `pid` was made, to 10 ms; nil if there is no such process.
+    package static func age(of pid: Int32) -> TimeSpan? {
+        guard let ticks = state(of: pid)?.startTicks,
+            let uptime = SmallFile.firstLine(of: "/proc/uptime")?.split(separator: " ").first,
+            let seconds = Double(uptime)
+        else { return nil }
+        // /proc counts 100 ticks a second, whatever the kernel's own rate is.
+        return .milliseconds(max(Int((seconds * 100).rounded()) - Int(ticks), 0) * 10)
     }
 
     /// The running processes with this command name.

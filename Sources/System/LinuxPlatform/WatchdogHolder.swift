@@ -18,7 +18,7 @@ package struct WatchdogHolder: Hashable, Sendable, CustomStringConvertible {
         "watchdog-mux": "the host belongs to another HA stack",
         "watchdogd": "stop and disable it",
         "watchdog": "stop and disable it",
-        "holdfastd": "another or a former daemon of Holdfast",
+        "holdfastd": "a daemon of Holdfast",
     ]
 
     /// The visible processes that hold the device at `path` under any of its names.

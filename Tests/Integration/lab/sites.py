@@ -144,7 +144,7 @@ class DebianMachine(Machine):
         self.hostname, self.kernel = name, next(boot.glob("vmlinuz-*"))
         self.arguments = (f"root=/dev/vda rw net.ifnames=0 mitigations=off nokaslr systemd.ssh_auto=no systemd.hostname={name} "
                           f"systemd.setenv=ADDRESS={self.network}{number} systemd.default_device_timeout_sec=900 "
-                          "systemd.default_timeout_start_sec=900")
+                          "systemd.default_timeout_start_sec=900 systemd.journald.forward_to_console=1")
         super().__init__(site, name, number, next(boot.glob("initrd.img-*")), "-cpu", "qemu64", "-uuid", uuid.uuid4(),
                          "-drive", f"file={disk},if=virtio", "-device", "i6300esb", "-device", "virtio-rng-pci")
 
@@ -193,8 +193,8 @@ class MachineSite(Bench):
     def __exit__(self, kind, *_):
         try:
             if kind or self.has_failed:
-                for host in self.hosts:
-                    if isinstance(host, Machine) and host.is_on():
-                        print(host.shell("journalctl --no-pager -n 60 -u 'holdfast*' -u libvirtd -u ssh", check=False))
+                # The console also has the last lines of a machine that was reset.
+                for console in sorted(self.work.glob("*.console")):
+                    print(console.name, *console.read_text(errors="replace").splitlines()[-150:], sep="\n")
         finally:
             super().__exit__()

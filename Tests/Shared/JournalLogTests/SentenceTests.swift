@@ -99,12 +99,10 @@ private func freshStatus() -> EngineStatus {
         )
         #expect(record.fields["LIVESET"] == "lab1, lab2, lab3")
         #expect(record.fields["EPOCH"] == "7")
-        view.entries[HostIndex(2)].reason = .left
-        #expect(!self.record(.viewAdopted(view)).sentence.contains("dead"))
     }
 
     @Test func aCertificateReportsClauseAndHowLongWasWaited() {
-        var certificate = DeathCertificate(
+        let certificate = DeathCertificate(
             host: HostIndex(2),
             number: IncarnationNumber(4),
             clause: .leaseExpiry,
@@ -122,9 +120,23 @@ private func freshStatus() -> EngineStatus {
         )
         #expect(record.fields["PEER"] == "lab3")
         #expect(record.fields["REASON"] == "DEAD-1")
-        // A host in maintenance is not called dead.
-        certificate.clause = .tombstone
-        #expect(self.record(.certified(certificate)).sentence.contains("has left or stopped"))
+    }
+
+    @Test func aHostThatLeavesIsNotCalledDead() {
+        let (host, number) = (HostIndex(2), IncarnationNumber(4))
+        var view = View()
+        view.entries[host] = ViewEntry(number: number, standing: .removed, reason: .left, removedIn: Epoch(7))
+        let certificate = DeathCertificate(
+            host: host,
+            number: number,
+            clause: .tombstone,
+            issuedAt: instant(100),
+            evidenceFrom: instant(100),
+            bound: .zero,
+            removedIn: Epoch(7)
+        )
+        #expect(record(.viewAdopted(view)).sentence.contains("leaving: lab3"))
+        #expect(!record(.certified(certificate)).sentence.contains("dead"))
     }
 
     @Test func aProposalToRemoveReportsWhyAndWhatWasSeen() {

@@ -104,11 +104,13 @@ struct HostSetup {
             let isLoaded = devices.contains {
                 WatchdogDriver.of(WatchdogSysfs($0).identity ?? "") == .softdog
             }
-            let trial = isLoaded ? "" : "run 'modprobe softdog', and "
+            let steps =
+                (isLoaded ? [] : ["run 'modprobe softdog'"])
+                + (wanted.fencing.allowSoftdog ? [] : ["pass --allow-softdog"])
+            let trial = steps.isEmpty ? "" : ". Only for a trial: " + steps.joined(separator: ", and ")
             throw CommandFailure(
                 .refused,
-                "this host has no watchdog that can be used, so nothing was changed: \(reasons). Only for a"
-                    + " trial: \(trial)pass --allow-softdog"
+                "this host has no watchdog that can be used, so nothing was changed: \(reasons)\(trial)"
             )
         }
         tree.set("fencing.watchdog", toText: device)

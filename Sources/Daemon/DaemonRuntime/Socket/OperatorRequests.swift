@@ -14,8 +14,10 @@ struct OperatorRequests: Sendable {
     func parts() throws(AdminFailure) -> RunningParts {
         if let parts = shared.parts { return parts }
         if shared.rehearsal.isRehearsing { throw RehearsalRequests.refusal }
-        let why = shared.facts().statefileError.map { " (\($0))" } ?? ""
-        throw AdminFailure(.notReady, "\(JoinSentence.noStatefile)\(why)")
+        guard let why = shared.facts().statefileError, why != HeaderReading.notYet else {
+            throw AdminFailure(.notReady, "the daemon has not read the statefile yet; ask again")
+        }
+        throw AdminFailure(.notReady, "\(JoinSentence.noStatefile) (\(why))")
     }
 
     /// The row of a host by its name.

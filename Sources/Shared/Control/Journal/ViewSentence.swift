@@ -126,8 +126,13 @@ extension EventRecord {
         }
         let removal =
             certificate.removedIn == .zero ? "" : ", left out by view \(certificate.removedIn),"
-        // A host in maintenance writes such a record too.
-        let end = certificate.clause == .tombstone ? "has left or stopped" : "is certified dead"
+        // A host that goes into maintenance gets one of the first two.
+        let end =
+            switch certificate.clause {
+            case .tombstone: "has left or stopped"
+            case .carriedByView: "has left or is certified dead"
+            case .leaseExpiry, .newBoot, .confirmedOff, .operatorConfirmed: "is certified dead"
+            }
         let sentence = "\(host)\(removal) \(end): \(why)"
         let fields = [
             "PEER": context.name(certificate.host), "REASON": ProtocolWords.word(certificate.clause),

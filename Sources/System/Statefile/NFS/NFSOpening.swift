@@ -24,7 +24,7 @@ struct NFSOpening {
         guard let socket = SocketAddress(address.server, defaultPort: 0), socket.port == 0 else {
             throw .notAnAddress(address)
         }
-        UnansweredSockets.closeAnswered()
+        defer { UnansweredSockets.closeAnswered() }
         let ports = try ports(isIPv4: socket.family == 4)
         let root = try mount(port: ports.mount)
         var connection = try connect(to: "NFS", port: ports.nfs)
