@@ -85,6 +85,15 @@ struct WhyTests {
         #expect(explanation(report, 2).contains("at the latest 11.0 s"))
     }
 
+    @Test("the other hosts say why a host stays out, and how to let it in")
+    func heldOut() {
+        var report = SampleReports.healthy()
+        (report.hosts[2].standing, report.hosts[2].phase) = (.absent, .heldOut)
+        let advice = "run 'holdfast host clear-hold-out' on lab3"
+        #expect(explanation(report, 2, isVerbose: false).contains(advice))
+        #expect(Overview(report, PoolPicture()).advice.contains { $0.contains(advice) })
+    }
+
     @Test("a host that never joined is reported as such")
     func never() {
         var report = SampleReports.healthy()

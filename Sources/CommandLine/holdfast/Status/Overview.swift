@@ -103,6 +103,8 @@ struct Overview: Codable, Equatable {
                 advise(
                     "when the work on \(host.name) is done, run 'holdfast host maintenance off \(host.name)'"
                 )
+            } else if report.isHeldOut(host) {
+                add(HoldOutWords.problem(host.name), HoldOutWords.advice(on: host.name))
             } else {
                 add(
                     "\(host.name) is \(row.state)",

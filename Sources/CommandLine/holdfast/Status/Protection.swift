@@ -59,6 +59,8 @@ struct Protection {
                 "wait: it joins by itself, usually within \(seconds) s",
                 kind: .passing
             )
+        } else if report.phase == .heldOut {
+            add(HoldOutWords.problem("this host"), HoldOutWords.advice(on: report.host))
         } else if report.phase != .member {
             let rejoin = report.phase == .left && report.isUnderXAPI != true
             add(
@@ -191,13 +193,26 @@ struct Protection {
         case .left: "this host has left the pool, and is not armed"
         case .fenced: "this host has fenced itself"
         case .unguarded: "this host runs unguarded after an emergency disable"
-        case .heldOut: "this host stays out of the pool by itself"
+        case .heldOut: HoldOutWords.problem("this host")
         case .disabled: "this host is not armed"
         }
     }
 }
 
+/// What every host says about one that stays out.
+enum HoldOutWords {
+    static func problem(_ host: String) -> String {
+        "\(host) stays out of the pool by itself, because it has failed too often"
+    }
+
+    static func advice(on host: String) -> String {
+        "repair the cause, then run 'holdfast host clear-hold-out' on \(host)"
+    }
+}
+
 extension StatusReport {
+    func isHeldOut(_ host: HostReport) -> Bool { host.phase == .heldOut && sees(host) }
+
     /// The newest view that any host shows.
     var newestEpochShown: UInt64 { hosts.map(\.epoch).max() ?? 0 }
 

@@ -200,6 +200,11 @@ struct WhyHost {
 
     private var history: [String] {
         var lines: [String] = []
+        if report.isHeldOut(host) {
+            lines.append(
+                "  It is on again. \(HoldOutWords.problem("It")); \(HoldOutWords.advice(on: host.name))."
+            )
+        }
         if let fence = host.lastFence {
             lines.append("  Its last self-fence: \(WhyHost.sentence(fence)).")
         }
