@@ -1,4 +1,5 @@
 import ArgumentParser
+import Config
 import PoolModel
 
 /// The Holdfast command line, which inspects and controls the pool through this host's sockets.
@@ -56,7 +57,24 @@ struct Holdfast: ParsableCommand {
         } catch let failure as CommandFailure {
             failure.exit()
         } catch {
+            if exitCode(for: error) == .validationFailure,
+                let near = nearestCommand(to: CommandLine.arguments.dropFirst())
+            {
+                CommandFailure(.usage, "there is no such command; did you mean 'holdfast \(near)'?").exit()
+            }
             exit(withError: error)
         }
+    }
+
+    /// The command that `words` misspell, such as `vm list`; nil if there is none.
+    static func nearestCommand(to words: ArraySlice<String>, in group: CommandConfiguration = configuration)
+        -> String?
+    {
+        guard let word = words.first else { return nil }
+        guard let command = group.subcommands.first(where: { $0._commandName == word }) else {
+            let shown = group.subcommands.filter { $0.configuration.shouldDisplay }
+            return NearestWord.of(word, among: shown.map { $0._commandName })
+        }
+        return nearestCommand(to: words.dropFirst(), in: command.configuration).map { "\(word) \($0)" }
     }
 }

@@ -19,6 +19,14 @@ struct TextTests {
     )
     func ages(milliseconds: Int?, text: String) { #expect(TimeText.span(milliseconds) == text) }
 
+    @Test("only a misspelt command gets a suggestion")
+    func typos() {
+        #expect(Holdfast.nearestCommand(to: ["stauts"]) == "status")
+        #expect(Holdfast.nearestCommand(to: ["vm", "protcet", "web"]) == "vm protect")
+        #expect(Holdfast.nearestCommand(to: ["vm", "start", "stop", "--wrong"]) == nil)
+        #expect(Holdfast.nearestCommand(to: ["banana"]) == nil)
+    }
+
     @Test("a point in time is shown in UTC with milliseconds")
     func instants() {
         #expect(TimeText.instant(wallMilliseconds: 1_767_225_601_250) == "2026-01-01 00:00:01.250Z")

@@ -124,7 +124,7 @@ private func freshStatus() -> EngineStatus {
 
     @Test func aHostThatLeavesIsNotCalledDead() {
         let (host, number) = (HostIndex(2), IncarnationNumber(4))
-        var view = View()
+        var view = View(epoch: Epoch(7), state: .active)
         view.entries[host] = ViewEntry(number: number, standing: .removed, reason: .left, removedIn: Epoch(7))
         let certificate = DeathCertificate(
             host: host,

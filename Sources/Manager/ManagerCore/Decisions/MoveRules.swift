@@ -99,9 +99,8 @@ enum MoveRules {
         }
         let count = transaction.record.vms(toLeave: request.host).count
         let notChecked = transaction.input.reports[request.host]?.facts?.cephDuty?.notChecked
-        return
-            "\(name) is in maintenance: \(count) VMs move to other hosts, then it leaves the liveset and may be"
-            + " switched off"
+        let moves = count == 1 ? "1 VM moves to another host" : "\(count) VMs move to other hosts"
+        return "\(name) is in maintenance: \(moves), then it leaves the pool and may be switched off"
             + (notChecked.map { "; \($0)" } ?? "")
     }
 }
