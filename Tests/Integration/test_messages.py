@@ -47,7 +47,8 @@ STATES = {
     "member": ("is enabling|is disabled|is down", {
         "status": (0, r"\AProtected\n  1 of 1 VM runs. No VM is left unprotected.\n  2 hosts may fail."),
         "status --verbose": (0, "incarnation"), "why web": (0, "web is running on lab3"),
-        "vm stop none": (66, "none"), "host fence lab1": (64, "pass --yes")}),
+        "vm stop none": (66, "none"), "host fence lab1": (64, "pass --yes"),
+        "host clear-hold-out": (0, "was not staying out")}),
     "in maintenance": ("lost its storage|storage lost|is not heard", {
         "status": (3, r"\AThis host is in maintenance.*host maintenance off"),
         "host what-if lab1": (1, "cannot judge"), "pool ha-enable --check": (1, "cannot judge"),
@@ -167,6 +168,7 @@ def test_every_command_in_every_state(pool):
     walk.through("in maintenance")
     walk.reach(r"\AProtected.*1 more host may fail.*lab3 +0 +in maintenance", on="lab1")
     walk.json("host maintenance off --move-back")
+    assert pool.status("lab3")["phase"] == "member", "the command waits until the host has joined"
     walk.reach(r"this host\) +1 +ok")
 
     pool.power_off("lab3")

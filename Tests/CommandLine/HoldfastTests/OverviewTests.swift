@@ -127,6 +127,12 @@ struct OverviewTests {
         #expect(!row.contains("member") && !row.contains("ok"))
     }
 
+    @Test("a host tells of its own failure, although it ran no VM")
+    mutating func ownFailure() {
+        pool.events[0].name = "former-life"
+        #expect(overview.incident == "This host came back from its latest failure at 10:45:00 UTC.")
+    }
+
     @Test("clause ids go, and names and addresses stay")
     func plain() {
         #expect(PlainWords.sentence("lab1 waits at [fd00::1] [INC-2]") == "lab1 waits at [fd00::1].")

@@ -1,4 +1,5 @@
 import ArgumentParser
+import DaemonAPI
 import Glibc
 import LinuxPlatform
 import ManagerAPI
@@ -101,7 +102,7 @@ struct HostMaintenance: VMRequest {
         while BootClock().now() < deadline {
             // The host's services restart meanwhile.
             let host = (try? connection.ask(.manager, HostListCommand()))?.hosts.first { $0.name == name }
-            if host?.state == "member", host?.isInMaintenance == false {
+            if host?.state == "member", host?.isInMaintenance == false, isMember(name) {
                 return output.note(
                     "\(name) has joined the pool again" + (moveBack ? "; its VMs move back now" : "")
                 )
@@ -109,6 +110,12 @@ struct HostMaintenance: VMRequest {
             usleep(500_000)
         }
         output.note("\(name) has not joined after 30 s. Switch it on, or run 'holdfast status' there")
+    }
+
+    /// The manager of a host that has left still shows the pool as it was, so only the daemon can tell.
+    private func isMember(_ name: String) -> Bool {
+        guard let report = try? connection.ask(.daemon, StatusCommand()) else { return false }
+        return report.phase == .member && report.members.contains(name)
     }
 
     func waitUntilLeft(_ name: String) throws {

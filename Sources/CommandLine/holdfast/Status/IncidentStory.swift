@@ -53,6 +53,12 @@ struct IncidentStory {
         if series.count > Self.hostLimit {
             sentences.append("\(series.count - Self.hostLimit) more failed; see 'holdfast events'.")
         }
+        // A host does not see its own loss, and the ledger has it only if the host ran VMs.
+        if let back = pool.events.last(where: { $0.name == "former-life" }),
+            back.wallMilliseconds > series.first?.began ?? 0
+        {
+            sentences.append("This host came back from its latest failure \(time(back.wallMilliseconds)).")
+        }
         return sentences.isEmpty ? nil : sentences.joined(separator: " ")
     }
 
@@ -101,7 +107,9 @@ struct IncidentStory {
     }
 
     private func end(of loss: Loss) -> String {
-        guard let silentAt = loss.silentAt else { return "\(name(loss.row)) was lost \(time(loss.began))." }
+        guard let silentAt = loss.silentAt else {
+            return "\(name(loss.row)) failed, and was certainly off \(time(loss.began))."
+        }
         return "\(name(loss.row)) stopped answering \(time(silentAt)). "
             + (loss.offAt.map { "After \(span($0 - silentAt)) it was certainly off." }
                 ?? "Its VMs wait until it is certainly off.")

@@ -264,13 +264,17 @@ enum DaemonRouter {
         _ clearReturns: @escaping @Sendable () -> Void
     ) {
         router.on(ClearHoldOutCommand.self) { command, peer throws(AdminFailure) in
+            let isHeldOut = (try? requests.parts())?.engine.status.read()?.phase == .heldOut
             clearReturns()
             return try requests.ask(
                 .clearHoldOut,
                 "clear the hold-out",
                 by: command.by,
                 peer: peer,
-                message: "the counters are cleared; this host joins as soon as it can"
+                message: isHeldOut
+                    ? "the counters are cleared; this host joins as soon as it can"
+                    : "this host was not staying out, so only its counters were cleared; to let another host in,"
+                        + " run the command on that host"
             )
         }
         router.on(ForceFormCommand.self) { command, peer throws(AdminFailure) in
