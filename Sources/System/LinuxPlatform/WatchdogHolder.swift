@@ -42,7 +42,7 @@ package struct WatchdogHolder: Hashable, Sendable, CustomStringConvertible {
         )
     }
 
-    /// A watchdog can be opened only once. So if the daemon has it, systemd only stores that descriptor.
+    /// A watchdog can be opened only once, so if the daemon has it, systemd only stores that descriptor.
     static func owners(among holders: [WatchdogHolder]) -> [WatchdogHolder] {
         holders.contains { $0.name == "holdfastd" } ? holders.filter { $0.process != 1 } : holders
     }

@@ -130,7 +130,7 @@ struct OverviewTests {
     @Test("a host tells of its own failure, although it ran no VM")
     mutating func ownFailure() {
         pool.events[0].name = "former-life"
-        #expect(overview.incident == "This host came back from its latest failure at 10:45:00 UTC.")
+        #expect(overview.incident == "lab1 came back from its latest failure at 10:45:00 UTC.")
     }
 
     @Test("clause ids go, and names and addresses stay")

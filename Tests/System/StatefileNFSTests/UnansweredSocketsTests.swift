@@ -6,7 +6,7 @@ import Testing
 
 @testable import Statefile
 
-/// The mount service is real. The NFS service is a socket of the test, which answers when the test says so.
+/// The mount service is real, and the NFS service is a socket that answers when the test says so.
 @Suite(
     .enabled(if: GaneshaBench.isPossible, "needs root, namespaces and nfs-ganesha"),
     .enabled(if: Slow.runs, "\(Slow.reason)")

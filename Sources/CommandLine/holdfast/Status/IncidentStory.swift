@@ -57,7 +57,9 @@ struct IncidentStory {
         if let back = pool.events.last(where: { $0.name == "former-life" }),
             back.wallMilliseconds > series.first?.began ?? 0
         {
-            sentences.append("This host came back from its latest failure \(time(back.wallMilliseconds)).")
+            sentences.append(
+                "\(report.host) came back from its latest failure \(time(back.wallMilliseconds))."
+            )
         }
         return sentences.isEmpty ? nil : sentences.joined(separator: " ")
     }

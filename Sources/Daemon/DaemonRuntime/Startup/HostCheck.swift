@@ -169,7 +169,7 @@ struct HostCheck {
         }
     }
 
-    /// A new daemon does the same work as this check. It also needs time for systemd and for its first round.
+    /// A new daemon does the work of this check, and needs further time for systemd and its first round.
     private mutating func lookAtPace(_ taken: TimeSpan) {
         let budget = settings.timing.derived.restartBudget
         guard isArmed, taken + taken > budget else { return }

@@ -6,7 +6,7 @@ import Synchronization
 /// A slow nfsd of Linux 6.12.117 came to refuse all new connections while clients gave up on it
 /// (docs/STORAGE.md). Nothing more is sent on these sockets, and no write is in flight on them.
 enum UnansweredSockets {
-    /// Each holds a port. Beyond this count, the oldest is closed.
+    /// Beyond this count the oldest is closed, because each holds a port.
     static let limit = 8
     private static let sockets = Mutex<[Int32]>([])
 
