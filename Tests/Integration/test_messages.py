@@ -153,6 +153,7 @@ def test_every_command_in_every_state(pool):
         expect("holdfast pool join" in second and "ha-disable" not in second and "--force" not in second, second)
     for host in "lab2", "lab3":
         walk.schemas.check("pool join", pool.join(host, token, "--json"))
+    within(60, "the hosts hear each other", lambda: walk.run("pool ha-enable --check", check=True), every=1)
     walk.through("disarmed")
 
     walk.json("pool ha-enable --rehearse")

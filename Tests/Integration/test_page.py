@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from lab import TREE, expect
+from lab import TREE, expect, run
 from lab.guest import Guest
 from lab.libvirt import LibvirtPool
 
@@ -45,6 +45,15 @@ class Page(Browser):
         vms = self.vms().values()
         host = max(["lab2", "lab3"], key=lambda host: sum(vm.get("host") == host for vm in vms))
         return host, [vm["name"] for vm in vms if vm.get("host") == host]
+
+
+@pytest.fixture(autouse=True, scope="module")
+def group():
+    """The daemons look for the package's group when they start."""
+    is_new = run("groupadd", "--system", "holdfast", check=False).returncode == 0
+    yield
+    if is_new:
+        run("groupdel", "holdfast")
 
 
 @pytest.fixture

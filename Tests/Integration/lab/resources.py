@@ -88,7 +88,10 @@ def volume(guest):
 def encrypted_disk(guest, private="no"):
     pool, key, image = guest.pool, uuid.uuid4(), guest.new_path()
     if not (sample := pool.work / "sample.luks").exists():
-        run("qemu-img", "create", "-f", "luks", "--object", "secret,id=k,data=present", "-o", "key-secret=k,iter-time=10", sample, "512k")
+        # qemu-img times its hash, and gives up if that takes less than a tick of the processor's clock.
+        within(60, "qemu-img encrypts a disk", lambda: run(
+            "qemu-img", "create", "-f", "luks", "--object", "secret,id=k,data=present",
+            "-o", "key-secret=k,iter-time=10,hash-alg=sha512", sample, "512k"))
     shutil.copy(sample, image)
 
     def define(host, value):
