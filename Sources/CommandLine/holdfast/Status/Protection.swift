@@ -60,7 +60,7 @@ struct Protection {
                 kind: .passing
             )
         } else if report.phase == .heldOut {
-            add(HoldOutWords.problem("this host"), HoldOutWords.advice(on: report.host))
+            add(Protection.sentence(of: .heldOut), HoldOutWords.advice(on: report.host))
         } else if report.phase != .member {
             let rejoin = report.phase == .left && report.isUnderXAPI != true
             add(

@@ -172,7 +172,7 @@ struct HostCheck {
     /// A new daemon does the work of this check, and needs further time for systemd and its first round.
     private mutating func lookAtPace(_ taken: TimeSpan) {
         let budget = settings.timing.derived.restartBudget
-        guard isArmed, taken + taken > budget else { return }
+        guard isArmed, taken * 2 > budget else { return }
         // Without the measured time, because each new text is logged.
         let problem =
             "this host or its storage is too busy: the watchdog leaves \(budget) for a restart, and starting and"

@@ -1,4 +1,4 @@
-import Glibc
+import CLinux
 import Synchronization
 
 /// Keeps the sockets of openings that timed out, until the NFS service has answered on them.
@@ -7,16 +7,16 @@ import Synchronization
 /// (docs/STORAGE.md). Nothing more is sent on these sockets, and no write is in flight on them.
 enum UnansweredSockets {
     /// Beyond this count the oldest is closed, because each holds a port.
-    static let limit = 8
+    private static let limit = 8
     private static let sockets = Mutex<[Int32]>([])
 
     /// Keeps a duplicate of `socket`.
     static func keep(_ socket: Int32) {
-        let copy = fcntl(socket, F_DUPFD_CLOEXEC, 0)
+        let copy = hf_duplicate(socket)
         guard copy >= 0 else { return }
         sockets.withLock { sockets in
             sockets.append(copy)
-            if sockets.count > limit { _ = close(sockets.removeFirst()) }
+            if sockets.count > limit { _ = hf_close(sockets.removeFirst()) }
         }
     }
 
@@ -24,9 +24,8 @@ enum UnansweredSockets {
     static func closeAnswered() {
         sockets.withLock { sockets in
             sockets.removeAll { socket in
-                var entry = pollfd(fd: socket, events: Int16(POLLIN), revents: 0)
-                guard unsafe poll(&entry, 1, 0) > 0 else { return false }
-                _ = close(socket)
+                guard hf_poll(socket, true, false, 0) > 0 else { return false }
+                _ = hf_close(socket)
                 return true
             }
         }
