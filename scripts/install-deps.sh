@@ -7,7 +7,7 @@
 #   --ceph           also Ceph's daemons, for the cases with the marker ceph; they need --servers too
 #   --gluster        also a GlusterFS server, for Tests/Integration/test_stalls.py
 #   --monitoring     also Prometheus, Alertmanager, node_exporter and an SMTP server, for the monitoring cases
-#   --tools   also virt-install, virtnbdbackup and Ansible, for Tests/Integration/test_guest_tools.py
+#   --tools   also virtnbdbackup and Ansible, for Tests/Integration/test_guest_tools.py
 #   --xapi    also the tools for the XAPI lab and the XCP-ng bundle
 #   --page    also Cockpit, Chromium, sos and tgt, for the tests of the page and the support bundle
 #   --servers also the iSCSI and NFS servers, libvirtd and QEMU, for the long tests
@@ -28,7 +28,7 @@ packages=(
 )
 if [ "${1:-}" = --servers ]; then
     packages+=(tgt nfs-ganesha nfs-ganesha-vfs rpcbind libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86)
-    packages+=(e2fsprogs bindfs qemu-utils qemu-block-extra swtpm swtpm-tools ovmf lvm2)
+    packages+=(e2fsprogs bindfs qemu-utils qemu-block-extra swtpm swtpm-tools ovmf lvm2 virtinst python3-hypothesis)
     # Since Debian 13, libvirt's storage pools and secrets have packages of their own.
     if grep -qsx ID=debian /etc/os-release && ! grep -q bookworm /etc/os-release; then
         packages+=(libvirt-daemon-driver-storage libvirt-daemon-driver-secret)
@@ -53,7 +53,7 @@ elif [ "${1:-}" = --package-tests ]; then
     packages+=(lintian rpmlint debootstrap systemd-container tgt)
     shift
 elif [ "${1:-}" = --tools ]; then
-    packages+=(virtinst virtnbdbackup ansible ansible-lint openssh-client python3-libvirt python3-lxml)
+    packages+=(virtnbdbackup ansible ansible-lint openssh-client python3-libvirt python3-lxml)
     shift
 elif [ "${1:-}" = --docs ]; then
     packages+=(python3-venv)

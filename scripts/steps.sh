@@ -30,7 +30,7 @@ skip() { echo "skipped  $1: $2" >>"$steps_logs/summary"; }
 
 # cases MINUTES NAME PATH OPTION...: adds a step with cases of the integration suite.
 cases() {
-    step "$1" "$2" /usr/bin/python3 -B -m pytest --verbose --repeat-late --durations=10 "${@:3}"
+    step "$1" "$2" /usr/bin/python3 -B -m pytest --verbose --durations=10 "${@:3}"
 }
 
 steps_say() { printf '[%2d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1"; }

@@ -9,15 +9,13 @@ from functools import cache
 from pathlib import Path
 
 import pytest
-from _pytest.runner import runtestprotocol
 
 from lab import TREE, Broken, Failed, Pool, run
 from lab.containers import Containers, cgroup_mount
 
 # The programs that an option of `holdfast-lab up` needs.
 SERVERS = {"iscsi": ["tgtd"], "nfs": ["ganesha.nfsd"], "libvirt": ["libvirtd", "virsh", "qemu-system-x86_64"]}
-# The exceptions of a case's present attempt.
-ERRORS = pytest.StashKey()
+HAS_FAILED = pytest.StashKey()
 
 
 def pytest_addoption(parser):
@@ -32,7 +30,6 @@ def pytest_addoption(parser):
     add("--bundle", type=Path, help="the output folder of packaging/xcp/build.sh; the XAPI cases then run that bundle")
     add("--faults", type=int, help="how many faults a storm plays")
     add("--seed", type=int, default=1, help="the seed of the storms")
-    add("--repeat-late", action="store_true", help="repeat a case once if a busy machine can have caused its failure")
 
 
 def pytest_configure():
@@ -68,34 +65,9 @@ def pytest_runtest_setup(item):
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item, call):
+def pytest_runtest_makereport(item):
     if (yield).get_result().failed:
-        item.stash.setdefault(ERRORS, []).append(call.excinfo and call.excinfo.type)
-
-
-def pytest_runtest_protocol(item, nextitem):
-    """Repeats a case whose only errors are `Failed`. The checker has judged it by then, and raises `Broken`."""
-    if not item.config.getoption("repeat_late"):
-        return None
-    item.ihook.pytest_runtest_logstart(nodeid=item.nodeid, location=item.location)
-    reports = runtestprotocol(item, log=False, nextitem=nextitem)
-    if set(item.stash.get(ERRORS, [])) == {Failed}:
-        first = next(report for report in reports if report.failed)
-        note = f"{item.nodeid}, at load {os.getloadavg()[0]:.1f}:\n{first.longreprtext[-1500:]}"
-        del item.stash[ERRORS]
-        reports = runtestprotocol(item, log=False, nextitem=nextitem)
-        reports[-1].user_properties.append(("repeated", note))
-    for report in reports:
-        item.ihook.pytest_runtest_logreport(report=report)
-    item.ihook.pytest_runtest_logfinish(nodeid=item.nodeid, location=item.location)
-    return True
-
-
-def pytest_terminal_summary(terminalreporter):
-    for reports in terminalreporter.stats.values():
-        for report in reports:
-            if note := dict(getattr(report, "user_properties", [])).get("repeated"):
-                terminalreporter.write_line(f"REPEATED after this failure of {note}")
+        item.stash[HAS_FAILED] = True
 
 
 @pytest.fixture(scope="session")
@@ -136,7 +108,7 @@ def new_pool(request, programs, lab_id):
     with ExitStack() as stack:
         yield bring_up
         for pool in pools:
-            pool.has_failed = ERRORS in request.node.stash
+            pool.has_failed = HAS_FAILED in request.node.stash
 
 
 @pytest.fixture
@@ -168,7 +140,7 @@ def new_containers(request, programs, lab_id):
     with ExitStack() as stack:
         yield bring_up
         for site in sites:
-            site.has_failed = ERRORS in request.node.stash
+            site.has_failed = HAS_FAILED in request.node.stash
 
 
 @pytest.fixture

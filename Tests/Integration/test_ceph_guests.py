@@ -82,6 +82,18 @@ def test_dead_clients(pool):
 
 
 @APART
+def test_the_hook_names_an_unknown_client_each_time(pool):
+    guest = RbdGuest(pool, "db").at_work("lab2")
+    guest.stop()
+    within(40, "Ceph forgets the emulator", lambda: not watchers(guest))
+    pool.spawn(*pool.on_network("lab3"), "qemu-io", "-f", "raw", f"rbd:rbd/{guest.disk}:id=lab:conf={pool.conf}", stdin=subprocess.PIPE)
+    within(30, "a stranger has the image open", lambda: watchers(guest))
+    pool.stop_manager("lab3")
+    for _ in range(4):
+        assert "which the pool does not know" in pool.virsh("lab2", "start", "db", check=False)
+
+
+@APART
 def test_unknown_clients(pool):
     """A stranger blocks every start. A dead host's client does not, even if the host could not record it."""
     def open_image(*place):

@@ -165,7 +165,7 @@ def test_second_copies(pool):
             time.sleep(0.5)
         expect(host is None or guest.host == host, f"{guest.name} stays on {host}")
 
-    guest = Guest(pool, "by-hand")
+    guest = Guest(pool, "by-hand").without_locks()
     pool.stop_manager("lab3")
     guest.create("lab3")
     guest.name, guest.xml = "other-name", guest.xml.replace("by-hand", "other-name")
@@ -182,7 +182,7 @@ def test_second_copies(pool):
     expect("/guests/" in run("cat", f"/proc/{guest.emulators()[0]}/cgroup").stdout, "a fence would stop the new emulator")
 
     pool.holdfast("host", "maintenance", "on", "lab2")
-    resting = Guest(pool, "on-resting-host")
+    resting = Guest(pool, "on-resting-host").without_locks()
     resting.create("lab2")
     resting.register()
     resting.says("runs on lab2, outside the pool")

@@ -1,6 +1,5 @@
 """A protected VM is defined on one host, and no other copy can do harm (docs/LIBVIRT.md)."""
 
-import shutil
 import time
 
 import pytest
@@ -26,17 +25,6 @@ def refused(pool, host, guest):
     if answer.returncode == 0 or guest.emulators() != before:
         raise Broken(f"{guest.name} has started on {host}")
     return answer.stdout
-
-
-def disable(pool):
-    pool.holdfast("pool", "ha-disable", "--yes")
-    within(30, "every host is disarmed", lambda: all(not pool.status(host)["fencing"]["isArmed"] for host in pool.hosts))
-    time.sleep(3)
-
-
-def enable(pool):
-    within(180, "high availability is on", lambda: pool.holdfast("pool", "ha-enable"))
-    pool.wait_until_whole()
 
 
 @pytest.mark.ci
@@ -116,7 +104,7 @@ def test_who_stopped_it(pool):
 @pytest.mark.pool(profile="default")
 def test_a_returning_host(pool):
     """Its old definition names the image below an overlay, and has saved memory. Neither is ever used."""
-    guest, spare = Guest(pool, "db").protect("lab3"), Guest(pool, "spare").define("lab3")
+    guest, spare = Guest(pool, "db").without_locks().protect("lab3"), Guest(pool, "spare").define("lab3")
     guest.counts_on()
     guest.virsh("managedsave")
     guest.is_off()
@@ -178,11 +166,11 @@ def test_an_unrecorded_edit_survives_a_reboot(pool):
 def test_without_high_availability(pool, how):
     """Protect, start, stop, edit, migrate, reboot and release without a master; then the first master takes it all over."""
     old = Guest(pool, "old").protect("lab1")
-    disable(pool)
+    pool.disable()
     if how == "rehearsal":
         within(60, "the rehearsal begins", lambda: pool.holdfast("pool", "ha-enable", "--rehearse"))
         time.sleep(10)
-    guest, gone, stopped = (Guest(pool, name).protect("lab2") for name in ("db", "gone", "stopped"))
+    guest, gone, stopped = (Guest(pool, name).without_locks().protect("lab2") for name in ("db", "gone", "stopped"))
     for each in guest, gone:
         each.virsh("autostart")
     expect("db runs on" in pool.holdfast("host", "what-if", "lab2").stdout, "what-if has the real VMs")
@@ -204,7 +192,8 @@ def test_without_high_availability(pool, how):
     emulator = guest.emulators()
     pool.fault("reset", "lab3")
     within(120, "its host starts it at boot, as before", lambda: guest.emulators() not in ([], emulator))
-    enable(pool)
+    pool.enable()
+    pool.wait_until_whole()
     for each in guest, old:
         each.wait_until_running()
     expect(guest.host == "lab3" and stopped.entry["state"] == "off" and outside(pool) == {"gone": "lab2"}, "the master has taken it over")
@@ -236,40 +225,3 @@ def test_a_new_record_keeps_the_definitions(pool):
     pool.holdfast("pool", "import", pool.work / "backup", "--yes")
     guest.wait_until_running()
     guest.check_disk()
-
-
-def test_upgrade_from_transient_domains(pytestconfig, programs, lab_id, tmp_path):
-    """Host after host, and no guest stops. The definition that the operator forgot to undefine names a base image by now."""
-    former = pytestconfig.getoption("former_programs") or pytest.skip("it needs --former-programs, such as a build of 88e1ea45")
-    shutil.copytree(former, tmp_path / "programs")
-    with LibvirtPool(tmp_path / "programs", lab_id) as pool:
-        guests = moved, plain, cold = [Guest(pool, name) for name in ("moved", "plain", "cold")]
-        for host in pool.hosts:
-            moved.define(host)
-        cold.define("lab3")
-        for guest, host in zip(guests, ("lab1", "lab2", "lab3")):
-            guest.register("--host", host)
-            guest.wait_until_running()
-        moved.ask("migrate", "--host", "lab2")
-        moved.wait_until_running(besides="lab1")
-        moved.snapshot()
-        moved.wait_until_recorded(moved.disk)
-        moved.define("lab2")
-        cold.virsh("snapshot-create-as", "kept", "--disk-only", "--diskspec", f"vdb,file={cold.new_path()}")
-        time.sleep(3)
-        cold.stop()
-        emulators = moved.emulators(), plain.emulators()
-        for program in "holdfast", "holdfast-manager":
-            (pool.programs / program).unlink()
-            shutil.copy(programs / program, pool.programs)
-        for host in "lab2", "lab1", "lab3":
-            pool.fault("kill-manager", host)
-            time.sleep(8)
-        assert [guest.settles() for guest in guests] == ["lab2", "lab2", "lab3"]
-        expect((moved.emulators(), plain.emulators()) == emulators, "no guest was stopped")
-        expect("kept" in cold.virsh("snapshot-list"), "the stopped VM has kept its snapshot")
-        moved.virsh("destroy")
-        moved.is_off()
-        moved.virsh("start")
-        moved.check_disk()
-        moved.counts_on()

@@ -24,7 +24,7 @@ def test_hung_creation(pool):
     hook.chmod(0o755)
     restart_libvirtd(pool, "lab3")
     pool.wait_until_whole()
-    other, guest = Guest(pool, "other").start("lab3"), Guest(pool, "stuck")
+    other, guest = Guest(pool, "other").start("lab3"), Guest(pool, "stuck").without_locks()
     emulator = other.emulators()
     guest.register("--host", "lab3")
     print(f"  started elsewhere after {guest.wait_until_running(besides='lab3', seconds=120):.0f} s")
@@ -37,7 +37,7 @@ def test_hung_creation(pool):
 
 def test_crash_behind_silence(pool):
     """A guest crashes while its libvirtd hangs. It is restarted elsewhere."""
-    guest = Guest(pool, "db").start("lab3")
+    guest = Guest(pool, "db").without_locks().start("lab3")
     daemon = pool.pid("lab3", "libvirtd")
     run("kill", "-STOP", daemon)
     try:

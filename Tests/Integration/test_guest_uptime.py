@@ -124,6 +124,7 @@ def test_lost_disks(pool):
     pool.heal()
     cut.counts_on()
     expect(cut.emulators() == emulator, "an outage of the whole array kills nothing")
+    pool.may_reset("lab3")
     pool.fault("cut-storage", "lab3")
     print(f"  cable pulled: restarted after {cut.wait_until_running(besides='lab3', seconds=120):.0f} s")
     cut.counts_on()

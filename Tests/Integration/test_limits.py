@@ -37,6 +37,7 @@ def stays_out_until_cleared(pool, reason):
 def test_three_self_fences_keep_a_host_out(pool):
     for _ in range(3):
         boot = wait_until_well(pool)
+        pool.may_reset("lab1")
         pool.fault("cut-network", "lab1")
         wait_for_boot(pool, boot)
         pool.fault("restore-network", "lab1")
@@ -57,6 +58,7 @@ def test_three_power_losses_keep_a_host_out(pool):
 @pytest.mark.ci
 def test_the_third_crash_of_the_daemon_fences_its_host(pool):
     boot = wait_until_well(pool)
+    pool.may_reset("lab1")
     for crash in (1, 2, 3):
         assert wait_until_well(pool) == boot, f"lab1 was reset after crash {crash - 1}"
         former = pool.daemon_run("lab1")

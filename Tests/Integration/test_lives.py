@@ -31,6 +31,7 @@ def clone_stays_out(pool):
 @pytest.mark.ci
 def test_a_host_that_loses_its_state_is_reset_before_its_vms_move(pool, boot):
     pool.fault("stop-manager", "lab1", "--seconds", 8)
+    pool.may_reset("lab1")
     pool.fault("lose-state", "lab1")
     within(40, "lab1 is reset", lambda: pool.boot_id("lab1") != boot)
     pool.wait_until_whole(120)
@@ -47,6 +48,7 @@ def test_a_host_that_boots_without_its_state_comes_back(pool, boot):
 @pytest.mark.parametrize("options, stall", [([], 3.2), (["--same-hardware"], 2.7)], ids=["other-board", "same-board"])
 def test_a_clone_stays_out_while_the_daemon_stalls(pool, boot, options, stall):
     pool.fault("clone", "lab1", *options)
+    pool.may_reset("lab1")
     pool.fault("stop-daemon", "lab1", "--seconds", stall)
     within(40, "the clone stays out", lambda: clone_stays_out(pool))
     # The watchdog may have reset lab1: the last feed can be a second older than the stop.

@@ -31,6 +31,7 @@ def forced_reboot(pool, host):
 
 
 def pulled_cable(pool, host):
+    pool.may_reset(host)
     return lambda _: (pool.fault("cut-network", host), pool.away.add(host))
 
 

@@ -244,6 +244,7 @@ def test_cables(page, pool):
     page.sees(host_row("lab3", "heartbeats"), "vouched")
     pool.fault("restore-storage", "lab3")
     page.sees("#verdict h2", "Protected")
+    pool.may_reset("lab1", "lab3")
     pool.fault("one-way", "lab3", "lab1")
     page.sees(host_row("lab3", "heartbeats"), "Not heard")
     page.sees(host_row("lab1", "heartbeats"), "not lab3")

@@ -243,6 +243,7 @@ def test_procedure(new_pool, section, loses_power):
     seed, commands = int(os.environ.get("HOLDFAST_SEED", 1)), procedures()[section]
     chance = random.Random(f"{seed} {section}")
     fatal = chance.randrange(len(commands)) if loses_power else None
+    pool.may_reset(*["lab2"] * ("Drill" in section))
     for step, command in enumerate(commands):
         print(f"$ {command}")
         job = begin(pool, command)
@@ -271,7 +272,6 @@ def test_procedure(new_pool, section, loses_power):
         follow_advice(pool)
     pool.wait_until_whole()
     assert pool.definitions.items() <= pool.known().items(), "no definition is lost"
-    assert loses_power or set(pool.resets()) <= ({"lab2"} if "Drill" in section else set()), "no host was reset"
 
 
 def making_steps(pool, command):

@@ -232,6 +232,7 @@ def test_an_import_waits_for_the_hosts_of_its_export(pool):
 
 @pytest.mark.pool(profile="fast")
 def test_host_fence_waits_for_the_certificate(pool):
+    pool.may_reset("lab3")
     pool.fault("stop-daemon", "lab3", "--seconds", 60)
     pool.holdfast("host", "fence", "lab3", "--yes")
     assert "lab3" in pool.resets()

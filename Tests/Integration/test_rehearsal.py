@@ -114,6 +114,8 @@ def rehearsed_outcome(pool, faults, seconds):
 
 def difference(armed, rehearsing, faults, host, way):
     seconds = armed.status()["timing"]["certainlyDeadMilliseconds"] / 1000 + 4
+    armed.forbid_resets()
+    armed.may_reset(*filter(None, [host]))
     with ThreadPoolExecutor() as threads:
         doing = threads.submit(armed_outcome, armed, faults, seconds)
         saying = threads.submit(rehearsed_outcome, rehearsing, faults, seconds)
@@ -176,6 +178,7 @@ def test_a_drill_goes_as_predicted_and_ends_by_itself(pool, fault):
     pool.holdfast("drill", "lab2", "--fault", fault, "--dry-run")
     host = next(vm["host"] for vm in pool.vms() if vm["haRestartPriority"] == "restart")
     other = next(name for name in pool.hosts if name != host)
+    pool.may_reset(*[host] * (fault == "power"))
     pool.holdfast("drill", host, "--fault", fault, "--yes", "--force", on=other)
     wait_until_protected(pool)
     expect(rebooted(pool, boots) == ({host} if fault == "power" else set()), f"reset: {rebooted(pool, boots)}")

@@ -52,6 +52,7 @@ def test_lost_storage(pool):
     pool.enable()
     pool.evacuate("lab3")
     boots = pool.boots()
+    pool.may_reset("lab3")
     pool.fault("cut-storage", "lab3")
     within(50, "lab3 is certified dead", lambda: "lab3" not in pool.query("lab1")["liveness"])
     pool.fault("power-off", "lab2")
@@ -67,6 +68,7 @@ def test_coordinator_without_storage(pool):
     for cut in ["lab1"], ["lab2", "lab3"]:
         pool.wait_until_whole()
         boots = pool.boots()
+        pool.may_reset(*cut)
         for host in cut:
             pool.fault("cut-storage", host)
         seconds = within(120, "the VMs move", lambda: {*pool.homes().values()} <= {*pool.hosts} - {*cut})

@@ -1,7 +1,6 @@
 """Runs commands, and waits for conditions.
 
-A case can fail in three ways. `Failed` is what a busy machine can also cause, so `--repeat-late` tries such a case once
-more. `Broken` and a plain `assert` are never repeated.
+Every failure is final: no case is repeated. A wait takes `Failed` for "not yet", but never `Broken` or a plain `assert`.
 """
 
 import subprocess
@@ -11,12 +10,12 @@ from pathlib import Path
 TREE = Path(__file__).resolve().parents[3]
 
 
-class Failed(Exception):
-    """Something did not happen, which a busy machine can also cause."""
+class Failed(AssertionError):
+    """Something has not happened."""
 
 
 class Broken(Exception):
-    """A VM ran twice or lost data, or a secret got out."""
+    """A VM ran twice or lost data, a host was reset without need, or a secret got out."""
 
 
 def run(*words, check=True, timeout=400, **options):
@@ -33,7 +32,7 @@ def run(*words, check=True, timeout=400, **options):
 
 
 def expect(condition, sentence):
-    """Like `assert`, for what a busy machine can make false."""
+    """An `assert` that may also stand in the condition of a wait."""
     __tracebackhide__ = True
     if not condition:
         raise Failed(sentence)

@@ -137,7 +137,11 @@ class Containers:
         named = cgroup_mount("cgroup", "name=systemd")
         self.named_cgroup = named and named / self.cgroup.name
         self.hosts = [Host(self, number + 1) for number in range(count)]
-        self.has_failed = False
+        self.has_failed, self.resettable = False, set()
+
+    def may_reset(self, *hosts):
+        """Declares that these hosts may reset themselves."""
+        self.resettable.update(hosts)
 
     def __enter__(self):
         self.take_down()
@@ -160,8 +164,10 @@ class Containers:
 
     def __exit__(self, kind, *_):
         try:
-            if kind or self.has_failed:
+            undeclared = [host.name for host in self.hosts if host.container and host.was_reset() and host not in self.resettable]
+            if kind or self.has_failed or undeclared:
                 self.keep_logs()
+            assert not undeclared, f"the case has not declared the resets of {undeclared} with may_reset"
         finally:
             self.take_down()
 

@@ -7,7 +7,7 @@ import tempfile
 import uuid
 from pathlib import Path
 
-from lab import Broken, expect, run, within
+from lab import Broken, expect, happens, run, within
 
 
 def disk_xml(path, target="vdb", kind="raw", extra=""):
@@ -41,12 +41,28 @@ class Guest:
         head, tail = self.xml.split(f"<source file='{self.disk}'/>")
         self.xml = f"'{kind}'".join(head.rsplit("'file'", 1)) + source + tail
 
+    def without_locks(self):
+        """No file lock stops a second emulator. A case about double runs needs this, or `on_nbd`."""
+        self.xml = self.xml.replace("<devices>", f"<devices><emulator>{Path(__file__).with_name('qemu-without-locks')}</emulator>")
+        return self
+
+    def on_nbd(self):
+        """Its disk is a network disk, which has no lock and no folder that the pool could search."""
+        socket = self.pool.work / f"{self.disk.name}.sock"
+        self.pool.spawn("qemu-nbd", "-f", "raw", "--persistent", "--shared=0", "-k", socket, self.disk)
+        within(20, "qemu-nbd listens", socket.exists)
+        self.set_source("network", f"<source protocol='nbd'><host transport='unix' socket='{socket}'/></source>")
+        return self
+
     def register(self, *words, **options):
         return self.pool.holdfast("vm", "register", self.name, "--definition", "-", "--ha-restart-priority", "restart", *words,
                                  input=self.xml, **options)
 
     def start(self, host):
-        self.register("--host", host)
+        """The operator defines and protects it while it is off, and lets the pool start it."""
+        self.define(host)
+        self.pool.protect(self)
+        self.ask("start", "--host", host)
         self.wait_until_running()
         expect(self.host == host, f"{self.name} starts on {host}")
         self.settles()
@@ -62,6 +78,21 @@ class Guest:
         self.pool.virsh(host, "start", self.uuid)
         self.pool.holdfast("vm", "protect", self.name)
         return self
+
+    def at_work(self, host):
+        """Protects it, and waits until it writes."""
+        self.protect(host).wait_until_running()
+        self.counts_on()
+        return self
+
+    def migrate_by_hand(self, source, target, *flags):
+        return self.pool.try_virsh(source, "migrate", self.uuid, "--live", "--p2p", *flags, self.pool.migration_uri(target))
+
+    def copy_disk_on(self, host, path=None):
+        """Moves its disk without asking the pool where it runs, and returns the old one."""
+        stale, self.disk = self.disk, path or self.new_path()
+        self.pool.virsh(host, "blockcopy", self.uuid, "vdb", self.disk, "--format", "raw", "--transient-job", "--wait", "--pivot")
+        return stale
 
     def defined_on(self):
         hosts = [host for host in self.pool.hosts if host not in self.pool.away]
@@ -190,3 +221,16 @@ class Guest:
         within(90, f"{self.name} waits, or runs again", lambda: phrase in self.entry["note"] or stale.read_bytes() != content)
         if stale.read_bytes() != content:
             raise Broken(f"{self.name} was started from its stale disk")
+
+    def stays_single(self, seconds):
+        """No migration may be under way."""
+        if happens(seconds, lambda: len(self.emulators()) > 1):
+            raise Broken(f"{self.name} has two emulators: {self.ask('ledger', check=False)}")
+        self.count()
+
+    def keeps_off(self, stale, seconds):
+        """Watches its old disk until it writes to the right one, or for that long."""
+        content, count = stale.read_bytes(), self.count()
+        happens(seconds, lambda: stale.read_bytes() != content or self.count() > count + 10)
+        if stale.read_bytes() != content:
+            raise Broken(f"{self.name} writes to its old disk: {self.ask('ledger', check=False)}")

@@ -6,6 +6,7 @@ if its disks are on a file system that it knows as shared.
 
 import re
 import shutil
+import time
 
 from lab import TREE, Pool, expect, run, within
 
@@ -59,6 +60,36 @@ class LibvirtPool(Pool):
     def virsh(self, host, *words, **options):
         return run("virsh", "-q", "-c", self.uri(host), *words, **options).stdout
 
+    def try_virsh(self, host, *words, **options):
+        """Whether it has worked, for commands that the pool may refuse."""
+        result = run("virsh", "-q", "-c", self.uri(host), *words, check=False, **options)
+        print(f"{time.strftime('%T')} {host}: virsh", *words, f"-> {result.returncode} {result.stdout.strip()}", flush=True)
+        return result.returncode == 0
+
+    def protect(self, *guests):
+        """Exit status 3 says that no other host could start one of them, which many cases intend."""
+        result = self.holdfast("vm", "protect", *(guest.uuid for guest in guests), check=False)
+        expect(result.returncode in (0, 3), f"vm protect: exit status {result.returncode}: {result.stdout}")
+
+    def disable(self):
+        self.holdfast("pool", "ha-disable", "--yes")
+        within(30, "every host is disarmed", lambda: all(not self.status(host)["fencing"]["isArmed"] for host in self.hosts))
+        time.sleep(3)
+
+    def enable(self):
+        within(180, "high availability is on", lambda: self.holdfast("pool", "ha-enable"))
+
+    def make_outsider(self, host):
+        """The host leaves the pool, and keeps only its libvirt."""
+        self.holdfast("pool", "remove", host, "--yes")
+        self.hosts.remove(host)
+        self.hook(host).unlink()
+
+    def lose_statefile(self, host):
+        """The host stays a member, and keeps its guests' disks."""
+        self.fault("cut-storage", host, "--error")
+        within(60, f"{host} has lost the statefile", lambda: not self.status(host)["statefile"]["isLive"])
+
     def migration_uri(self, host):
         return self.local_settings(host)["manager"]["migration-uri"]
 
@@ -73,6 +104,9 @@ class LibvirtPool(Pool):
     def beside_libvirt(self, host, *words, **options):
         """Runs a tool for which the host's libvirtd is the local one."""
         return run("nsenter", "-m", "-t", self.pid(host, "libvirtd"), *words, **options)
+
+    def allow_start(self, host, guest):
+        self.beside_libvirt(host, *self.command(host, "vm", "allow-start", guest.uuid, "--yes")[len(self.on_network(host)):])
 
     def alerted(self, name, phrase, on=None):
         lines = self.holdfast("events", "--last", "1000", "--json", on=on).stdout.splitlines()
@@ -94,3 +128,4 @@ class LibvirtPool(Pool):
             within(30, "the manager runs", lambda: run("kill", "-CONT", self.pid(host, "holdfast-manager")))
         self.away.clear()
         self.wait_until_whole()
+        self.forbid_resets()

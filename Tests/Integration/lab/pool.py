@@ -46,6 +46,8 @@ class Pool:
         self.has_lab_vms = not any(map(self.options.get, ("no_guests", "bare", "xapi")))
         # Set by the fixture, so that the logs of a failed case are kept.
         self.has_failed = False
+        # The hosts that may reset themselves at the moment, and how many such resets have been judged.
+        self.resettable, self.judged_resets = set(), 0
 
     # --- The lab's life
 
@@ -87,8 +89,26 @@ class Pool:
         report = json.loads(self.control("check", "--json", check=False).stdout)
         if report["findings"] or report["unreadableLineCount"]:
             raise Broken(self.control("check", check=False).stdout)
+        self.check_resets()
         if self.has_lab_vms and not report["writeCount"]:
             raise Failed("no VM ever wrote, so the checker has nothing to judge")
+
+    def may_reset(self, *hosts):
+        """Declares that these hosts may reset themselves from now on, until `heal` or `forbid_resets`."""
+        self.check_resets()
+        self.resettable.update(hosts)
+
+    def forbid_resets(self):
+        self.check_resets()
+        self.resettable.clear()
+
+    def check_resets(self):
+        """Only the case itself presses a reset button or pulls a plug, directly or through its fence agents."""
+        ends = [one for one in self.incidents() if one["kind"] in ("reset", "off")
+                and not one["sentence"].endswith((": reset", ": power-off", ": end of the clone"))]
+        if undeclared := [one["sentence"] for one in ends[self.judged_resets:] if one["host"] not in self.resettable]:
+            raise Broken(f"the case has not declared these resets with may_reset: {undeclared}")
+        self.judged_resets = len(ends)
 
     def keep_logs(self):
         logs = Path(tempfile.mkdtemp(prefix=f"holdfast-{self.name}-logs-", dir="/var/tmp"))
@@ -137,6 +157,7 @@ class Pool:
         self.fault("heal")
         self.away.clear()
         self.wait_until_whole()
+        self.forbid_resets()
 
     # --- An operator's commands
 
@@ -252,8 +273,10 @@ class Pool:
 
     def resets(self):
         """The hosts that a watchdog, sysrq or the reset button has reset, in order."""
-        lines = (self.root / "incidents.log").read_text().splitlines()
-        return [incident["host"] for incident in map(json.loads, lines) if incident["kind"] == "reset"]
+        return [incident["host"] for incident in self.incidents() if incident["kind"] == "reset"]
+
+    def incidents(self):
+        return [json.loads(line) for line in (self.root / "incidents.log").read_text().split("\n")[:-1]]
 
     def pid(self, host, program):
         """The oldest process of a program on a host."""

@@ -88,6 +88,7 @@ class RecoveryPool(Pool):
         self.fault("cut-storage", host)
 
     def unplug_network(self, host):
+        self.may_reset(host)
         self.fault("cut-network", host, "--silent")
         self.away.add(host)
 

@@ -171,8 +171,9 @@ def guest_with(pool, name, *resources):
 
 
 def run_all(pool, host, guests):
+    pool.protect(*(guest.define(host) for guest in guests))
     for guest in guests:
-        guest.register("--host", host, "--wait", "0")
+        pool.holdfast("vm", "start", guest.name, "--host", host, "--wait", "0")
     names = {guest.name for guest in guests}
     within(60 + 4 * len(guests), f"all run on {host}", every=2, condition=lambda: names <= {
         vm["name"] for vm in pool.vms() if vm["state"] == "running" and vm.get("home") == vm["host"] == host})

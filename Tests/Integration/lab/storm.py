@@ -21,7 +21,10 @@ def storm(pool, config, count, faults, check):
             match line.split():
                 case ["?", "strike", name, host, seed]:
                     print(f"{name} {host}", flush=True)
-                    print(*faults[name](host, random.Random(seed)), file=driver.stdin)
+                    pool.forbid_resets()
+                    victims = list(faults[name](host, random.Random(seed)))
+                    pool.resettable.update(victims)
+                    print(*victims, file=driver.stdin)
                 case ["?", "check"]:
                     check()
                     print(file=driver.stdin)

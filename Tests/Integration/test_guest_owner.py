@@ -1,0 +1,114 @@
+"""A VM never has two writers, whatever the operator does with libvirt. No disk here has a lock."""
+
+import time
+import uuid
+
+import pytest
+
+from lab import within
+from lab.guest import Guest
+from lab.libvirt import LibvirtPool
+
+pytestmark = [pytest.mark.libvirt, pytest.mark.ci, pytest.mark.pool(kind=LibvirtPool, profile="default")]
+
+
+def test_a_vm_that_left_the_pool_while_it_was_off_is_not_started(pool):
+    pool.make_outsider("lab3")
+    pool.disable()
+    guest = Guest(pool, "db").on_nbd().at_work("lab2")
+    assert guest.migrate_by_hand("lab2", "lab3", "--persistent")
+    time.sleep(15)
+    pool.enable()
+    guest.stays_single(60)
+
+
+@pytest.mark.parametrize("trouble, end", [("stop_manager", "kill-manager"), ("stop_manager", "power-off"),
+                                          ("lose_statefile", "reset"), ("lose_statefile", "power-off")])
+def test_a_vm_that_left_the_pool_unrecorded_is_not_started(pool, trouble, end):
+    pool.make_outsider("lab3")
+    guest = Guest(pool, "db").on_nbd().at_work("lab2")
+    getattr(pool, trouble)("lab2")
+    assert guest.migrate_by_hand("lab2", "lab3", "--persistent")
+    time.sleep(10)
+    pool.fault(end, "lab2")
+    pool.fault("restore-storage", "lab2")
+    guest.stays_single(45)
+    guest.says("may run anywhere")
+
+
+def test_an_offline_copy_of_a_running_vm_does_not_start(pool):
+    guest = Guest(pool, "db").on_nbd().at_work("lab2")
+    pool.virsh("lab2", "migrate", "db", "--offline", "--persistent", "--p2p", pool.migration_uri("lab3"))
+    assert not pool.try_virsh("lab3", "start", "db")
+    guest.counts_on()
+
+
+def test_a_migration_to_a_host_without_the_statefile_is_refused(pool):
+    guest = Guest(pool, "db").on_nbd().at_work("lab2")
+    pool.lose_statefile("lab3")
+    assert not guest.migrate_by_hand("lab2", "lab3", "--persistent", "--undefinesource")
+    guest.counts_on()
+    pool.heal()
+    guest.fail_over()
+    guest.counts_on()
+
+
+def test_a_migration_to_a_host_with_a_hung_manager_is_refused(pool):
+    """A tool that keeps VMs running then starts it on its home."""
+    guest = Guest(pool, "db").on_nbd().at_work("lab2")
+    pool.stop_manager("lab3")
+    assert not guest.migrate_by_hand("lab2", "lab3", "--persistent")
+    assert not pool.try_virsh("lab2", "start", "db")
+    pool.heal()
+    guest.stays_single(15)
+    guest.counts_on()
+
+
+def test_no_copy_starts_while_the_pool_is_off_and_has_no_statefile(pool):
+    guest = Guest(pool, "db").on_nbd().at_work("lab2")
+    pool.disable()
+    pool.fault("cut-storage", "all", "--error")
+    assert not guest.migrate_by_hand("lab2", "lab3", "--persistent")
+    assert not pool.try_virsh("lab2", "start", "db")
+    assert not pool.try_virsh("lab1", "create", "/dev/stdin", input=guest.xml)
+    guest.stays_single(5)
+
+
+def test_a_clone_on_the_disk_of_a_vm_never_runs_beside_it(pool):
+    guest = Guest(pool, "db").on_nbd().at_work("lab2")
+    clone = guest.xml.replace(guest.uuid, str(uuid.uuid4())).replace("<name>db", "<name>clone")
+    assert not pool.try_virsh("lab3", "create", "/dev/stdin", input=clone)
+    guest.stop()
+    pool.virsh("lab3", "create", "/dev/stdin", input=clone)
+    within(20, "the pool sees the clone", lambda: pool.ask("vm", "list")["outside"])
+    guest.ask("start", "--wait", 8, check=False)
+    assert not guest.emulators()
+    assert not pool.try_virsh("lab2", "start", "db")
+
+
+def test_the_vm_of_a_disarmed_host_is_not_restarted(pool):
+    """The host has lost the statefile, and is disarmed in an emergency. Its network fails, and a peer's daemon restarts."""
+    guest = Guest(pool, "db").on_nbd().at_work("lab3")
+    pool.lose_statefile("lab3")
+    pool.holdfast("host", "emergency-ha-disable", "--yes", "--by", "me", on="lab3")
+    within(30, "it is disarmed", lambda: not pool.status("lab3")["fencing"]["isArmed"])
+    pool.fault("cut-network", "lab3")
+    time.sleep(15)
+    pool.fault("kill-daemon", "lab1")
+    guest.stays_single(90)
+
+
+def test_no_file_overrides_the_hook(pool):
+    """After a power failure the statefile stays away. Then only the two other hosts get it back, and start the VM."""
+    guest = Guest(pool, "db").on_nbd().at_work("lab3")
+    pool.fault("power-off", "all")
+    pool.fault("cut-storage", "all", "--error")
+    pool.fault("power-on", "all")
+    within(90, "libvirt is back", lambda: pool.virsh("lab3", "domstate", "db"))
+    # This was the override of version 1.0.0.
+    (pool.root / f"lab3/state/libvirt/lib/holdfast/{guest.uuid}.pass").touch()
+    assert not pool.try_virsh("lab3", "start", "db")
+    for host in "lab1", "lab2":
+        pool.fault("restore-storage", host)
+    guest.counts_on(120)
+    guest.stays_single(5)
