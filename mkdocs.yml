@@ -67,6 +67,7 @@ nav:
       - TIMING.md
       - reference/scripts.md
       - reference/stability.md
+      - reference/assumptions.md
       - SECURITY.md
       - GLOSSARY.md
       - CHANGELOG.md
