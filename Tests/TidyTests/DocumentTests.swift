@@ -5,6 +5,7 @@ import Testing
 struct DocumentTests {
     private static let families: Set<Substring> = [
         "SAFE", "LIVE", "INC", "TIME", "VIEW", "LEASE", "FAULT", "DEAD", "JOIN", "LEAVE", "ACT", "REC",
+        "WRITE",
     ]
 
     /// Clause ids such as `LEASE-S` or `VIEW-2a` in square brackets, and where they stand.

@@ -8,6 +8,8 @@ package struct GuestLedger: Equatable, Sendable {
     package private(set) var managerSays: Bool?
     /// Whether the guests' cgroup has processes; nil when none is configured or it cannot be read.
     package var isCgroupPopulated: Bool?
+    /// Where the guests write, by the manager's latest report; nil while that is unknown.
+    package var routes: WriteRoutes?
     /// Guests of the life that this run resumes may still run, although nobody said so yet.
     package let mayHaveInherited: Bool
     /// Until when a start that was permitted may still happen; nil when none is open.

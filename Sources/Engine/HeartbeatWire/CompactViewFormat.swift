@@ -5,6 +5,7 @@ import PoolModel
 enum CompactViewFormat {
     private static let removalFollows: UInt8 = 0x80
     private static let vacant: UInt8 = 0x40
+    private static let unguarded: UInt8 = 0x20
 
     static func encode(
         _ view: View,
@@ -21,7 +22,8 @@ enum CompactViewFormat {
             let entry = view.entries[HostIndex(row)]
             let hasRemoval = entry.removedIn != .zero
             let reason = entry.reason?.rawValue ?? 0
-            let flags = (hasRemoval ? removalFollows : 0) | (entry.isVacant ? vacant : 0)
+            var flags = (hasRemoval ? removalFollows : 0) | (entry.isVacant ? vacant : 0)
+            if entry.isUnguarded { flags |= unguarded }
             writer.write(entry.standing.rawValue | reason << 2 | flags, to: &bytes)
             writer.writeVariable(UInt64(entry.number.rawValue), to: &bytes)
             if hasRemoval { writer.writeVariable(entry.removedIn.rawValue, to: &bytes) }
@@ -50,7 +52,7 @@ enum CompactViewFormat {
 
     private static func entry(reader: inout ByteReader, from bytes: Span<UInt8>) -> ViewEntry? {
         let bits = reader.readUInt8(from: bytes)
-        let rawReason = bits >> 2 & 0xF
+        let rawReason = bits >> 2 & 7
         guard let standing = HostStanding(rawValue: bits & 3), bits & vacant == 0 || standing == .absent
         else {
             return nil
@@ -65,7 +67,7 @@ enum CompactViewFormat {
             reason: reason,
             removedIn: Epoch(removedIn)
         )
-        entry.isVacant = bits & vacant != 0
+        (entry.isVacant, entry.isUnguarded) = (bits & vacant != 0, bits & unguarded != 0)
         return entry
     }
 }

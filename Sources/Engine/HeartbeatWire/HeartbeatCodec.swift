@@ -13,7 +13,7 @@ public import PoolModel
 ///     24      1      sender                  row of the host table
 ///     25      1      phase                   `HostPhase`
 ///     26      1      flags                   1 round is old, 2 storage lost, 4 wants a grant, 8 netOK,
-///                                            16 hold, 32 a view follows, 64 going
+///                                            16 hold, 32 a view follows, 64 going, 128 may forget unguarded
 ///     27      1      host count n
 ///     28      4      number                  incarnation number
 ///     32      8      nonce                   of the daemon run
@@ -190,6 +190,7 @@ public struct HeartbeatCodec: BitwiseCopyable, Sendable {
         if heartbeat.hold { flags |= 16 }
         if case .some = heartbeat.view { flags |= 32 }
         if heartbeat.isGoing { flags |= 64 }
+        if heartbeat.mayForgetUnguarded { flags |= 128 }
         return flags
     }
 
@@ -200,5 +201,6 @@ public struct HeartbeatCodec: BitwiseCopyable, Sendable {
         heartbeat.netOK = flags & 8 != 0
         heartbeat.hold = flags & 16 != 0
         heartbeat.isGoing = flags & 64 != 0
+        heartbeat.mayForgetUnguarded = flags & 128 != 0
     }
 }

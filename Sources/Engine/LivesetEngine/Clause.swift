@@ -340,7 +340,7 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case leave2AllShown
     /// Not all hosts showed the view; this host left after D.
     case leave2AfterD
-    /// The unguarded phase is on the disk: the host disarmed.
+    /// A view says that the host is unguarded: it disarmed.
     case leave2UnguardedWritten
     /// Every peer knows that the host is unguarded: it disarmed.
     case leave2UnguardedHeard

@@ -38,6 +38,7 @@ extension Engine {
         coder.code(&aloneSince, blank: .distantPast)
         coder.code(&file, blank: PersistedIncarnation(boot: .none, number: .none, mark: .taken))
         coder.code(&isFileOwn)
+        coder.code(&fileWrites)
         coder.code(&watch)
         coder.code(&replaced, blank: SlotMark(Slot(emptyFor: own)))
         coder.code(&heardAs)
@@ -148,6 +149,7 @@ extension FenceProgress: StateCodable {
         coder.code(&isSpendPending)
         coder.code(&isUnguarding)
         coder.code(&isUnguardedWritten)
+        coder.code(&isUnguardedInView)
         coder.code(&hasHandedLease)
         coder.code(&isShutdown)
     }

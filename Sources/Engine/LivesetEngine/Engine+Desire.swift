@@ -82,7 +82,9 @@ extension Engine {
         let stateChanged = chooseState(&view, now: now)
         let masterMoved = settings.hasMasterLock ? passLock(&view) : chooseMaster(&view, now: now)
         let levelRaised = raiseLevel(&view, now: now)
-        let isAnother = isReconfigured || stateChanged || masterMoved || levelRaised || publishesDeath(view)
+        let isMarked = markUnguarded(in: &view, admits: !joined.isEmpty, now: now)
+        let isAnother =
+            isReconfigured || stateChanged || masterMoved || levelRaised || isMarked || publishesDeath(view)
         guard !change.out.isEmpty || !joined.isEmpty || isAnother else { return nil }
         let about = change.out.first ?? joined.first
         return Desire(

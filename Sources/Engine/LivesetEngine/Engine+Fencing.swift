@@ -44,9 +44,7 @@ extension Engine {
                 fence.isSpendPending = true
                 if mutation.spentUnrecorded { fence.isSpent = true }
                 // A tombstone requires this record, so that no later run uses the number ([INC-1]).
-                orders.append(
-                    .persist(PersistedIncarnation(boot: start.boot, number: incarnation.number, mark: .spent))
-                )
+                persist(.spent, into: &orders)
             } else {
                 mark(.dead2Unproven)
                 fire(into: &orders)
@@ -106,12 +104,8 @@ extension Engine {
             guard slot.phase == .left else { return }
             mark(.leave1Written)
             disarm(.left, into: &orders)
-        case .member:
-            guard slot.phase == .unguarded, watchdog.isOpen else { return }
-            mark(.leave2UnguardedWritten)
-            disarm(.unguarded, into: &orders)
         case .surveying, .numbering, .joining, .holding, .arming, .renouncing, .resuming, .unguarded, .gone,
-            .disabled:
+            .disabled, .member:
             break
         }
     }
@@ -147,9 +141,7 @@ extension Engine {
     private mutating func spend(into orders: inout Orders) {
         guard !fence.isSpent, !fence.isSpendPending else { return }
         fence.isSpendPending = true
-        orders.append(
-            .persist(PersistedIncarnation(boot: start.boot, number: incarnation.number, mark: .spent))
-        )
+        persist(.spent, into: &orders)
     }
 
     /// A guest that appears once the number is spent was started by hand, and joins with the next ([JOIN-3]).
@@ -237,28 +229,5 @@ extension Engine {
         mark(.join3StaysDisabled)
         isLeaving = false
         disarm(.enablingExpired, into: &orders)
-    }
-
-    /// Completes an emergency disable ([LEAVE-2], docs/decisions/0030).
-    ///
-    /// The host disarms once every host that could certify it has echoed an *unguarded* heartbeat, or once
-    /// *unguarded* is on the disk (`noteTombstoneWritten`). Until then it remains a member, and an expired
-    /// lease still fences it.
-    mutating func advanceUnguarded(now: MonotonicInstant, into orders: inout Orders) {
-        guard fence.isUnguarding, life == .member, watchdog.isOpen else { return }
-        var concerned = members.union(uncertified)
-        // Under XAPI a disarmed host stops its daemon for good. It never echoes, and never certifies.
-        for host in uncertified
-        where settings.hasMasterLock && peers[host.row].unguarded == adopted.entries[host].number {
-            concerned.remove(host)
-        }
-        for host in others where concerned.contains(host) || peers[host.row].isHeard(at: now, timing) {
-            // A life that the operator has confirmed dead certifies nobody.
-            let record = peers[host.row]
-            if record.confirmed != .none, record.confirmed >= record.newest.number { continue }
-            guard peers[host.row].newestEcho > fence.startedAt else { return mark(.leave2UnguardedWaits) }
-        }
-        mark(.leave2UnguardedHeard)
-        disarm(.unguarded, into: &orders)
     }
 }

@@ -148,6 +148,7 @@ extension Engine {
     private mutating func isOver(_ standing: FormerLife, _ former: Slot, now: MonotonicInstant) -> Bool {
         // For a life of this boot, the operator cannot override the wait for the watchdog.
         if isFormerLifeCleared && !standing.mayBeThisBoot { return true }
+        if standing.mayBeElsewhere, known.entries[own].isUnguarded, !isFormerLifeCleared { return false }
         let span: TimeSpan
         switch standing {
         case .over: return true

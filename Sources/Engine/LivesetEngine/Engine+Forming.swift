@@ -97,6 +97,7 @@ extension Engine {
                 view.entries[host].standing = .absent
             }
         }
+        _ = markUnguarded(in: &view, admits: true, except: candidates, now: now)
         if settings.hasMasterLock {
             freeLockOfTheDead(&view)
         } else if view.master == nil || !candidates.contains(view.master ?? own) {

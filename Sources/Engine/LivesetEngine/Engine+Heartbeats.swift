@@ -51,7 +51,7 @@ extension Engine {
         peers[row].copy.hear(heartbeat)
         if heartbeat.phase.isTombstone { peers[heartbeat.sender.row].gaveNotice = false }
         peers[row].largestD = max(peers[row].largestD, heartbeat.certainlyDead)
-        if heartbeat.phase == .unguarded { peers[row].unguarded = heartbeat.incarnation.number }
+        if heartbeat.phase == .unguarded { peers[row].noteUnguarded(heartbeat.incarnation.number, at: now) }
         // Answer a grant request at once instead of at the next interval. Only a host with fresh rounds does
         // this, so two hosts that both need grants never answer each other endlessly.
         let isFresh = round.lastGood != .distantPast && now - round.lastGood <= timing.freshRoundAge
@@ -77,6 +77,7 @@ extension Engine {
         }
         guard var issue = sends.issueTime(of: echo.sequence) else { return }
         if heartbeat.isGoing { takeNotice(of: heartbeat.sender) }
+        followUnguarded(heartbeat, echoing: issue)
         if mutation.grantDatedAtReceipt { issue = now }
         peers[row].newestEcho = max(peers[row].newestEcho, issue)
         guard life == .member else { return }
@@ -140,6 +141,7 @@ extension Engine {
         heartbeat.netOK = health.isPublishedOK
         heartbeat.hold = partition.isHolding
         heartbeat.isGoing = isGoing
+        heartbeat.mayForgetUnguarded = mayForgetUnguarded
         let isOfThisNumber = round.acknowledgedNumber == incarnation.number
         heartbeat.acknowledgedSlot = isOfThisNumber ? round.acknowledgedSlot : 0
         heartbeat.certainlyDead = watchdog.isOpen ? timing.certainlyDead : settings.largestD
@@ -154,7 +156,7 @@ extension Engine {
             }
         }
         // [VIEW-4]
-        let hasAdopted = life == .member || life == .disabled || life == .fencing
+        let hasAdopted = life == .member || life == .disabled || life == .fencing || life == .unguarded
         heartbeat.view = nil
         guard someoneIsBehind && hasAdopted else { return }
         heartbeat.view = adopted

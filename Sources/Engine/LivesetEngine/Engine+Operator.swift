@@ -137,7 +137,10 @@ extension Engine {
         case .member, .resuming:
             // The host stays a member with a lease until its peers know. Before that, they could restart its
             // VMs.
-            if !fence.isUnguarding { fence.startedAt = now }
+            if !fence.isUnguarding {
+                fence.startedAt = now
+                for host in others { peers[host.row].hasConfirmedUnguarded = false }
+            }
             fence.isUnguarding = true
             return .accepted
         case .unguarded:

@@ -213,7 +213,9 @@ extension Engine {
         row.isStorageLive = isStorageLive(host, at: now)
         row.netOK = record.slot.netOK
         row.hasGuests = record.slot.hasGuests
-        row.wasUnguarded = record.unguarded != .none && record.unguarded == record.newest.number
+        row.wasUnguarded = record.unguarded != .none && record.unguarded >= record.newest.number
+        // The slot may be older than the emergency disable, or unreadable.
+        if row.wasUnguarded, !row.isHeard, !row.phase.isTombstone { row.phase = .unguarded }
         for other in HostSet(first: settings.hostCount) {
             if other != host, record.slot.hears[other] != .none { row.hears.insert(other) }
             if record.slot.vouches[other] != .none { row.vouches.insert(other) }

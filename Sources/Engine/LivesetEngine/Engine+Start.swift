@@ -20,7 +20,15 @@ extension Engine {
         watch = FormerLifeWatch()
         life = .numbering
         incarnation.number = number
-        orders.append(.persist(PersistedIncarnation(boot: start.boot, number: number, mark: .taken)))
+        persist(.taken, into: &orders)
+    }
+
+    /// Writes the own file, with the present number.
+    mutating func persist(_ mark: IncarnationMark, into orders: inout Orders) {
+        var record = PersistedIncarnation(boot: start.boot, number: incarnation.number, mark: mark)
+        for host in others { record.unguarded[host] = peers[host.row].unguarded }
+        fileWrites.begin(isChange: !isUnguardedInFile)
+        orders.append(.persist(record))
     }
 
     /// The answer to `persist`.
@@ -31,7 +39,8 @@ extension Engine {
         into orders: inout Orders
     ) {
         if succeeded { (file, isFileOwn) = (record, true) }
-        if record.number == incarnation.number {
+        let wasForPeers = fileWrites.finish(succeeded: succeeded)
+        if record.number == incarnation.number, !wasForPeers {
             switch record.mark {
             case .taken: numberPersisted(succeeded, into: &orders)
             case .held: heldPersisted(succeeded, now: now, into: &orders)
@@ -64,9 +73,7 @@ extension Engine {
         // A proposal from before this host's admission is obsolete.
         proposer.finish()
         if mutation.heldUnrecorded { return heldPersisted(true, now: now, into: &orders) }
-        orders.append(
-            .persist(PersistedIncarnation(boot: start.boot, number: incarnation.number, mark: .held))
-        )
+        persist(.held, into: &orders)
     }
 
     private mutating func heldPersisted(_ succeeded: Bool, now: MonotonicInstant, into orders: inout Orders) {
@@ -162,9 +169,7 @@ extension Engine {
             orders.append(.disarm(DisarmPermit(.neverAdopted)))
             watchdog = .closed
         }
-        orders.append(
-            .persist(PersistedIncarnation(boot: start.boot, number: incarnation.number, mark: .spent))
-        )
+        persist(.spent, into: &orders)
     }
 
     /// Adopts the view that admitted this number, if the last good round is recent enough.

@@ -33,6 +33,7 @@ extension Engine {
         majority.remember(view.epoch, members: view.members)
         forgetMajorityEnds(for: view)
         known = view
+        learnUnguarded(now: now)
         wantsHeartbeat = true
         round.isWanted = true
         followKnown(now: now, into: &orders)
@@ -98,7 +99,10 @@ extension Engine {
             } else if known.state == .enabling && !fence.isSpent && !fence.isSpendPending {
                 comeBack(now: now, into: &orders)
             }
-        case .surveying, .numbering, .holding, .renouncing, .departing, .gone, .unguarded, .fencing:
+        case .unguarded:
+            // Its echoes help the others only in their epoch.
+            if isIn, known.epoch > adopted.epoch { adopt(known, now: now, into: &orders) }
+        case .surveying, .numbering, .holding, .renouncing, .departing, .gone, .fencing:
             break
         }
     }
@@ -120,6 +124,7 @@ extension Engine {
         )
         for host in others { followEntry(host, in: view, now: now) }
         noteDeaths(in: view, now: now)
+        noteOwnMark(in: view)
         adopted = view
         members = view.members
         removed = view.removed

@@ -31,6 +31,7 @@ public struct Engine: ~Copyable {
     var file: PersistedIncarnation?
     /// The own file was written on this machine.
     var isFileOwn: Bool
+    var fileWrites = OwnFileWrites()
     /// What this run saw of other lives under its host's name ([INC-2]).
     var watch = FormerLifeWatch()
     /// The slot of an earlier life that this one replaces.
@@ -113,6 +114,7 @@ public struct Engine: ~Copyable {
         for host in settings.vacantAtFirst { known.entries[host].isVacant = true }
         file = start.persisted
         isFileOwn = start.isPersistedHere
+        recallUnguarded()
         if let inherited = start.inheritedWatchdog { inherit(inherited) }
     }
 
@@ -183,6 +185,7 @@ public struct Engine: ~Copyable {
         reportChanges(now: now, into: &orders)
         advanceFence(now: now, into: &orders)
         advanceDeparture(now: now, into: &orders)
+        recordUnguarded(into: &orders)
         advanceUnguarded(now: now, into: &orders)
         noticeRowChanges(now: now)
         sendHeartbeatIfDue(now: now, into: &orders)
@@ -317,6 +320,8 @@ struct FenceProgress: BitwiseCopyable {
     var isUnguarding = false
     /// A slot that says *unguarded* has reached the medium.
     var isUnguardedWritten = false
+    /// A view has begun to say so since the request.
+    var isUnguardedInView = false
     var hasHandedLease = false
     /// The system is shutting down, so the host needs no reset once its tombstone is out ([LEAVE-3]).
     var isShutdown = false

@@ -51,7 +51,7 @@ public struct EngineSettings: BitwiseCopyable, Sendable {
     /// The newest protocol feature level that this program supports ([VIEW-7]).
     public var featureLevel = EngineSettings.newestFeatureLevel
     /// The newest feature level that this version supports.
-    public static let newestFeatureLevel: UInt16 = 2
+    public static let newestFeatureLevel: UInt16 = 3
     /// The version of this program.
     public var release = Release.unknown
     /// The id of the pool configuration that this run starts with ([CONF-2]); 0 if it has its own file.

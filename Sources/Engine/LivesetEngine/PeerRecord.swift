@@ -82,6 +82,10 @@ struct PeerRecord: BitwiseCopyable {
     var tombstone = Incarnation.none
     /// The number under which it published *unguarded*; [DEAD-1] never certifies that number.
     var unguarded = IncarnationNumber.none
+    /// When that was last seen; `distantPast` if only the own file says so.
+    var unguardedSeenAt = MonotonicInstant.distantPast
+    /// It has confirmed the emergency disable of this host ([LEAVE-4]).
+    var hasConfirmedUnguarded = false
     /// The number that a fence agent or the operator confirmed as off or dead ([DEAD-4], [DEAD-5]).
     var confirmed = IncarnationNumber.none
     /// The clause of that confirmation.
@@ -129,6 +133,10 @@ struct PeerRecord: BitwiseCopyable {
     /// Whether it runs VMs under `number` and no watchdog is armed: silence proves nothing then (0039).
     func runsGuestsUnarmed(_ number: IncarnationNumber) -> Bool {
         slot.incarnation.number == number && slot.runsGuestsUnarmed
+    }
+
+    mutating func noteUnguarded(_ number: IncarnationNumber, at now: MonotonicInstant) {
+        (unguarded, unguardedSeenAt) = (number, now)
     }
 
     /// Whether a life before the newest one was unguarded, and nothing has proved it dead.
@@ -193,7 +201,7 @@ struct PeerRecord: BitwiseCopyable {
         largestG = max(largestG, new.grace)
         if new.watchdog > .zero { armed = max(armed, new.incarnation.number) }
         if new.phase.isTombstone { tombstone = new.incarnation }
-        if new.phase == .unguarded { unguarded = new.incarnation.number }
+        if new.phase == .unguarded { noteUnguarded(new.incarnation.number, at: now) }
         // The first read of a row does not show when it was written.
         guard !isFirstRead else { return true }
         if now - freshAt > timing.storageTimeout + timing.roundInterval { freshSince = now }
@@ -243,6 +251,8 @@ extension PeerRecord: StateCodable {
         coder.code(&grantedSequence, .heartbeats, of: slot.owner)
         coder.code(&tombstone)
         coder.code(&unguarded)
+        coder.code(&unguardedSeenAt)
+        coder.code(&hasConfirmedUnguarded)
         coder.code(&confirmed)
         coder.code(&confirmedBy)
         coder.code(&certificate, blank: .blank)

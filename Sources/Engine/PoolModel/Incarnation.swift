@@ -88,6 +88,8 @@ public struct PersistedIncarnation: BitwiseCopyable, Hashable, Sendable {
     public var number: IncarnationNumber
     /// The state of the number.
     public var mark: IncarnationMark
+    /// For each peer, the number under which it is known to be unguarded ([LEAVE-4]).
+    public var unguarded = PerHost<IncarnationNumber>(repeating: .none)
 
     /// Creates the record from its fields.
     public init(boot: BootID, number: IncarnationNumber, mark: IncarnationMark) {

@@ -60,12 +60,30 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case tornSlotNoNews
         /// [LEAVE-2] A host that published unguarded is certified by time.
         case unguardedExpires
+        /// [LEAVE-4] A peer confirms an emergency disable before its own file has it.
+        case unguardedEchoedEarly
+        /// [LEAVE-4] A new run ignores the unguarded peers in its own file.
+        case unguardedFileIgnored
+        /// [LEAVE-4] No view says that a host is unguarded.
+        case unguardedNotInView
+        /// [LEAVE-4] A host disarms as soon as its slot says unguarded.
+        case unguardedSlotSuffices
+        /// [LEAVE-4] A host counts as unguarded although a later run has armed it again.
+        case unguardedForEver
         /// [DEAD-1] A host that runs VMs without an armed watchdog is certified by time (0039).
         case unarmedExpires
         /// [DEAD-3] A new boot id is enough to certify, although a higher number is required (hole H6).
         case newBootByBootID
         /// [DEAD-2] The tombstone of an earlier life certifies the current one.
         case tombstoneOfAnotherLife
+        /// [WRITE-1] The end of every emulator proves that its writes are over.
+        case writesEndWithProcess
+        /// [WRITE-2] A host whose guest has left writes behind never resets.
+        case hungWritesKeepHost
+        /// [WRITE-2] Such a host resets without migrating its other VMs.
+        case hungHostNotEmptied
+        /// [WRITE-3] A tombstone is issued without the proof that the guests' writes are over.
+        case tombstoneWithoutProof
         /// [DEAD-4] Fence agents are asked about a host that is unheard, before a view has removed it.
         case agentBeforeView
         /// [DEAD-4] The agents' proof counts for whichever life the view names when the proof arrives.

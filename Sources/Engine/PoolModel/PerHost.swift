@@ -35,3 +35,10 @@ extension PerHost: Equatable where Element: Equatable {
         return true
     }
 }
+
+extension PerHost: Hashable where Element: Hashable {
+    /// Hashes all 64 rows.
+    public func hash(into hasher: inout Hasher) {
+        for row in 0..<HostIndex.limit { hasher.combine(storage[row]) }
+    }
+}

@@ -79,10 +79,10 @@ extension ViewEntry: StateCodable {
     /// Codes every field.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&number)
-        var bits = standing.rawValue | (isVacant ? 8 : 0)
+        var bits = standing.rawValue | (isVacant ? 8 : 0) | (isUnguarded ? 4 : 0)
         coder.code(&bits)
-        isVacant = bits & 8 != 0
-        if let found = HostStanding(rawValue: bits & ~8) { standing = found } else { coder.refuse() }
+        (isVacant, isUnguarded) = (bits & 8 != 0, bits & 4 != 0)
+        if let found = HostStanding(rawValue: bits & ~12) { standing = found } else { coder.refuse() }
         coder.code(&reason)
         coder.code(&removedIn)
     }
@@ -191,6 +191,7 @@ extension Heartbeat: StateCodable {
         coder.code(&netOK)
         coder.code(&hold)
         coder.code(&isGoing)
+        coder.code(&mayForgetUnguarded)
         coder.code(&acknowledgedSlot, .slots, of: sender)
         coder.code(&certainlyDead)
         for row in 0..<coder.rowCount {

@@ -79,11 +79,12 @@ extension Incarnation: StateCodable {
 }
 
 extension PersistedIncarnation: StateCodable {
-    /// Codes boot, number and mark.
+    /// Codes every field.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&boot)
         coder.code(&number)
         coder.code(&mark)
+        coder.code(&unguarded)
     }
 }
 

@@ -69,6 +69,8 @@ public struct ViewEntry: BitwiseCopyable, Hashable, Sendable {
     public var removedIn: Epoch
     /// No host of the pool has this row ([CONF-1]).
     public var isVacant = false
+    /// That incarnation may run guests without a watchdog, so no time proves it dead ([LEAVE-4]).
+    public var isUnguarded = false
 
     /// Creates the row from its fields.
     public init(number: IncarnationNumber, standing: HostStanding, reason: RemovalReason?, removedIn: Epoch) {

@@ -168,7 +168,7 @@ extension World {
     }
 
     func guestsAreStopped(_ host: SimulatedHost) {
-        let proven = host.provesGuestStop
+        let proven = host.provesGuestStop && provesWritesOver(host)
         if proven {
             killGuests(host)
             host.dangerous = nil

@@ -257,6 +257,8 @@ package struct GuestsCommand: AdminCommand {
     package var beat: ManagerBeat?
     /// The manager has written its record area since it last reported, so the other hosts are told.
     package var hasWritten: Bool?
+    /// Where the guests write; nil from a manager of an earlier version.
+    package var routes: WriteRoutes?
 
     /// Reports whether guests run.
     package init(running: Bool) { self.running = running }

@@ -44,7 +44,14 @@ package struct IncarnationFile: Sendable {
             let number = pairs["number"].flatMap({ UInt32($0) }),
             let mark = pairs["mark"].flatMap({ IncarnationFile.mark($0) })
         else { throw .damaged(path: file.path, why: "boot, number or mark is missing or invalid") }
-        let record = PersistedIncarnation(boot: BootID(boot), number: IncarnationNumber(number), mark: mark)
+        var record = PersistedIncarnation(boot: BootID(boot), number: IncarnationNumber(number), mark: mark)
+        for peer in HostSet(first: HostIndex.limit) {
+            guard let text = pairs["unguarded-\(peer.row)"] else { continue }
+            guard let number = UInt32(text) else {
+                throw .damaged(path: file.path, why: "unguarded-\(peer.row) is not a number")
+            }
+            record.unguarded[peer] = IncarnationNumber(number)
+        }
         guard let host = pairs["host"], let pool = pairs["pool"] else { return (record, nil) }
         return (record, IncarnationBinding(host: host, pool: pool, hardware: pairs["hardware"]))
     }
@@ -56,6 +63,9 @@ package struct IncarnationFile: Sendable {
             (key: "number", value: "\(record.number.rawValue)"),
             (key: "mark", value: IncarnationFile.word(record.mark)),
         ]
+        for peer in record.unguarded.hosts(where: { $0 != .none }) {
+            pairs.append((key: "unguarded-\(peer.row)", value: "\(record.unguarded[peer])"))
+        }
         if let binding {
             pairs += [(key: "host", value: binding.host), (key: "pool", value: binding.pool)]
             if let hardware = binding.hardware { pairs.append((key: "hardware", value: hardware)) }

@@ -18,6 +18,7 @@ package struct ProcessIdentity: Hashable, Sendable {
         package let letter: Character
         /// The parent's PID; 0 if it has none in this PID namespace.
         package let parent: Int32
+        let threadCount: Int
     }
 
     /// The state of `pid`; nil if there is no such process.
@@ -30,7 +31,12 @@ package struct ProcessIdentity: Hashable, Sendable {
         guard fields.count > 19, let letter = fields[0].first, let ticks = UInt64(fields[19]) else {
             return nil
         }
-        return State(startTicks: ticks, letter: letter, parent: Int32(fields[1]) ?? 0)
+        return State(
+            startTicks: ticks,
+            letter: letter,
+            parent: Int32(fields[1]) ?? 0,
+            threadCount: Int(fields[17]) ?? 1
+        )
     }
 
     /// How long ago `pid` was made, to 10 ms; nil if there is no such process.
@@ -49,16 +55,31 @@ package struct ProcessIdentity: Hashable, Sendable {
             guard let pid = Int32(entry), SmallFile.firstLine(of: "/proc/\(pid)/comm") == name,
                 let state = state(of: pid)
             else { return nil }
-            // The main thread shows as a zombie while other threads are still ending.
-            let isOver = state.letter == "Z" && (try? Folder.names(in: "/proc/\(pid)/task"))?.count == 1
-            return isOver ? nil : ProcessIdentity(pid: pid, startTicks: state.startTicks)
+            let process = ProcessIdentity(pid: pid, startTicks: state.startTicks)
+            return process.isRunning ? process : nil
         }
     }
 
-    /// Whether this same process still exists and is not a zombie.
+    /// Whether any thread of this same process is left.
     package var isRunning: Bool {
         guard let state = ProcessIdentity.state(of: pid), state.startTicks == startTicks else { return false }
-        return state.letter != "Z" && state.letter != "X"
+        guard state.letter == "Z" || state.letter == "X" else { return true }
+        // The main thread shows as a zombie while another one still waits for a write.
+        return state.threadCount > 1
+    }
+
+    /// Whether it was killed or has exited, but a thread of it is still in the kernel.
+    package var isDying: Bool {
+        guard let state = ProcessIdentity.state(of: pid), state.startTicks == startTicks else { return false }
+        if state.letter == "Z" { return state.threadCount > 1 }
+        guard state.letter == "D", let bytes = try? SmallFile.read("/proc/\(pid)/status") else {
+            return false
+        }
+        let line = String(decoding: bytes, as: UTF8.self).split(separator: "\n").first {
+            $0.hasPrefix("ShdPnd:")
+        }
+        // Bit 8 of the pending signals is SIGKILL.
+        return (line.flatMap { UInt64($0.suffix(16), radix: 16) } ?? 0) & 0x100 != 0
     }
 
     /// Whether `word` is an entry of the given /proc file, such as the arguments or the environment.

@@ -60,9 +60,24 @@ struct SupervisionTests {
     mutating func unsentWritesPutOffTheFenceIfTheEndCanBeReported(hasStatefile: Bool) {
         (seen.lostDisk, seen.hasRefuge, seen.hasStatefile) = ("tcp:a:1", true, hasStatefile)
         #expect(steps(0, 60) == "-k")
-        (seen.guest.state, seen.guest.hasUnsentWrites) = (.stopping, true)
+        (seen.guest.state, seen.guest.lateWrites) = (.stopping, .socket)
         #expect(steps(100) == "-")
-        #expect([101, 131].map { supervisor.overdue(now: time($0)).isEmpty } == [hasStatefile, false])
+        #expect([101, 241].map { supervisor.overdue(now: time($0)).isEmpty } == [hasStatefile, false])
+    }
+
+    @Test mutating func lateWritesResetAHostOnlyIfTheVMCouldThenRun() {
+        (seen.guest.state, seen.guest.lateWrites, seen.lostDisk) = (.stopping, .thread, "/disk")
+        #expect(steps(0, 100) == "--" && supervisor.overdue(now: time(100)).isEmpty)
+        seen.hasRefuge = true
+        #expect(steps(100) == "-")
+        #expect([130, 131].map { supervisor.overdue(now: time($0)).count } == [0, 1])
+    }
+
+    @Test mutating func migrationsPutOffTheResetForABoundedTime() {
+        let steps = [(0.0, true), (119, true), (120, true), (121, false), (122, true)].map {
+            supervisor.resetStep(isUnproved: $1, canMigrate: true, now: time($0))
+        }
+        #expect(steps == [.migrate, .migrate, .reset, nil, .migrate])
     }
 
     @Test mutating func anAgentIsMissedOnlyAfterItsFirstAnswerAndWithinTheBudget() {

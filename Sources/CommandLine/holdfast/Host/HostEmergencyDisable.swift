@@ -8,8 +8,8 @@ struct HostEmergencyDisable: DaemonOrder {
         abstract: "Disarm only this host, without the statefile. Its guests keep running unguarded.",
         discussion: """
             This is the last resort when the statefile is permanently lost and guests must not be reset. The \
-            host announces that it is unguarded. It disarms once the announcement is on the statefile or every \
-            other host has heard it. After that, the pool restarts its VMs only when it sees the host reboot \
+            host announces that it is unguarded. It disarms once the statefile or the disk of every \
+            other host records that. After that, the pool restarts its VMs only when it sees the host reboot \
             or you run 'holdfast host confirm-dead'. A host that cannot deliver the announcement stays armed, \
             because the others would restart its VMs. Its lease then expires as usual. If the statefile works, \
             use 'holdfast pool ha-disable' to turn high availability off for the pool.

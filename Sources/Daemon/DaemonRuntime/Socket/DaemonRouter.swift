@@ -90,6 +90,7 @@ enum DaemonRouter {
         router.on(GuestsCommand.self) { command, _ throws(AdminFailure) in
             let mayRun = shared.withGuests { guests in
                 guests.managerReported(running: command.running)
+                guests.routes = command.routes
                 return guests.mayRun
             }
             if let beat = command.beat { shared.parts?.beat.publish(beat) }
@@ -253,7 +254,7 @@ enum DaemonRouter {
                 peer: peer,
                 message:
                     "this host announces that it is unguarded. It disarms once that is on the statefile or"
-                    + " every other host has heard it. Until then it still resets if its lease expires"
+                    + " every other host has recorded it. Until then it still resets if its lease expires"
             )
         }
     }

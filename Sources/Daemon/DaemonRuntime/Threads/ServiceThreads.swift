@@ -130,10 +130,14 @@ enum ServiceThreads {
         let wasPopulated = (try? cgroup.isPopulated()) == true || shared.endSigns.hadGuestsInCgroup
         let proof = cgroup.stopAll(deadline: deadline)
         let (guests, now) = (shared.guests, BootClock().now())
-        let isProven = guests.isProvenStopped(by: proof, wasPopulated: wasPopulated, at: now)
+        let isStopped = guests.isProvenStopped(by: proof, wasPopulated: wasPopulated, at: now)
+        let risk = isStopped ? lateWriteRisk(guests, shared, deadline: deadline) : nil
+        let isProven = isStopped && risk == nil
         let extra =
             if guests.mayStillStart(at: now) {
                 "; a permitted start may still be in flight, so nothing is certified"
+            } else if let risk {
+                "; but their last writes may still arrive (\(risk)), so nothing is certified [WRITE-3]"
             } else if proof.isProven, !isProven {
                 "; but guests are reported to run, and none was in \(cgroup.path), so nothing is certified"
             } else {
@@ -146,6 +150,19 @@ enum ServiceThreads {
             ["REASON": isProven ? "proven" : "not-proven"]
         )
         return isProven
+    }
+
+    /// Why the stopped guests may have left writes behind; nil if that is ruled out.
+    private static func lateWriteRisk(
+        _ guests: GuestLedger,
+        _ shared: DaemonSharedState,
+        deadline: MonotonicInstant
+    ) -> String? {
+        guard let routes = guests.routes else {
+            let isOpen = guests.mayRun && shared.settings.manager.driver == .libvirt
+            return isOpen ? "the manager has not named their disks" : nil
+        }
+        return WriteProof(routes).risk(waitingUntil: deadline)?.description
     }
 
     /// Probes the ping targets and notifies the engine when *all answer* changes.

@@ -29,8 +29,8 @@ struct DomainRecord: Hashable, Sendable {
     var process: ProcessIdentity?
     /// When its migration began; nil if there was none or it failed.
     var sentAt: MonotonicInstant?
-    /// Its emulator may have written to a disk through a socket of its own.
-    var hasNetworkDisk = false
+    /// Where its emulator may have written.
+    var routes = WriteRoutes()
     /// It was started early, and libvirt has not yet shown its links up.
     var hasLinksDown = false
 
@@ -61,6 +61,7 @@ extension DomainRecord {
             process: nil,
             hasLinksDown: order.hasLinksDown
         )
+        if let domain = try? DomainXML(order.definition) { routes.follow(domain, volumes: [:]) }
     }
 }
 
@@ -97,7 +98,10 @@ struct DomainFiles {
             pairs += [("pid", "\(process.pid)"), ("start-ticks", "\(process.startTicks)")]
         }
         if let sentAt = record.sentAt { pairs.append(("sent-ns", "\(sentAt.nanoseconds)")) }
-        if record.hasNetworkDisk { pairs.append(("network-disk", "yes")) }
+        if record.routes.usesSockets { pairs.append(("network-disk", "yes")) }
+        if record.routes.usesIOUring { pairs.append(("io-uring", "yes")) }
+        let paths = record.routes.paths.filter { $0.utf8.allSatisfy { $0 >= 0x20 } }
+        pairs += paths.sorted().enumerated().map { ("disk-\($0)", $1) }
         pairs += record.firmware.enumerated().map { ("firmware-\($0)", $1) }
         if record.hasLinksDown { pairs.append(("links-down", "yes")) }
         do throws(OwnFileError) {
@@ -122,6 +126,9 @@ struct DomainFiles {
         {
             process = ProcessIdentity(pid: pid, startTicks: ticks)
         }
+        var routes = WriteRoutes()
+        (routes.usesSockets, routes.usesIOUring) = (pairs["network-disk"] != nil, pairs["io-uring"] != nil)
+        routes.paths = Set(pairs.filter { $0.key.hasPrefix("disk-") }.values)
         return DomainRecord(
             name: name,
             uuid: uuid,
@@ -133,7 +140,7 @@ struct DomainFiles {
             phase: phase,
             process: process,
             sentAt: pairs["sent-ns"].flatMap { Int64($0) }.map { MonotonicInstant(nanoseconds: $0) },
-            hasNetworkDisk: pairs["network-disk"] != nil,
+            routes: routes,
             hasLinksDown: pairs["links-down"] != nil,
             firmware: pairs.filter { $0.key.hasPrefix("firmware-") }.sorted { $0.key < $1.key }.map(\.value)
         )

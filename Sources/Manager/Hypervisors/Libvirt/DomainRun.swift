@@ -72,7 +72,14 @@ final class DomainRun {
 
     /// Since when nothing of it is left, and libvirt has not said how it ended.
     var goneSince: MonotonicInstant?
-    var unsent = UnsentWrites()
+    /// Begins when its last thread is gone.
+    var proof: WriteProof?
+    /// It has ended, and since then its writes are not proved to be over.
+    var lateWrites: (risk: LateWriteRisk, since: MonotonicInstant)?
+    /// That has lasted long enough to be reported.
+    var showsLateWrites = false
+    /// When its emulator was last checked for threads that outlive it.
+    var lookedAt = MonotonicInstant.distantPast
     var early = EarlyStartState()
     var isPaused = false
     var pause: Guest.Pause?
@@ -109,7 +116,7 @@ final class DomainRun {
     var isDescribed = false
 
     var state: Guest.State {
-        if wasStopped || unsent.mayArrive { return .stopping }
+        if wasStopped || showsLateWrites { return .stopping }
         return switch step {
         case .creating, .parked, .released, .failing: .starting
         case .running: isPaused ? .paused : .running
@@ -139,7 +146,7 @@ final class DomainRun {
         (guest.address, guest.migrationBlocker) = (address, migrationBlocker)
         guest.uuid = record.uuid.isEmpty ? nil : record.uuid
         if step == .running, !isStranded { (guest.pause, guest.hadDiskErrors) = (pause, hadDiskErrors) }
-        guest.hasUnsentWrites = unsent.mayArrive
+        (guest.lateWrites, guest.routes) = (showsLateWrites ? lateWrites?.risk : nil, record.routes)
         (guest.hasLinksDown, guest.diskFences) = (record.hasLinksDown, early.fences)
         guest.linkError = early.linkError
         return guest

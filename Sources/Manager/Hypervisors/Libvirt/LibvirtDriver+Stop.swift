@@ -87,9 +87,10 @@ extension LibvirtDriver {
         (run.record.name, run.hadDiskErrors) = (domain.name, watch.hadDiskErrors(domain.uuid))
         run.record.memoryMiB = max(run.record.memoryMiB, domain.memoryMiB)
         // Somebody has ended it and started it again. A fence must stop the new emulator too.
-        guard run.step == .running, run.record.process?.isRunning != true,
+        guard run.step == .running,
+            run.record.process.map({ !$0.isRunning || run.lateWrites != nil }) != false,
             let process = emulator.process(of: domain.name),
-            process.isRunning
+            process != run.record.process, process.isRunning
         else { return }
         _ = watch.takeEnding(domain.uuid)
         if run.isUnmanaged { run.record.process = process } else { try? enclose(run) }
@@ -126,16 +127,6 @@ extension LibvirtDriver {
             return now - since > LibvirtDriver.wordLimit
         }
         return how != .destroyed || run.wasStopped || run.isUnmanaged
-    }
-
-    /// Whether a write of a domain that is gone can still reach its disk.
-    ///
-    /// A migration completes all writes first.
-    func mayStillWrite(_ run: DomainRun, _ now: MonotonicInstant) -> Bool {
-        guard run.record.hasNetworkDisk, !run.hasMigratedOut, watch.ending(of: run.record.uuid) != .migrated
-        else { return false }
-        run.unsent.look(now: now)
-        return run.unsent.mayArrive
     }
 
     /// The end to report for a domain that is gone; nil if none is reported.

@@ -161,13 +161,13 @@ extension LibvirtDriver: GuestTracker {
                     jobs[FirmwareCarrier.Job(file: file, orderID: name)] = plan.serials[file.path] ?? 0
                 }
             }
+            if let state = live.state { followRoutes(of: run, state, isNew: isNew) }
             guard !run.isUnmanaged else { continue }
             if isNew || !run.isDescribed, let state = live.state {
                 (run.migrationBlocker, run.hindrance, run.isDescribed) = (
                     state.migrationBlocker, live.hindrance, true
                 )
                 let former = run.record
-                run.record.hasNetworkDisk = former.hasNetworkDisk || state.hasNetworkDisk
                 run.record.firmware = state.firmware
                 if run.record != former { try? files.write(run.record) }
             }

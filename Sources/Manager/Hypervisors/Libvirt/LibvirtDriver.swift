@@ -242,7 +242,8 @@ package final class LibvirtDriver: HypervisorDriver {
         for (id, run) in runs {
             follow(run, sight, now)
             guard isGone(run, sight) else {
-                (run.goneSince, run.unsent) = (nil, UnsentWrites())
+                (run.goneSince, run.proof) = (nil, nil)
+                watchDying(run, now)
                 continue
             }
             guard isReportedOrLate(run, now), !mayStillWrite(run, now) else { continue }

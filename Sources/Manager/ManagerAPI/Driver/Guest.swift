@@ -39,8 +39,10 @@ package struct Guest: Hashable, Sendable {
     package var pause: Pause?
     /// It got an error from a disk, so its file systems may refuse writes.
     package var hadDiskErrors = false
-    /// Its process has ended, but the kernel still tries to send its last writes to a network disk.
-    package var hasUnsentWrites = false
+    /// It has ended, but this keeps its host from proving that its writes are over ([WRITE-1]).
+    package var lateWrites: LateWriteRisk?
+    /// Where it could leave such writes.
+    package var routes = WriteRoutes()
     /// It was started early, and its network links have not been raised yet.
     package var hasLinksDown = false
     /// Why the last try to raise them failed.

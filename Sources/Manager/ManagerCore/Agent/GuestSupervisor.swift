@@ -40,7 +40,16 @@ struct GuestSupervisor {
         var unpausedAt = MonotonicInstant.distantPast
         var error: String?
         var kill: (why: String, at: MonotonicInstant, mark: StartOrderResult.Mark?)?
+        /// Since when its restart waits only for the proof that its writes are over.
+        var unprovedSince: MonotonicInstant?
+        var proofLimit = GuestSupervisor.proofLimit
     }
+
+    enum ResetStep { case migrate, reset }
+
+    /// Where the guests of this host write; nil before the first list.
+    var routes: WriteRoutes?
+    private var emptyingSince: MonotonicInstant?
 
     private(set) var states: [StartOrderID: State] = [:]
 
@@ -50,8 +59,12 @@ struct GuestSupervisor {
     private static let unpauseInterval = TimeSpan.seconds(2)
     /// How long a guest that started early may wait for links that are due, before it is restarted.
     private static let linksLimit = TimeSpan.seconds(20)
-    /// How long a guest that was killed for its lost disk may take to be proved gone.
+    /// How long a guest that was killed, or has ended, may take to be proved gone.
     static let proofLimit = TimeSpan.seconds(30)
+    /// The same for writes in a closed socket, which the kernel gives up by itself.
+    private static let socketLimit = TimeSpan.seconds(180)
+    /// How long the other VMs may migrate after that.
+    static let emptyingLimit = TimeSpan.seconds(120)
 
     func awaitsReadiness(_ vm: VMEntry, _ order: StartOrder) -> Bool {
         states[order.orderID]?.awaitsReadiness
@@ -74,8 +87,12 @@ struct GuestSupervisor {
             state.error =
                 "is paused by its hypervisor (a watchdog device, a snapshot or a dump), and left alone"
         }
-        // The kernel gives these writes up by itself, which is no reason to fence the host's other guests.
-        if guest.hasUnsentWrites, seen.hasStatefile { state.kill?.at = now }
+        state.unprovedSince = seen.needsProof ? state.unprovedSince ?? now : nil
+        // The kernel needs time to free the memory of a large guest.
+        state.proofLimit =
+            guest.lateWrites == .socket && seen.hasStatefile
+            ? GuestSupervisor.socketLimit
+            : GuestSupervisor.proofLimit + .milliseconds(guest.memoryMiB / 4096 * 1000)
         if guest.state != .running || guest.pause != nil || seen.lostDisk != nil || seen.isHypervisorDown {
             state.excusedAt = now
         }
@@ -120,19 +137,34 @@ struct GuestSupervisor {
         return .unpause
     }
 
-    /// The orders whose guests were killed for a lost disk, and that should have ended by now.
+    /// The orders whose guests should have been proved gone by now.
     func overdue(now: MonotonicInstant) -> [StartOrderID] {
-        states.filter { $0.value.linksDueSince == nil }.filter {
-            $0.value.kill.map { $0.mark == nil && now - $0.at > GuestSupervisor.proofLimit } == true
+        states.filter { $0.value.linksDueSince == nil }.filter { _, state in
+            let killedAt = state.kill.flatMap { $0.mark == nil ? $0.at : nil }
+            return (killedAt ?? state.unprovedSince).map { now - $0 > state.proofLimit } == true
         }.map(\.key)
+    }
+
+    /// What a host does about an overdue guest; a late proof calls the reset off.
+    mutating func resetStep(isUnproved: Bool, canMigrate: Bool, now: MonotonicInstant) -> ResetStep? {
+        emptyingSince = isUnproved ? emptyingSince ?? now : nil
+        return emptyingSince.map {
+            canMigrate && now - $0 < GuestSupervisor.emptyingLimit ? .migrate : .reset
+        }
     }
 
     mutating func keep(_ orderIDs: Set<StartOrderID>) { states = states.filter { orderIDs.contains($0.key) } }
 }
 
 extension GuestSupervisor.Observation {
+    /// Whether a reset of this host would let the VM run again.
+    fileprivate var needsProof: Bool {
+        guest.lateWrites != nil && vm.isWantedOn && vm.spec.priority != .unprotected
+            && (lostDisk == nil || hasRefuge)
+    }
+
     fileprivate var error: String? {
-        if guest.hasUnsentWrites { return GuestSupervisor.unsentWrites }
+        if let risk = guest.lateWrites { return "\(GuestSupervisor.unsentWrites): \(risk)" }
         if let ban = guest.writeBan { return "cannot write until it is restarted, because \(ban)" }
         let acts = vm.spec.priority != .unprotected
         switch guest.pause {

@@ -112,6 +112,7 @@ struct RecordTransaction {
         }
         guard !input.silent.contains(host) else { return "its manager is silent" }
         guard report.hypervisor?.isDown != true else { return "its hypervisor does not answer" }
+        guard !awaitsReset(host) else { return "is about to reset, because a write of a VM hangs there" }
         return report.totalMiB > 0 ? nil : "takes no VMs"
     }
 

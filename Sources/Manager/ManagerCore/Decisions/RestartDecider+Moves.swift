@@ -75,6 +75,8 @@ extension RestartDecider {
         if transaction.isShuttingDown(startOrder.host), !vm.migratesAtShutdown { return false }
         if let request = vm.moveTo { return request.host != startOrder.host }
         return transaction.record.isInMaintenance(startOrder.host)
+            || transaction.awaitsReset(startOrder.host)
+                && transaction.evidence.guest(of: vm)?.mayLeaveBeforeReset == true
     }
 
     /// Its host says that it runs, and nothing else is going on with it.

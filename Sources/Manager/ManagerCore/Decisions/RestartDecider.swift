@@ -209,8 +209,8 @@ package struct RestartDecider: Sendable {
                 ordering.reasons[vm.name].map { "; it cannot leave: \($0)" }
                 ?? ordering.delays[vm.name].map { "; it is to move, and waits: \($0)" } ?? ""
             switch guest.state {
-            case .stopping where guest.error == GuestSupervisor.unsentWrites:
-                return "\(GuestSupervisor.unsentWrites) (from \(host))"
+            case .stopping where guest.error?.hasPrefix(GuestSupervisor.unsentWrites) == true:
+                return "\(guest.error ?? "") (from \(host))"
             case .stopping: return "is being stopped on \(host)"
             case .starting:
                 let reason = transaction.input.reports[startOrder.host]?.waiting[vm.name]

@@ -63,6 +63,10 @@ extension ManagerLoop {
             answer(nil)
             return nil
         }
+        if let risk = driver.guests().first(where: { $0.uuid == start.uuid })?.lateWrites {
+            answer("its former run \(GuestSupervisor.unsentWrites): \(risk); wait, or reboot this host")
+            return nil
+        }
         guard let core, let followed = homes.followed else { return start }
         let vm = followed.vms[start.uuid]
         if let refusal = refusal(ofStart: start.uuid, vm, followed) {

@@ -115,14 +115,6 @@ extension ManagerLoop {
                 && !guest.hasLinksDown
             digest.healthy[index] = isPlain && state?.error == nil && state?.kill == nil ? guest : nil
         }
-        // The report on the statefile proves that a guest is gone. Without it only a fence does.
-        let written = core?.payloads[liveset.own]?.report
-        let isUnproved = supervisor.overdue(now: now).contains { written?.result(of: $0) == nil }
-        guard isUnproved, !liveset.isFencing, liveset.isVouched || liveset.storageLive.contains(liveset.own)
-        else { return }
-        let why = "a VM lost its disk, and its end cannot be proved"
-        settle("guest-storage", "\(why): this host fences itself, so that another can restart the VM")
-        try? daemon.fence(host: settings.host, why: why)
     }
 
     private func observe(_ vm: VMEntry, _ order: StartOrder, _ guest: Guest, _ missing: MissingStorages)

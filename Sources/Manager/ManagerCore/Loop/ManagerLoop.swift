@@ -70,7 +70,7 @@ package final class ManagerLoop {
     /// The areas are being opened on another statefile.
     private var isMoving = false
     var nextLeaving = MonotonicInstant.distantPast
-    private var reportedRunning: Bool?
+    var reportedRunning: Bool?
     private var reportedRunningAt = MonotonicInstant.distantPast
 
     /// How often the daemon is asked.
@@ -141,6 +141,7 @@ package final class ManagerLoop {
         let missing = digest.needs.missing(places: tracker?.volumes ?? [:], probe: host.missingStorages)
         let guests = driver.guests()
         supervise(guests, missing, now)
+        watchWrites(guests, now)
         watchMaster(now)
         let services = operators.services
         let inputs = RestWatch.Inputs(
@@ -346,7 +347,7 @@ package final class ManagerLoop {
         do throws(DaemonFailure) {
             var command = GuestsCommand(running: running)
             if canRead(host.now()) { command.beat = core?.slotBeat }
-            command.hasWritten = hasWritten
+            (command.hasWritten, command.routes) = (hasWritten, supervisor.routes)
             try daemon.report(command)
             (reportedRunning, reportedRunningAt) = (running, host.now())
         } catch {

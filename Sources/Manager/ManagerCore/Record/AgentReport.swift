@@ -129,6 +129,8 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     /// The newest `VMEntry.checkedFrom` after which the host has listed its guests and checked the VMs.
     package var checked = RecordVersion.zero
     package var isDown = false
+    /// The host is going to reset itself, so its healthy VMs migrate now ([WRITE-2]).
+    package var awaitsReset: Bool?
     package var inspection = Inspection()
     package var drifts: [Drift] = []
     /// The changed definitions of the VMs whose home is this host, and that have no order here.

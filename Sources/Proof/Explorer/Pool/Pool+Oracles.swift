@@ -106,8 +106,9 @@ extension Pool {
     /// [JOIN-1]: *held* is in the own file before the watchdog is opened.
     func checkOpening(_ row: Int) {
         let host = state.hosts[row]
-        let held = PersistedIncarnation(boot: BootID(UInt128(host.boot)), number: host.number, mark: .held)
-        if host.file != held {
+        if host.file?.boot != BootID(UInt128(host.boot)) || host.file?.number != host.number
+            || host.file?.mark != .held
+        {
             broken("JOIN-1", "\(host.row) opens its watchdog, and its file does not say that it is held")
         }
     }
@@ -122,10 +123,10 @@ extension Pool {
             case .poolDisabled: adopted.state == .disabled
             case .enablingExpired: adopted.state == .enabling
             case .neverAdopted: host.dangerous != host.number
-            case .unguarded: false
+            case .unguarded: host.row == askedToUnguard
             }
         if !isTrue { broken("SAFE-4", "\(host.row) disarms its watchdog on false ground \(permit.ground)") }
-        state.hosts[row].dangerous = nil
+        if permit.ground != .unguarded { state.hosts[row].dangerous = nil }
     }
 
     // MARK: LIVE-2

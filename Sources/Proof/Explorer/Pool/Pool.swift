@@ -54,6 +54,9 @@ final class Pool {
     /// The vacant rows of the configuration that the first host asks for; nil if it asks for none.
     var wantedVacant: HostSet?
 
+    /// The host that was asked for an emergency disable.
+    var askedToUnguard: HostIndex?
+
     // Buffers
     var orders: [Orders]
     let results: [RoundResult]

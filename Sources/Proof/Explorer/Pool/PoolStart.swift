@@ -23,6 +23,12 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
     case growing
     /// The last host loses its power, and the first asks for the configuration that removes it for good.
     case shrinking
+    /// The last host is asked for an emergency disable.
+    case unguarding
+    /// Every path is lost, and the last host is asked for an emergency disable.
+    case unguardingAllLost = "unguarding-all-lost"
+    /// That host has disarmed and lost its network too, and the paths of the others have just returned.
+    case unguarded
 
     /// Enough steps to exceed every age that a rule compares, so earlier events no longer matter.
     private static func calm(_ pool: Pool) -> Int {
@@ -87,6 +93,21 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
                 pool.state.cutLinks |=
                     ExploredPoolState.link(first, host.row) | ExploredPoolState.link(host.row, first)
             }
+            return true
+        case .unguarding, .unguardingAllLost:
+            guard self == .unguarding || PoolStart.allLost.lead(pool, last) else { return false }
+            pool.askedToUnguard = last
+            pool.step(last.row) { engine, now, orders in
+                _ = engine.requested(.emergencyDisable, now: now, into: &orders)
+            }
+            return true
+        case .unguarded:
+            guard PoolStart.unguardingAllLost.lead(pool, last),
+                pool.run(until: { !$0.hosts[last.row].isOpen })
+            else { return false }
+            for row in 0..<last.row { pool.state.hosts[row].pathIsLost = false }
+            pool.state.hosts[last.row].cableIsOut = true
+            pool.reportLinks(last.row)
             return true
         case .allLost:
             for row in pool.state.hosts.indices { pool.state.hosts[row].pathIsLost = true }

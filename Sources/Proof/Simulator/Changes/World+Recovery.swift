@@ -41,19 +41,16 @@ extension World {
             pool.isStatefileLost = fault == .lose
             for host in hosts + clones { setPath(host, host.cable) }
         case .restoreCold:
-            // Nothing protects a pool whose hosts do not all know better (docs/PROTOCOL.md, [RECOVER-3]).
-            guard let epoch = snapshot?.newest.map(\.newest.decided.epoch).max(), pool.run == nil,
+            // Every host has seen a newer view than the snapshot's (docs/reference/assumptions.md).
+            guard let epoch = snapshot?.newest.map(\.newest.decided.epoch).max(),
                 hosts.allSatisfy({ $0.changes.map { $0.memory.epoch > epoch.rawValue } ?? true })
-            else { return }
+            else {
+                return pool.log.append(
+                    "\(now) no restore: a host could not tell the snapshot from its statefile"
+                )
+            }
             removeClones(of: all)
-            for host in hosts {
-                losePower(host)
-                host.lateRecordWrites = [:]
-            }
-            // A restore takes longer than any write stays under way.
-            for index in operations.indices where operations[index].mayLand {
-                operations[index].isDropped = true
-            }
+            for host in hosts { losePower(host) }
             restoreStatefile()
         case .recover, .recoverHalf: beginRecovery(pool, formats: fault == .recover)
         }

@@ -11,6 +11,10 @@ package enum ManagerFault: String, CaseIterable, Sendable {
     case startHypervisor = "start hypervisor of"
     case failStart = "fail next start on"
     case crashVM = "crash a vm on"
+    /// The write stays in the host's kernel, also after the end of the VM.
+    case hangWrite = "hang a write of a vm on"
+    case crashInWrite = "crash a vm with a hanging write on"
+    case completeWrites = "complete hanging writes on"
     case cycleVMs = "stop and start vms of"
     /// `virsh destroy`, `virsh edit` and `virsh start` for the VMs that the host runs.
     case cycleByHand = "destroy, edit and start vms by hand on"
@@ -33,7 +37,7 @@ package enum ManagerFault: String, CaseIterable, Sendable {
     case repairAgent = "repair fence agent of"
 
     package static let repairs: [ManagerFault] = [
-        .continueManager, .startHypervisor, .endMaintenance, .repairAgent, .removeRules,
+        .continueManager, .startHypervisor, .endMaintenance, .repairAgent, .removeRules, .completeWrites,
     ]
 }
 
@@ -49,6 +53,9 @@ extension World {
         case .stopHypervisor, .startHypervisor: host.hypervisor?.isDown = fault == .stopHypervisor
         case .failStart: host.hypervisor?.failsNextStart = true
         case .crashVM: host.hypervisor?.crashOne()
+        case .hangWrite: hangGuestWrite(on: host)
+        case .crashInWrite: if let name = hangGuestWrite(on: host) { host.hypervisor?.crash(name) }
+        case .completeWrites: completeGuestWrites(on: host)
         case .cycleVMs:
             requests.stopped.formUnion(names)
             requests.requests += names.map { .stop(name: $0, isForced: managerRandom.oneIn(2)) }

@@ -95,6 +95,9 @@ final class SimulatedDaemonSocket: DaemonPort {
         _ = world.request(.moveMaster(host.index), of: host)
     }
     func fence(host name: String, why: String) {
+        if host.hypervisor?.hung.excusesReset == true {
+            return _ = world.request(.fence(host.index), of: host)
+        }
         world.broken("LIVE-2", "the manager of \(name) fences it: \(why)")
     }
 

@@ -31,6 +31,7 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
     /// libvirtd is down: guests run on, but nothing can be started, stopped or migrated.
     var isDown = false
     var failsNextStart = false
+    var hung = HungGuestWrites()
     /// When the storage last dropped this host's locks, in nanoseconds of the world.
     private(set) var locksLostAt: Int64?
 
@@ -89,11 +90,11 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
         }
     }
 
-    func guests() -> [Guest] { running.map(\.guest) }
+    func guests() -> [Guest] { running.map(\.guest) + hung.guests }
 
     func ended() -> [GuestEnd] {
         defer { ends = [] }
-        return ends
+        return ends + hung.takeProved()
     }
 
     func failedMigrations() -> [FailedMigration] {
@@ -176,6 +177,8 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
         }
     }
 
+    func crash(_ name: String) { if let index = index(of: name) { end(index, .crashed) } }
+
     func crashOne() {
         if !running.isEmpty { end(world.managerRandom.below(running.count), .crashed) }
     }
@@ -245,7 +248,8 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
         let domain = running.remove(at: index)
         if cause == .crashed { world.leaveWatcher(of: domain) }
         let (guest, ran) = (domain.guest, TimeSpan(nanoseconds: world.time - domain.createdAt))
-        ends.append(GuestEnd(name: guest.name, orderID: guest.orderID, cause: cause, ran: ran, text: "ended"))
+        let end = GuestEnd(name: guest.name, orderID: guest.orderID, cause: cause, ran: ran, text: "ended")
+        if !hung.holds(end, of: domain, host.settings.mutation) { ends.append(end) }
         host.guests &= ~(1 << UInt64(domain.vm))
         // A disarmed host starts no guest, so it is harmless once its last one has ended.
         if host.guests == 0, !host.watchdog.isArmed { host.dangerous = nil }

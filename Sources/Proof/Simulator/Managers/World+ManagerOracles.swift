@@ -21,6 +21,7 @@ extension World {
     func guestRuns(_ domain: SimulatedHypervisor.Domain, on host: SimulatedHost) {
         let (bit, what) = (UInt64(1) << UInt64(domain.vm), "\(domain.guest.name) starts on \(host.index)")
         checkCopies(of: domain, on: host)
+        checkHungWrites(before: domain, on: host)
         if domain.version < lastVersions[domain.vm] ?? 0 {
             broken("OUTDATED", "\(what) from an older definition than the one that it last ran with")
         }

@@ -33,6 +33,12 @@
                 .gapIgnored, .repeatsIgnored, .slotChangeNoNews, .tornSlotNoNews:
                 "DEAD-1"
             case .unguardedExpires: "LEAVE-2"
+            case .unguardedEchoedEarly, .unguardedFileIgnored, .unguardedNotInView, .unguardedSlotSuffices,
+                .unguardedForEver:
+                "LEAVE-4"
+            case .writesEndWithProcess: "WRITE-1"
+            case .hungWritesKeepHost, .hungHostNotEmptied: "WRITE-2"
+            case .tombstoneWithoutProof: "WRITE-3"
             case .unarmedExpires: "DEAD-1"
             case .newBootByBootID: "DEAD-3"
             case .tombstoneOfAnotherLife: "DEAD-2"

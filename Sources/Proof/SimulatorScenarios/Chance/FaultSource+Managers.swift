@@ -32,6 +32,17 @@ extension FaultSource {
         }
     }
 
+    mutating func hungWrite(_ host: HostSet) {
+        let kind = chance.below(4)
+        act(.manager(kind < 2 ? .crashInWrite : .hangWrite, host))
+        if kind == 2 { act(.manager(.cycleVMs, host)) }
+        if kind == 3 { act(.ask(host, .shutDown)) }
+        let back = span(.seconds(5), .seconds(90))
+        if kind == 3 { surely(.each(.reboot, host), after: back) }
+        disturb(host, within: back)
+        act(.manager(.completeWrites, host), after: back)
+    }
+
     mutating func migration(_ host: HostSet) {
         act(.manager(.migrateVMs, host))
         disturb(anyHost(), within: .seconds(6))

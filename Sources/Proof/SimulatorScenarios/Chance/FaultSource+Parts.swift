@@ -192,6 +192,25 @@ extension FaultSource {
         }
     }
 
+    /// A host is disarmed in an emergency, and stays so until the repair; often its peers lose sight of it.
+    mutating func unguard(_ host: HostSet) {
+        // One draw decides everything, so that this fault can change without changing the others of a seed.
+        var own = SeededRandom(seed: UInt64(length().nanoseconds))
+        let step = TimeSpan.milliseconds(own.span(.zero, timing.grace).inMilliseconds)
+        let others = HostSet(first: hosts).subtracting(host)
+        let kind = own.below(4)
+        if kind < 2 { fault(.cutStorage, kind == 0 ? host : HostNames.all) }
+        act(.ask(host, .emergencyDisable))
+        guard kind < 3, !others.isEmpty else { return }
+        fault(.cutStorage, host, after: step)
+        fault(.cutNetwork, host, after: step)
+        if kind == 1 { fault(.plugStorage, others, after: step) }
+        if kind == 2 { act(.spoilSlots(host, .torn), after: step) }
+        fault(own.oneIn(2) ? .crashDaemon : .reboot, others, after: step * (1 + own.below(2)))
+        fault(.plugStorage, host, after: step + timing.certainlyDead * 4)
+        fault(.plugNetwork, host, after: step + timing.certainlyDead * 4)
+    }
+
     /// The operator sees that all others are without power, and will be for a while.
     mutating func forceForming(_ host: HostSet) {
         fault(.powerOff, HostNames.all)

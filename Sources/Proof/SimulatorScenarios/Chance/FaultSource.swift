@@ -120,9 +120,7 @@ struct FaultSource {
             if settings.hosts.provesGuestStop { surely(.each(.proveGuestStops, host), after: length()) }
         case .keys: keys(host)
         case .configuration: configuration(of: chance.oneIn(3) ? HostNames.all : host)
-        case .unguarded:
-            act(.ask(host, .emergencyDisable))
-            fault(.reboot, host, after: length() * 2)
+        case .unguarded: unguard(host)
         case .disable:
             act(.ask(host, .disable))
             act(.enableDisabled, after: length() * 2)
@@ -133,6 +131,7 @@ struct FaultSource {
         case .migration: migration(host)
         case .maintenance: manager(host, .beginMaintenance, then: .endMaintenance)
         case .rules: rules(host)
+        case .hungWrite: hungWrite(host)
         case .recordArea: act(.manager(.spoilRecord, host))
         case .fenceAgent where chance.oneIn(4):
             act(.manager(.miswireAgent, host))

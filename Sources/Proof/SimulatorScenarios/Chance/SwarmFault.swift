@@ -94,6 +94,8 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case recovery
     /// Racks, placement rules and a promise; then hosts fail.
     case rules
+    /// A write of a VM hangs in its host's kernel, and often the VM or the host ends meanwhile.
+    case hungWrite
 
     package static let ofManagers: [SwarmFault] = [
         .manager, .hypervisor, .vm, .migration, .maintenance, .recordArea,
@@ -103,6 +105,6 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     ///
     /// A run that leaves them all out draws what it always drew, so the seeds that catch mutants stay valid.
     package static let ofMixedWorlds: [SwarmFault] = [
-        .wholeArray, .fenceAgent, .nfsLocks, .change, .portal, .rehearsal, .recovery, .rules,
+        .wholeArray, .fenceAgent, .nfsLocks, .change, .portal, .rehearsal, .recovery, .rules, .hungWrite,
     ]
 }

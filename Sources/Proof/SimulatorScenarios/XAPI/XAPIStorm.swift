@@ -75,8 +75,7 @@ package struct XAPIStorm {
         case 10: pool.restartToolstack(host)
         case 11: pool.hangToolstack(host, for: span * 4)
         case 12, 13: pool.handOver(host)
-        // Only its slot says that a host is disarmed; docs/decisions/0091 lists its loss as not covered.
-        case 14: if world.slotOnDisk(of: host).phase != .unguarded { world.spoilSlot(of: host) }
+        case 14: world.spoilSlot(of: host)
         case 15: world.breakSysrq(host)
         case 16: world.powerOff(HostSet(HostIndex(host)), stallingStorageFor: span * 2, spread: span / 4)
         default: world.healEverything()

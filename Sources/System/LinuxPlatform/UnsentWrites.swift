@@ -1,4 +1,3 @@
-import LinuxPlatform
 import PoolModel
 
 /// Waits until the kernel has sent or dropped what a dead emulator left in its TCP sockets.
@@ -40,7 +39,8 @@ struct UnsentWrites {
     /// Nil if it cannot be read.
     static func table() -> String? {
         var text = ""
-        for path in ["/proc/net/tcp", "/proc/net/tcp6"] where !DiskImages.isMissing(path) {
+        for path in ["/proc/net/tcp", "/proc/net/tcp6"] where path.hasSuffix("tcp") || SmallFile.exists(path)
+        {
             guard
                 let bytes = (try? SmallFile.read(path, limit: 1 << 20))
                     ?? (try? SmallFile.read(path, limit: 64 << 20))

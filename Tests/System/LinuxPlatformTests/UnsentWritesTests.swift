@@ -1,7 +1,7 @@
 import PoolModel
 import Testing
 
-@testable import Hypervisors
+@testable import LinuxPlatform
 
 @Suite("Writes that a dead emulator left in its sockets")
 struct UnsentWritesTests {
@@ -16,6 +16,20 @@ struct UnsentWritesTests {
             writes.look(now: now) { table }
             return writes.mayArrive
         }
+    }
+
+    @Test func eachRouteNeedsItsEvidence() {
+        var (routes, evidence) = (WriteRoutes(), WriteEvidence())
+        (routes.paths, routes.usesSockets) = (["/disk"], true)
+        #expect(evidence.risk(on: routes) == .thread)
+        evidence.areThreadsGone = true
+        #expect(evidence.risk(on: routes) == .storage)
+        (evidence.haveDisksAnswered, evidence.hadDiskTrouble) = (true, true)
+        #expect(evidence.risk(on: routes) == .socket)
+        evidence.areSocketsEmpty = true
+        #expect(evidence.risk(on: routes) == nil)
+        routes.usesIOUring = true
+        #expect(evidence.risk(on: routes) == .ioUring)
     }
 
     @Test func openAndEmptySocketsDoNotCount() {

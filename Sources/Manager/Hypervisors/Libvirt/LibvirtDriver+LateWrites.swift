@@ -1,0 +1,59 @@
+import LinuxPlatform
+import ManagerAPI
+import PoolModel
+
+/// A domain stays listed until its writes are over ([WRITE-1]).
+extension LibvirtDriver {
+    /// Whether a write of a domain that is gone can still reach its disk.
+    func mayStillWrite(_ run: DomainRun, _ now: MonotonicInstant) -> Bool {
+        // A migration completes all writes first, and a guest that never ran here has issued none.
+        let how = watch.ending(of: run.record.uuid)
+        if run.hasMigratedOut || how == .migrated || run.isNeverResumed || run.step == .incoming {
+            return false
+        }
+        if run.proof == nil {
+            var routes = run.record.routes
+            // An emulator that exits by itself waits for its requests.
+            if how == .shutDown || how == .saved { routes.usesIOUring = false }
+            run.proof = WriteProof(routes)
+        }
+        note(run.proof?.risk(waitingUntil: now + .milliseconds(100)), of: run, now)
+        return run.lateWrites != nil
+    }
+
+    /// Notices an emulator that has ended but for a thread, whether or not libvirt still lists it.
+    func watchDying(_ run: DomainRun, _ now: MonotonicInstant) {
+        guard run.lateWrites != nil || now - run.lookedAt >= .seconds(2) else { return }
+        run.lookedAt = now
+        note(run.record.process?.isDying == true ? .thread : nil, of: run, now)
+    }
+
+    private func note(_ risk: LateWriteRisk?, of run: DomainRun, _ now: MonotonicInstant) {
+        let since = run.lateWrites?.since ?? now
+        run.lateWrites = risk.map { ($0, since) }
+        // Every end passes through these states for a moment.
+        run.showsLateWrites = risk != nil && now - since >= .seconds(1)
+    }
+
+    /// Records where a running domain writes.
+    func followRoutes(of run: DomainRun, _ domain: DomainXML, isNew: Bool) {
+        // The path of a volume becomes known later than the definition.
+        guard isNew || run.record.routes.usesSockets || run.record.routes.paths.isEmpty else { return }
+        let former = run.record.routes
+        run.record.routes.follow(domain, volumes: volumes)
+        if run.record.routes != former, !run.isUnmanaged { try? files.write(run.record) }
+    }
+}
+
+extension WriteRoutes {
+    /// Takes the present disks of a domain; the emulator completes its writes to a disk that it gives up.
+    mutating func follow(_ domain: DomainXML, volumes: [String: VolumePlace]) {
+        let disks = domain.disks.filter(\.isWritable)
+        let places = disks.compactMap { disk in
+            disk.path ?? disk.volume.flatMap { volumes["\(VolumePlace.prefix)\($0.pool)/\($0.name)"]?.target }
+        }
+        paths = Set(places.filter { $0.hasPrefix("/") })
+        usesSockets = usesSockets || domain.hasNetworkDisk
+        usesIOUring = disks.contains { $0.tree["driver"]?.attributes["io"] == "io_uring" }
+    }
+}
