@@ -29,7 +29,6 @@ step 4 "swarm of all features, seeds 1 to 50" "${swarm[@]}" --managers --seeds 1
 step 2 "swarm with the statefile in RADOS" "${swarm[@]}" --managers --seeds 1000001..1000012
 step 4 "swarm of clones and lost files" "${swarm[@]}" --managers --seeds 1..200 --profile fast \
     --faults clone lostTraces ownFile array storage network disable unguarded power
-step 4 "swarm with early starts" "${swarm[@]}" --early-start --seeds 1..40
 # The manager's mutants are caught by these runs, so they have to hold without a mutant.
 step 4 "swarm of managers' faults" "${swarm[@]}" --managers --seeds 1..100 --hosts 3..3 --profile fast \
     --faults manager hypervisor vm migration maintenance recordArea freeze storage network clone

@@ -59,7 +59,6 @@ def test_checks(pool):
     pool.told("fence-agent-failed", "(level 1 of lab2) does not work")
     pool.write_secret("wrong", SECRET)
     pool.told("fence-agent-back", "(level 1 of lab2) works again")
-    print("  " + pool.holdfast("timing", "--vms", on="lab1").stdout.strip().replace("\n", "\n  "))
     found = run("grep", "-rl", SECRET, *(pool.root / host / "log" for host in pool.hosts), check=False).stdout
     if found or SECRET in result.stdout:
         raise Broken(f"a log or the answer holds the secret: {found}")

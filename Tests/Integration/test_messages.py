@@ -13,7 +13,7 @@ from lab.schemas import Schemas
 # Each command in a form that leaves the state as it is: a question, a dry run, a request without effect, or one
 # that lacks its confirmation.
 LINES = """
-status; status --verbose; why lab1; why web; events --last 3; metrics; reference; timing; timing --vms
+status; status --verbose; why lab1; why web; events --last 3; metrics; reference; timing
 vm list; vm ledger; vm protect web; vm release web; vm test-failover web; vm set web order=0 --wait 2; vm start web --wait 2; vm stop none
 vm migrate none; vm register web --memory 64MiB -- /bin/true; vm edit web --print; vm rename none other
 vm remove web; rule list; rule add apart none other --apart; rule remove none
@@ -26,7 +26,7 @@ pool tokens list; pool tokens new --uses 0; pool tokens revoke none; pool remove
 pool network add spare lab1=10.1.0.1; pool network drop none; pool network address lab1 10.77.0.1
 pool export -; pool import /none; pool set-master none; pool force-form --by test
 pool recover --statefile /none --dry-run CONFIG; statefile move /none/statefile --dry-run CONFIG
-statefile dump CONFIG; statefile check --rounds 1 CONFIG; watchdog info CONFIG; storage check-fencing /
+statefile dump CONFIG; statefile check --rounds 1 CONFIG; watchdog info CONFIG
 drill lab1 --fault daemon --dry-run; support-bundle --flight; xapi status; xapi plan
 """.strip().replace("\n", "; ").split("; ")
 # These would act on the machine that runs the tests.

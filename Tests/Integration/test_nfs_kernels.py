@@ -16,12 +16,6 @@ pytestmark = [pytest.mark.kernel, pytest.mark.slow, pytest.mark.pool(kind=Bench)
 OLD, NEW = "write -P 0x11 0 4096", "write -P 0x22 0 4096"
 
 
-def check_fencing(host, target, phrase, status=3):
-    output = host.shell(f"{host.holdfast} storage check-fencing {target}", check=False)
-    expect(host.status == status and phrase in output, f"check-fencing {target} says '{phrase}': {output}")
-    return output
-
-
 def writes(host):
     """Whether the guest's write and its flush succeed."""
     return "wrote 4096" in host.order(OLD.replace("write", "write -f"))
@@ -80,33 +74,10 @@ def nfs4(old, new, label, server):
         def fence():
             expect(not new.open("/mnt/disk", "none"), "the disk is locked")
             new.close()
-            expect("has no client" in new.shell(f"{take_over} '{client}x'", check=False), "a wrong name is no proof")
             new.shell(f"{take_over} '{client}'")
         shut_out(old, new, "/mnt/disk", cache, fence)
         print(f"  {label}, NFSv{version}, cache={cache}: after the take-over of '{client}', the thawed guest cannot write")
     old.shell("qemu-img create -f qcow2 /mnt/own 1M")
-    expect(old.open("/mnt/own", "none") and writes(old), "another guest starts")
-    expect(f"'{client}'" in old.shell(f"{old.probe} fence /mnt/own $guest"), "its host reports how to shut it out")
-    expect("holds no lock" in old.shell(f"{old.probe} fence /mnt/disk $guest", check=False), "but not for a file without a lock")
-    print("  " + check_fencing(old, "/mnt/own", "whose lease is", 0).replace("\n", "\n  "))
-    if not writes(old) or new.open("/mnt/own", "none"):
-        raise Broken("check-fencing has taken the lock of a running guest")
-    old.close()
-    new.close()
-
-
-def nfs_refusals(host):
-    host.shell("hostname renamed")
-    check_fencing(host, "/mnt", "has no client 'Linux NFSv4.1 renamed'")
-    host.shell(f"hostname {host.name}; echo Y >/sys/module/nfs/parameters/recover_lost_locks")
-    check_fencing(host, "/mnt", "recover_lost_locks")
-    host.shell("echo N >/sys/module/nfs/parameters/recover_lost_locks; umount /mnt")
-    host.shell("echo unique >/sys/fs/nfs/net/nfs_client/identifier")
-    host.mount(SERVER, "/disks", "vers=4.2")
-    check_fencing(host, "/mnt", f"knows this host as 'Linux NFSv4.2 unique/{host.name}'", 0)
-    host.mount(SERVER, "/disks", "vers=4.0")
-    check_fencing(host, "/mnt", "NFSv4.0")
-    check_fencing(host, "/tmp", "not on NFS")
 
 
 def nfs3(old, new, folder):
@@ -114,7 +85,6 @@ def nfs3(old, new, folder):
         host.shell("""mkdir -p /var/lib/nfs/sm /var/lib/nfs/sm.bak /run/rpcbind; echo _rpc:x:1:1::/: >/etc/passwd;
             rpcbind && rpc.statd --no-notify""")
         host.mount(ADDRESS, folder, "vers=3,proto=tcp,mountproto=tcp")
-    check_fencing(old, "/mnt", "NFSv3")
     name, address = old.shell(f"{old.probe} names").split()
     expect(old.open("/mnt/disk", "none") and new.open("/mnt/own", "none"), "both guests start")
 
@@ -136,11 +106,10 @@ def nfs3(old, new, folder):
 
 
 def test_kernel_nfs(pool):
-    """Linux's NFS client against Linux's nfsd and nfs-ganesha: client names, take-over, restart notice, check-fencing."""
+    """Linux's NFS client against Linux's nfsd and nfs-ganesha: client names, take-over, restart notice."""
     server, old, new = Server(pool), Client(pool, "old", 101), Client(pool, "new", 102)
     folder = start_ganesha(pool)
     server.serve_nfs()
     nfs4(old, new, "Linux's nfsd", SERVER)
     nfs4(old, new, "nfs-ganesha", ADDRESS)
-    nfs_refusals(old)
     nfs3(old, new, folder)

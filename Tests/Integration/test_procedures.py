@@ -172,7 +172,6 @@ PLAYED = {
     "POOL: change alerts.*, or a key without a section": (lambda _: {"KEY=VALUE": "parallel-moves=3"}, {}),
     "PAGE: The support bundle": (None, {}),
     "LIBVIRT: Protect a VM": (None, {"kind": GuestPool}),
-    "RECOVERY: Early start": (None, {"kind": GuestPool}),
     "MONITORING: Alerts by mail, webhook and Alertmanager": (name_receiver, {}),
     "RECOVERY: Set them up": (wire_board, {}),
     "REHEARSAL: Rehearse": (None, {}),

@@ -38,7 +38,7 @@ struct Holdfast: ParsableCommand {
                 name: "Set-up",
                 subcommands: [
                     RuleCommands.self, Alerts.self, PrintMetrics.self, FenceCommands.self, Watchdog.self,
-                    Statefile.self, Storage.self, XAPI.self,
+                    Statefile.self, XAPI.self,
                 ]
             ),
             CommandGroup(

@@ -277,16 +277,20 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case failedWriteNotRepeated
         /// [REC-1] A manager writes its record area before its daemon has a number.
         case areaOfAnotherLife
-        /// [ACT-4] Storage is asked to shut out a host that no view has removed.
-        case shutOutBeforeView
-        /// [ACT-4] The answer of storage about an earlier life counts for a later one.
-        case shutOutOfWrongLife
-        /// [ACT-4] A VM starts early before storage has answered.
-        case shutOutUnawaited
-        /// [ACT-4] A VM that started early gets its links before the certificate.
-        case linksUpEarly
-        /// [ACT-5] A master that took over early makes ordinary starts before the certificates.
-        case awaitedLivesForgotten
+        /// [OWN-2] A start is admitted before its claim is on the statefile.
+        case claimNotWritten
+        /// [OWN-2] Another domain may write to a VM's disk.
+        case rivalAdmitted
+        /// [OWN-3] A VM that left without a known end counts as stopped.
+        case departureForgotten
+        /// [OWN-4] A definition is removed without proof that it is older.
+        case unknownCopyRemoved
+        /// [OWN-4] An arrival takes the recorded definition.
+        case arrivalTakesRecorded
+        /// [OWN-5] A VM boots from a disk that it was seen to leave.
+        case leftDiskBoots
+        /// [OWN-5] Any new disk ends all holds of a VM.
+        case anyDiskEndsHolds
         /// [CONF-6] A daemon restarts for a change before a view carries its certificate.
         case restartForgetsCertificate
         /// [CONF-6] A daemon restarts for a change while a portal is down.

@@ -1,7 +1,7 @@
 import LinuxPlatform
 import PoolModel
 
-/// Asks an NFS server about a client, or has it drop one.
+/// Has an NFS server drop a client.
 ///
 /// Every call blocks.
 package struct NFSServer: Sendable {
@@ -18,22 +18,6 @@ package struct NFSServer: Sendable {
         (self.address, self.port, self.minorVersion) = (address, port, minorVersion)
     }
 
-    /// Whether the server has a client of this name.
-    ///
-    /// It changes nothing.
-    ///
-    /// A take-over of an unknown name succeeds too, and shuts nobody out.
-    package func knows(_ client: String) throws(FencingError) -> Bool {
-        var talk = newTalk(client)
-        talk.asksOnly = true
-        let failure = run(&talk, while: { $0.step == .exchangeID })
-        switch failure?.status {
-        case NFSTakeOver.knownStatus: return true
-        case NFSTakeOver.unknownStatus: return false
-        default: throw FencingError(failure?.description ?? "the server does not say which clients it knows")
-        }
-    }
-
     /// Has the server drop all that the client holds.
     ///
     /// `objection` is asked just before the step that cannot be undone, as the server may be slow.
@@ -45,27 +29,6 @@ package struct NFSServer: Sendable {
         }
         // If only the tidying up failed, the empty client expires with its lease.
         if !talk.hasReleased { throw FencingError(reason ?? failure?.description ?? "") }
-    }
-
-    /// The same for a host that may be alive, where the answer is a proof.
-    package func shutOut(_ client: String, objection: () -> String?) throws(FencingError) {
-        guard try knows(client) else {
-            throw FencingError("the server has no client '\(client)'; was the host renamed?")
-        }
-        try takeOver(client, objection: objection)
-    }
-
-    /// Makes a client with a name of its own, takes it over, and checks that its session is gone.
-    package func tryTakeOver() throws(FencingError) {
-        let name = "holdfast trial \(String(KernelRandom.bits64(), radix: 16))"
-        var victim = newTalk(name)
-        if let failure = run(&victim, while: { !$0.hasReleased }) { throw FencingError(failure.description) }
-        guard try knows(name) else { throw FencingError("the server denies a client that it has") }
-        try takeOver(name) { nil }
-        // NFS4ERR_BADSESSION.
-        guard run(&victim, while: { _ in true })?.status == 10052 else {
-            throw FencingError("the server keeps a client's session after that client was taken over")
-        }
     }
 
     /// NFSv3: tells the server's statd that the host at `source` has rebooted.

@@ -16,12 +16,8 @@ package struct NFSTakeOver: Sendable {
     /// Why a reply ends the take-over.
     package struct Failure: Error, Equatable, Sendable, CustomStringConvertible {
         package let description: String
-        /// The server's error number, if it sent one.
-        package var status: UInt32?
 
-        package init(_ description: String, status: UInt32? = nil) {
-            (self.description, self.status) = (description, status)
-        }
+        package init(_ description: String) { self.description = description }
     }
 
     /// The next request; nil when all are answered.
@@ -32,16 +28,6 @@ package struct NFSTakeOver: Sendable {
     /// The client id and the sequence number, as the server sent them.
     private var grant: [UInt32] = []
     private var session: [UInt32] = []
-
-    /// Lets EXCHANGE_ID only ask whether the server knows the name, which changes nothing.
-    ///
-    /// The server then fails with `knownStatus` or `unknownStatus`.
-    package var asksOnly = false
-
-    /// NFS4ERR_NOT_SAME: the server has a client of that name, with another verifier.
-    package static let knownStatus: UInt32 = 10027
-    /// NFS4ERR_NOENT.
-    package static let unknownStatus: UInt32 = 2
 
     /// `verifier` must be new for each take-over.
     package init(client: String, minorVersion: UInt32, verifier: UInt64) {
@@ -69,9 +55,9 @@ package struct NFSTakeOver: Sendable {
     private func arguments(_ step: Step) -> [UInt32] {
         switch step {
         case .exchangeID:
-            // Then the flag UPD_CONFIRMED_REC_A or none, no state protection, no implementation id.
+            // Then no flags, no state protection, no implementation id.
             let halves = [UInt32(verifier >> 32), UInt32(truncatingIfNeeded: verifier)]
-            return halves + XDR.words(client) + [asksOnly ? 0x4000_0000 : 0, 0, 0]
+            return halves + XDR.words(client) + [0, 0, 0]
         case .createSession:
             // Padding, largest request, reply and cached reply, operations, slots, no RDMA.
             let channel: [UInt32] = [0, 65536, 65536, 4096, 8, 1, 0]
@@ -105,7 +91,7 @@ package struct NFSTakeOver: Sendable {
         guard try next(1) == [0] else { throw Failure("the server does not serve NFSv4 on this port") }
         let status = try next(1)[0]
         guard status == 0 else {
-            throw Failure("the server answers \(step) with \(NFSTakeOver.name(status))", status: status)
+            throw Failure("the server answers \(step) with \(NFSTakeOver.name(status))")
         }
         try skipText()
         guard try next(3) == [1, step.rawValue, 0] else { throw Failure("the reply is not for \(step)") }

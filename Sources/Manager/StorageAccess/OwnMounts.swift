@@ -3,19 +3,12 @@ package import ManagerAPI
 
 /// This host's NFS mounts, from the kernel's tables, so that a hung server cannot block a caller.
 package enum OwnMounts {
-    /// What the kernel says about this host as an NFS client.
-    package static func rule() -> NFSFenceRule? { rule(mountTable: table("mountinfo")) }
-
-    private static func rule(mountTable: String) -> NFSFenceRule? {
-        guard let name = SmallFile.firstLine(of: "/proc/sys/kernel/hostname") else { return nil }
-        let identifier = [
+    /// What makes this host's client name unique; nil if nothing is set.
+    private static var identifier: String? {
+        [
             "/sys/fs/nfs/net/nfs_client/identifier", "/sys/module/nfs/parameters/nfs4_unique_id",
         ]
         .compactMap { SmallFile.firstLine(of: $0) }.first { !$0.isEmpty && $0 != "(null)" }
-        var rule = NFSFenceRule(mountTable: mountTable, hostName: name, identifier: identifier)
-        rule.recoversLostLocks =
-            SmallFile.firstLine(of: "/sys/module/nfs/parameters/recover_lost_locks") == "Y"
-        return rule
     }
 
     /// Nil if it has none.
@@ -23,13 +16,10 @@ package enum OwnMounts {
         let mountTable = table("mountinfo")
         // An idle manager asks again and again, and most hosts have no such mount to parse.
         let words = Array(mountTable.utf8).lazy.split(separator: UInt8(ascii: " "))
-        guard words.contains(where: { $0.starts(with: "nfs".utf8) }), let own = rule(mountTable: mountTable)
+        guard words.contains(where: { $0.starts(with: "nfs".utf8) }),
+            let name = SmallFile.firstLine(of: "/proc/sys/kernel/hostname")
         else { return nil }
-        let mounts = MountTable.nfsMounts(
-            in: own.mountTable,
-            hostName: own.hostName,
-            identifier: own.identifier
-        )
+        let mounts = MountTable.nfsMounts(in: mountTable, hostName: name, identifier: identifier)
         guard !mounts.isEmpty else { return nil }
         let leases = MountTable.leases(in: table("mountstats"))
         return mounts.map { mount in

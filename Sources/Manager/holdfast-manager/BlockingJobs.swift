@@ -63,20 +63,6 @@ final class BlockingJobs: Sendable {
         }
     }
 
-    /// Makes storage end the writes of a failed life ([ACT-4]).
-    func run(_ shutOut: ShutOut) -> ShutOutAnswer {
-        let begun = BootClock().now()
-        do throws(FencingError) {
-            switch shutOut.fence {
-            case .nfs(let server, let port, let client, let minorVersion):
-                try NFSServer(server, port: port, minorVersion: minorVersion).shutOut(client) {
-                    objection { $0.mayShutOut(shutOut.life, at: BootClock().now()) }
-                }
-            }
-        } catch { return .failed(error.description) }
-        return .confirmed(milliseconds: (BootClock().now() - begun).inMilliseconds)
-    }
-
     private func answer(to call: AgentCall) -> AgentAnswer {
         defer { want(call: call.id, false) }
         do {

@@ -7,14 +7,13 @@ import ManagerRuntime
 import PoolModel
 
 /// The worker threads of one of the manager's loops.
-final class LinuxWork: WorkPort, ShutOutPort {
+final class LinuxWork: WorkPort {
     private let jobs: BlockingJobs
     private let results: WorkerPool<ServiceJob.Result>
-    private let answers: WorkerPool<(shutOut: ShutOut, answer: ShutOutAnswer)>
 
     /// `waker` is that loop's.
     init(_ jobs: BlockingJobs, waker: Waker) {
-        (self.jobs, results, answers) = (jobs, WorkerPool(waker: waker), WorkerPool(waker: waker))
+        (self.jobs, results) = (jobs, WorkerPool(waker: waker))
     }
 
     func now() -> MonotonicInstant { BootClock().now() }
@@ -27,10 +26,4 @@ final class LinuxWork: WorkPort, ShutOutPort {
 
     func cancel(call id: Int) { jobs.want(call: id, false) }
     func takeResults() -> [ServiceJob.Result] { results.takeOutcomes() }
-
-    func begin(_ shutOut: ShutOut) {
-        answers.run(failure: { (shutOut, .failed($0)) }, { [jobs] in (shutOut, jobs.run(shutOut)) })
-    }
-
-    func takeAnswers() -> [(shutOut: ShutOut, answer: ShutOutAnswer)] { answers.takeOutcomes() }
 }

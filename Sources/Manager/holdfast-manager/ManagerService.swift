@@ -157,7 +157,7 @@ final class ManagerService {
 
             copies = try LocalCopyFile(directory: settings.paths.stateDirectory, hostKey: settings.publicKey)
             { log.logger.warning("\($0)") }
-            let loop = makeLoop(store, LinuxWork(jobs, waker: waker), shared, try makeDriver(waker))
+            let loop = makeLoop(store, shared, try makeDriver(waker))
             try loop.begin()
             // The socket must not answer from a view that lacks the local copy.
             loop.publish()
@@ -216,18 +216,12 @@ final class ManagerService {
                 program: ManagerService.commandLine,
                 runDirectory: settings.paths.runDirectory
             )
-            return try LibvirtDriver(
-                address,
-                common,
-                changed: { waker.wake() },
-                findFence: DiskFenceSurvey.fence
-            )
+            return try LibvirtDriver(address, common) { waker.wake() }
         }
     }
 
     private func makeLoop(
         _ store: RecordStore,
-        _ work: LinuxWork,
         _ shared: ManagerSharedState,
         _ driver: any HypervisorDriver
     ) -> ManagerLoop {
@@ -243,7 +237,6 @@ final class ManagerService {
             store: store,
             host: LinuxHost(storages: StorageProbe()),
             operators: shared,
-            shutOuts: work,
             copies: copies,
             log: LoopLog(log.logger)
         )

@@ -83,8 +83,6 @@ package struct HostManners: Sendable {
     package var wakeTime = TimeSpan.zero...TimeSpan.zero
     /// How many protected guests the pool has; 0 leaves the managers out.
     package var guests = 0
-    /// Two of every three guests have `early-start = links-down`, on storage that can shut a host out.
-    package var guestsStartEarly = false
     /// Every host has two levels of fence agents, which the managers run.
     package var hasFenceAgents = false
     /// The agents switch a dead host on again.

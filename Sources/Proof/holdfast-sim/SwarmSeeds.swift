@@ -34,9 +34,6 @@ struct SwarmSeeds: ParsableCommand {
     @Flag(help: "Play every feature together: managers, VMs, changes of the pool, rehearsals, portals.")
     var managers = false
 
-    @Flag(help: "As --managers, and most VMs have early-start = links-down.")
-    var earlyStart = false
-
     @Option(
         parsing: .upToNextOption,
         help: ArgumentHelp("Draw only these kinds of faults.", valueName: "kind")
@@ -107,7 +104,7 @@ struct SwarmSeeds: ParsableCommand {
         )
         shared.work(jobs: jobs) { seed in
             var plan = Swarm.Plan(seed: seed, hosts: sizes, timing: timing)
-            (plan.length, plan.hasManagers, plan.startsEarly) = (length, managers || earlyStart, earlyStart)
+            (plan.length, plan.hasManagers) = (length, managers)
             if !faults.isEmpty { plan.without = Set(SwarmFault.allCases).subtracting(faults) }
             return Swarm.scenario(of: plan)
         }

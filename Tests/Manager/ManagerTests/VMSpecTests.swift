@@ -11,7 +11,7 @@ struct VMSpecTests {
         "ha-restart-priority": "best-effort", "order": "-1", "start-delay": "30s", "memory": "4096MiB",
         "on-guest-shutdown": "stay-off", "devices": "wan,gpu", "agile": "false",
         "ready": "agent", "ready-timeout": "20s", "guest-heartbeat": "40s", "restart-budget": "5",
-        "on-host-shutdown": "wait", "on-guest-storage-loss": "wait", "early-start": "links-down",
+        "on-host-shutdown": "wait", "on-guest-storage-loss": "wait",
         "hook-provides-disks": "true",
     ]
 

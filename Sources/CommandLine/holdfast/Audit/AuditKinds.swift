@@ -254,12 +254,6 @@ extension AuditFinding.Kind {
         "On one network, the two VMs take each other's packets.",
         remedy: "Give one of them another address with 'virsh edit' on its home."
     )
-    static let noEarlyStart = Self(
-        "no-early-start",
-        .warning,
-        "After its host's failure the VM boots only when that host is certified dead.",
-        remedy: "Remove the obstacle (docs/RECOVERY.md), or run 'holdfast vm set NAME early-start=off'."
-    )
     static let nfsMount = Self(
         "nfs-mount",
         .warning,

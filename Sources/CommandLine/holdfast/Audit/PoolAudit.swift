@@ -189,7 +189,6 @@ extension AuditFinding {
                     case .medium: .vmMedium
                     case .uplink: .deadUplink
                     case .nfs: .nfsMount
-                    case .earlyStart: .noEarlyStart
                     case .migration: .vmCannotMigrate
                     case .obstacle, nil:
                         report.unstartable.contains(finding.vm) ? .vmCannotStart : .vmObstacle

@@ -10,8 +10,8 @@ struct HostWhatIf: ParsableCommand {
         discussion: """
             The command runs the master's rules on a copy of the pool record and changes nothing. The times \
             count from the host's death. They assume that a start takes one second, and leave out the guest's \
-            boot and its readiness check. Fence agents and early starts can only make it faster; see 'holdfast \
-            timing --vms'. The exit status is 3 if a protected VM would stay down.
+            boot and its readiness check. Fence agents can only make it faster. The exit status is 3 if a \
+            protected VM would stay down.
 
             EXAMPLE: holdfast host what-if lab2
             """

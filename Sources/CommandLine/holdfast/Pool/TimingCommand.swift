@@ -14,10 +14,6 @@ struct TimingCommand: ParsableCommand {
             To see whether your storage is fast enough, run 'holdfast statefile check' and pass its longest round as \
             --round-time.
 
-            With --vms it asks the running pool instead. For each VM it shows when the restart would be ordered if \
-            its host fell silent, and what would make that faster. Without any choice, that table comes last.
-
-            EXAMPLE: holdfast timing --vms
             EXAMPLE: holdfast timing --profile fast
             EXAMPLE: holdfast timing --storage-stall-tolerance 20 --round-time 150
             """
@@ -41,16 +37,9 @@ struct TimingCommand: ParsableCommand {
 
     @OptionGroup var majority: MajorityLeaseOption
 
-    @Flag(help: "Show only when each VM of the running pool would be back.")
-    var vms = false
-
-    @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
     func validate() throws {
-        guard !vms || isWithoutChoice else {
-            throw ValidationError("--vms shows the running pool with its own times; give no other choice")
-        }
         guard profile == nil || storageStallTolerance == nil else {
             throw ValidationError(
                 "give either --profile or --storage-stall-tolerance; all times follow from one of them"
@@ -64,13 +53,7 @@ struct TimingCommand: ParsableCommand {
         }
     }
 
-    private var isWithoutChoice: Bool { profile == nil && storageStallTolerance == nil }
-
     func run() throws {
-        if vms {
-            let outlook = try RecoveryOutlook(asking: connection)
-            return try output.show(outlook) { outlook.text($0) }
-        }
         let reports = try choices.map { name, choice throws(CommandFailure) in
             let timing = Timing(choice)
             do throws(TimingError) { try timing.check() } catch { throw CommandFailure(.usage, "\(error)") }
@@ -86,9 +69,6 @@ struct TimingCommand: ParsableCommand {
             return TimingTable(name: name, timing: timing, majorityLease: majority.span, roundTime: round)
         }
         try output.show(reports) { ink in reports.map { $0.text(ink) }.joined(separator: "\n\n") }
-        if isWithoutChoice, !output.json, let outlook = try? RecoveryOutlook(asking: connection) {
-            print("\n" + outlook.text(output.ink))
-        }
     }
 
     private var choices: [(String, TimingChoice)] {

@@ -61,13 +61,11 @@ enum CommandAnswers {
         add(CheckStatefile.Result.self, "statefile check")
         add(MoveStatefile.Outcome.self, "statefile move")
         add([TimingTable].self, "timing")
-        add(RecoveryOutlook.self, "timing")
         add(WatchdogInfoReport.self, "watchdog info")
         add(XAPIStatus.Report.self, "xapi status")
         add(SupportBundle.Outcome.self, "support-bundle")
         add(FlightSaved.self, "support-bundle")
         add(Drill.Outcome.self, "drill")
-        add(FencingCheck.self, "storage check-fencing")
         add(AlertsReport.self, "alerts status")
         add(Receivers.self, "alerts test")
         return all

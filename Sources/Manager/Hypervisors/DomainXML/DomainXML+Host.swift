@@ -250,3 +250,7 @@ extension XMLTree {
         return keys.compactMap { ListeningPort(attributes[$0], on: consoleAddress) }
     }
 }
+
+extension XMLTree {
+    var macAddress: String? { self["mac"]?.attributes["address"]?.lowercased() }
+}

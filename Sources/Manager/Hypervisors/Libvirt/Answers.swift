@@ -13,12 +13,6 @@ final class Answers: Sendable {
         case unpaused
         /// Whether the guest agent has answered.
         case agent(Bool)
-        case early(Early)
-    }
-    enum Early: Sendable {
-        case surveyed(DiskFences)
-        /// The result of raising its links; nil on success.
-        case raised(LibvirtError?)
     }
     struct Letter: Sendable {
         let uuid: String

@@ -31,8 +31,6 @@ struct DomainRecord: Hashable, Sendable {
     var sentAt: MonotonicInstant?
     /// Its emulator may have written to a disk through a socket of its own.
     var hasNetworkDisk = false
-    /// It was started early, and libvirt has not yet shown its links up.
-    var hasLinksDown = false
 
     /// The files with its UEFI variables and TPM state.
     var firmware: [String] = []
@@ -58,8 +56,7 @@ extension DomainRecord {
             memoryMiB: order.memoryMiB,
             startedAt: now,
             phase: phase,
-            process: nil,
-            hasLinksDown: order.hasLinksDown
+            process: nil
         )
     }
 }
@@ -99,7 +96,6 @@ struct DomainFiles {
         if let sentAt = record.sentAt { pairs.append(("sent-ns", "\(sentAt.nanoseconds)")) }
         if record.hasNetworkDisk { pairs.append(("network-disk", "yes")) }
         pairs += record.firmware.enumerated().map { ("firmware-\($0)", $1) }
-        if record.hasLinksDown { pairs.append(("links-down", "yes")) }
         do throws(OwnFileError) {
             try file(record.uuid).write(pairs)
         } catch {
@@ -134,7 +130,6 @@ struct DomainFiles {
             process: process,
             sentAt: pairs["sent-ns"].flatMap { Int64($0) }.map { MonotonicInstant(nanoseconds: $0) },
             hasNetworkDisk: pairs["network-disk"] != nil,
-            hasLinksDown: pairs["links-down"] != nil,
             firmware: pairs.filter { $0.key.hasPrefix("firmware-") }.sorted { $0.key < $1.key }.map(\.value)
         )
     }

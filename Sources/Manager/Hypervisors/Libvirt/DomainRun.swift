@@ -73,7 +73,6 @@ final class DomainRun {
     /// Since when nothing of it is left, and libvirt has not said how it ended.
     var goneSince: MonotonicInstant?
     var unsent = UnsentWrites()
-    var early = EarlyStartState()
     var isPaused = false
     var pause: Guest.Pause?
     /// When a disk error last had it paused.
@@ -140,8 +139,6 @@ final class DomainRun {
         guest.uuid = record.uuid.isEmpty ? nil : record.uuid
         if step == .running, !isStranded { (guest.pause, guest.hadDiskErrors) = (pause, hadDiskErrors) }
         guest.hasUnsentWrites = unsent.mayArrive
-        (guest.hasLinksDown, guest.diskFences) = (record.hasLinksDown, early.fences)
-        guest.linkError = early.linkError
         return guest
     }
 }

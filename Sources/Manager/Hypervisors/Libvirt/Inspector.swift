@@ -78,7 +78,6 @@ final class Inspector: Sendable {
     }
     func definition(of uuid: String) -> String? { shared.withLock { $0.vms[uuid]?.definition } }
     func plan(of uuid: String) -> FirmwarePlan? { shared.withLock { $0.vms[uuid]?.firmware } }
-    func startsEarly(_ uuid: String) -> Bool { shared.withLock { $0.vms[uuid]?.startsEarly == true } }
 
     func close() {
         shared.withLock { $0.isClosed = true }

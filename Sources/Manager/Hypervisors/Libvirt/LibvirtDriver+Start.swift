@@ -29,13 +29,6 @@ extension LibvirtDriver {
         case .creating:
             throw .preparing(name: order.name, reason: "libvirt is creating its domain")
         case .parked:
-            // Its own hold on the disks keeps the failed host from opening them again.
-            if order.hasLinksDown, let obstacle = run.early.fences?.obstacle {
-                run.step = .failing(
-                    .failed(name: order.name, reason: "it cannot start early here: \(obstacle)")
-                )
-                throw .preparing(name: order.name, reason: obstacle)
-            }
             try release(run, permit)
         case .released:
             throw .preparing(
@@ -90,7 +83,7 @@ extension LibvirtDriver {
         runs[definition.uuid] = run
         let (answers, watch, gate, inspector) = (answers, watch, run.gate, inspector)
         let firmware = definition.firmwareFiles(order.firmware, ownStore: settings.directory)
-        let (emulator, findFence, folders, media) = (emulator, findFence, address.folders, media)
+        let (folders, media) = (address.folders, media)
         queue.add {
             let checks = StartChecks(domain: definition, connection: connection)
             let result = Result { () throws(HypervisorError) in
@@ -113,12 +106,6 @@ extension LibvirtDriver {
                 } catch {
                     throw error.atStart(of: order.name)
                 }
-            }
-            if order.hasLinksDown, let name = try? result.get().name {
-                let answer = Answers.Early.surveyed(checks.fences(emulator.process(of: name)?.pid, findFence))
-                answers.put(
-                    Answers.Letter(uuid: record.uuid, orderID: record.orderID, answer: .early(answer))
-                )
             }
             answers.put(Answers.Letter(uuid: record.uuid, orderID: record.orderID, answer: .made(result)))
             watch.look()
@@ -202,17 +189,13 @@ extension LibvirtDriver {
                 agentAnswered(run, hasAnswered)
                 continue
             }
-            if case .early(let answer) = letter.answer {
-                take(answer, for: run)
-                continue
-            }
             (run.isAwaited, run.changedAt) = (false, clock.now())
             do throws(HypervisorError) {
                 switch letter.answer {
                 case .made(let result): try made(run, result)
                 case .released(let failure): try released(run, failure)
                 case .migratedOut(let failure): migratedOut(run, failure)
-                case .unpaused, .agent, .early: break
+                case .unpaused, .agent: break
                 }
             } catch {
                 if run.stuck == nil { run.step = .failing(error) }

@@ -152,7 +152,7 @@ extension LibvirtDriver: GuestTracker {
             let (live, run) = (lives[uuid] ?? LiveDomain(), runs[uuid])
             lives[uuid] = live
             let texts = run?.record.phase == .running ? sight?.texts[uuid] : nil
-            let isNew = live.take(texts, hasLinksDown: run?.record.hasLinksDown == true)
+            let isNew = live.take(texts)
             guard let run, run.record.phase == .running else { continue }
             if let plan = inspector.plan(of: uuid) {
                 // A guest that somebody has started by hand changes its firmware state too.
@@ -171,8 +171,6 @@ extension LibvirtDriver: GuestTracker {
                 run.record.firmware = state.firmware
                 if run.record != former { try? files.write(run.record) }
             }
-            surveyDisks(of: run, live.state, now)
-
         }
         carrier.set(jobs)
         // A migration must find the drives as it has described them.

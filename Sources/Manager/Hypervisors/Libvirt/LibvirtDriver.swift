@@ -19,9 +19,6 @@ package final class LibvirtDriver: HypervisorDriver {
     let clock = BootClock()
     /// For calls that must neither wait for starts and migrations, nor hold them up.
     let sideQueue: CallQueue
-    /// For looks at disks, which hang with their server.
-    let diskQueue: CallQueue
-    let findFence: DiskFenceFinder
     let inspector: Inspector
     let carrier: FirmwareCarrier
     let trials: TrialRunner
@@ -81,14 +78,10 @@ package final class LibvirtDriver: HypervisorDriver {
     package init(
         _ address: LibvirtAddress,
         _ settings: DriverSettings,
-        changed: @escaping @Sendable () -> Void = {},
-        findFence: @escaping DiskFenceFinder = { _, _ throws(EarlyStartObstacle) in
-            throw EarlyStartObstacle("this driver was given no way to examine disks")
-        }
+        changed: @escaping @Sendable () -> Void = {}
     ) throws(HypervisorError) {
         self.address = address
         self.settings = settings
-        self.findFence = findFence
         files = DomainFiles(directory: settings.directory)
         emulator = Emulator(runDirectory: address.runDirectory, guestCgroup: settings.guestCgroup)
         do throws(SystemError) {
@@ -96,7 +89,6 @@ package final class LibvirtDriver: HypervisorDriver {
             // One thread for each of the most starts that `parallel-starts` allows.
             queue = try CallQueue(threadCount: 16)
             sideQueue = try CallQueue(threadCount: 4)
-            diskQueue = try CallQueue(threadCount: 1)
             rbd = try RBDWatch(watch: watch, changed: changed)
             inspector = try Inspector(
                 watch: watch,
@@ -116,7 +108,6 @@ package final class LibvirtDriver: HypervisorDriver {
         watch.close()
         queue.close()
         sideQueue.close()
-        diskQueue.close()
         inspector.close()
         carrier.close()
         trials.change { $0.isClosed = true }

@@ -30,14 +30,12 @@ final class LiveDomain {
     /// The media that the pool has left out, as of the last `definition`.
     private(set) var missingMedia: String?
     private var texts: DomainTexts?
-    /// `texts` are from an early start, whose links are no part of the definition.
-    private var hasLinksDown = false
     private var last: (inputs: Inputs, answer: LiveDefinition?)?
 
     /// Takes what runs now; returns whether that is a new state.
-    func take(_ texts: DomainTexts?, hasLinksDown: Bool) -> Bool {
+    func take(_ texts: DomainTexts?) -> Bool {
         guard texts != self.texts else { return false }
-        (self.texts, self.hasLinksDown) = (texts, hasLinksDown)
+        self.texts = texts
         guard let texts else { return false }
         state = try? DomainXML(texts.state)
         (owesMedia, hasHTFlag) = (state?.tree.owedMedia.isEmpty == false, state?.tree.hasHTFlag)
@@ -73,8 +71,7 @@ final class LiveDomain {
         }
         var doubt: String?
         if let texts {
-            guard var live = try? XMLTree(parsing: texts.live) else { return nil }
-            if hasLinksDown, let former { live = live.withLinks(of: former.next) }
+            guard let live = try? XMLTree(parsing: texts.live) else { return nil }
             result?.follow(
                 live.withMedia(of: former?.next),
                 state: state,

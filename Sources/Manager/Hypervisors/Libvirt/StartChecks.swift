@@ -93,7 +93,7 @@ struct StartChecks {
                 element["backingStore"] = nil
             }
         }
-        return (order.hasLinksDown ? tree.withLinksDown : tree).document
+        return tree.document
     }
 
     /// libvirt names the file of UEFI variables after the domain, so a namesake can have the same one.

@@ -37,8 +37,6 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
             case migration
             /// An NFS mount below its disks is slow or unsafe in a failover.
             case nfs
-            /// It has `early-start = links-down`, and would not start early.
-            case earlyStart
             /// One host would start it with an empty drive.
             case medium
             /// One of its networks has lost its cable on a host.

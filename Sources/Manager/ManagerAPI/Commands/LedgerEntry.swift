@@ -8,7 +8,7 @@ package enum LedgerKind: String, Codable, Sendable, CaseIterable {
     case running
     /// The host that ran it, or was to start it, is certified dead.
     case hostLost = "host-lost"
-    /// Storage has confirmed that the copy on a failed host can no longer write.
+    /// Only version 1.0.0 writes it: storage has ended the writes of a failed host.
     case shutOut = "shut-out"
     /// It ended by itself.
     case ended

@@ -35,8 +35,6 @@ package struct VMReport: Codable, Sendable, Equatable {
     package var policy: VMPolicy?
     /// The settings that differ from their defaults, as `vm set` takes them.
     package var settings: [String: String]?
-    /// Why it would not start early, although its policy says so.
-    package var earlyStartObstacle: String?
     /// Why it is not started without `vm start --force`.
     package var doubt: String?
     /// It migrates, or is about to.

@@ -20,10 +20,6 @@ package struct RunningGuest: Codable, Hashable, Sendable {
     package var error: String?
     /// Its readiness check has not passed yet, so later restart groups wait.
     package var awaitsReadiness: Bool?
-    /// It was started early, and its network links have not been raised yet.
-    package var hasLinksDown: Bool?
-    /// How it can be shut out of its disks; nil unless its VM starts early.
-    package var diskFences: DiskFences?
     /// As in `Guest`.
     package var cephClients: [CephClients]?
 

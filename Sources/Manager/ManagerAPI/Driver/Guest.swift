@@ -41,12 +41,6 @@ package struct Guest: Hashable, Sendable {
     package var hadDiskErrors = false
     /// Its process has ended, but the kernel still tries to send its last writes to a network disk.
     package var hasUnsentWrites = false
-    /// It was started early, and its network links have not been raised yet.
-    package var hasLinksDown = false
-    /// Why the last try to raise them failed.
-    package var linkError: String?
-    /// How it can be shut out of its disks; nil unless its VM starts early and the driver has looked.
-    package var diskFences: DiskFences?
     /// Nil unless it has RBD disks, and this host has found its clients.
     package var cephClients: [CephClients]?
     /// An RBD disk of it that this host cannot read.

@@ -17,10 +17,6 @@ package struct GuestSpec: Hashable, Sendable {
     package var isProtected = false
     package var overrides = StartOverrides()
     package var firmware = FirmwarePlan()
-    /// The VM has `early-start = links-down`, so its disks must be held in a way that can be taken away.
-    package var startsEarly = false
-    /// This is an early start: an old copy may still be on the network ([ACT-4]).
-    package var hasLinksDown = false
     /// This host's address for each of `GuestNeeds.devices` that the operator has mapped.
     package var deviceMap: [String: String] = [:]
     package var formerClients = FormerClients()

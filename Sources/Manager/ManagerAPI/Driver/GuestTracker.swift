@@ -68,8 +68,6 @@ package struct PeerGuest: Sendable {
     package var uuid: String
     /// When its host's last report was read.
     package var reportedAt: MonotonicInstant
-    /// It was started early, so its links may still be down.
-    package var isEarly = false
 
     package init(address: String, uuid: String, reportedAt: MonotonicInstant) {
         (self.address, self.uuid, self.reportedAt) = (address, uuid, reportedAt)
@@ -82,9 +80,6 @@ package struct TrackedVM: Hashable, Sendable {
     package var definition: String
     /// A VM that should run is checked again and again, any other only once.
     package var isWantedOn: Bool
-
-    /// The driver reports `Guest.diskFences` for it.
-    package var startsEarly = false
     package var firmware: FirmwarePlan
     package var name = ""
     /// The files of its last run, and whether that was on this host.

@@ -113,13 +113,6 @@ extension VMSpec: SettingsTable {
             SettingKind.truth.optional(default: false),
             "True says that a libvirt hook makes its disks appear at each start, so hosts do not look for them."
         ),
-        SettingRow(
-            "early-start",
-            \.watching.earlyStart,
-            SettingKind.word.optional(default: .off),
-            "Experimental, for disks on NFS. The VM boots elsewhere before its failed host is certified dead. For some"
-                + " seconds two copies run: one without its disks, one without its network. See docs/RECOVERY.md."
-        ),
     ]
 }
 
@@ -161,13 +154,6 @@ package struct VMPolicy: Codable, Hashable, Sendable {
         case wait
     }
 
-    /// Whether a VM boots elsewhere before its failed host is certified dead ([ACT-4]).
-    package enum EarlyStart: String, Codable, Sendable, CaseIterable {
-        case off
-        /// It boots once the old copy is shut out of its disks, and gets its links with the certificate.
-        case linksDown = "links-down"
-    }
-
     /// The text of a `ReadinessCheck`; empty for none.
     package var ready: String?
     /// How long later restart groups wait for readiness at most.
@@ -180,8 +166,6 @@ package struct VMPolicy: Codable, Hashable, Sendable {
     package var onHostShutdown: HostShutdown?
     /// Overrides the pool's `on-guest-storage-loss`; 0 means wait.
     package var storageLossSeconds: Int?
-    /// The default is `off`.
-    package var earlyStart: EarlyStart?
     /// Its disks appear on a host only at its start there; the default is false.
     package var hookProvidesDisks: Bool?
 

@@ -33,8 +33,6 @@ struct GuestSupervisor {
         /// Silence of the agent counts only after this.
         var excusedAt: MonotonicInstant
         var strandedSince: MonotonicInstant?
-        /// Since when a guest that started early should have had its links.
-        var linksDueSince: MonotonicInstant?
         /// Since when it is paused for none of the reasons in `Guest.Pause`.
         var stalledSince: MonotonicInstant?
         var unpausedAt = MonotonicInstant.distantPast
@@ -48,8 +46,6 @@ struct GuestSupervisor {
     /// Snapshots and migrations pause a guest for a moment.
     private static let stallLimit = TimeSpan.seconds(20)
     private static let unpauseInterval = TimeSpan.seconds(2)
-    /// How long a guest that started early may wait for links that are due, before it is restarted.
-    private static let linksLimit = TimeSpan.seconds(20)
     /// How long a guest that was killed for its lost disk may take to be proved gone.
     static let proofLimit = TimeSpan.seconds(30)
 
@@ -80,8 +76,6 @@ struct GuestSupervisor {
             state.excusedAt = now
         }
         state.strandedSince = seen.lostDisk != nil && seen.hasRefuge ? state.strandedSince ?? now : nil
-        let awaitsLinks = guest.hasLinksDown && seen.vm.startOrders.count == 1
-        state.linksDueSince = awaitsLinks ? state.linksDueSince ?? now : nil
         guard seen.vm.isWantedOn, seen.vm.spec.priority != .unprotected, seen.vm.startOrders.count == 1,
             guest.state == .running || guest.state == .paused, state.kill == nil
         else { return nil }
@@ -108,10 +102,6 @@ struct GuestSupervisor {
                     + (seen.vm.doubt ?? "its restart-budget is used up")
             }
         }
-        if let since = state.linksDueSince, now - since > GuestSupervisor.linksLimit {
-            let why = guest.linkError ?? "its hypervisor does not answer"
-            state.kill = ("was killed because its network links could not be raised: \(why)", now, nil)
-        }
         if let kill = state.kill { return .kill(why: kill.why) }
         guard guest.state == .paused, guest.pause == .diskError || guest.pause == .asleep,
             now - state.unpausedAt >= GuestSupervisor.unpauseInterval
@@ -122,7 +112,7 @@ struct GuestSupervisor {
 
     /// The orders whose guests were killed for a lost disk, and that should have ended by now.
     func overdue(now: MonotonicInstant) -> [StartOrderID] {
-        states.filter { $0.value.linksDueSince == nil }.filter {
+        states.filter {
             $0.value.kill.map { $0.mark == nil && now - $0.at > GuestSupervisor.proofLimit } == true
         }.map(\.key)
     }
@@ -143,7 +133,6 @@ extension GuestSupervisor.Observation {
         case .person: return "is paused by somebody else, and left alone"
         case nil: break
         }
-        if let why = guest.linkError { return "has no network, because its links cannot be raised: \(why)" }
         if let lostDisk { return "cannot use its disk \(lostDisk)" }
         return guest.hadDiskErrors
             ? "has had disk errors, so its file systems may refuse writes; restart it" : nil

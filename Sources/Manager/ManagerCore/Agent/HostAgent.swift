@@ -18,8 +18,6 @@ package enum AgentAction: Hashable, Sendable {
     case resume(GuestSpec, StartOrder)
     /// Migrate a running VM to the host that has prepared for it.
     case migrateOut(vm: String, address: String, to: Int)
-    /// No old copy is left, so a guest that started early gets its network links.
-    case raiseLinks(GuestSpec)
     /// This host is in maintenance and empty: leave the liveset.
     case leave(by: String)
     /// The pool shuts down, and its VMs have stopped.
@@ -142,7 +140,6 @@ package struct HostAgent: Sendable {
         actions += stops(running, record)
         actions += running.compactMap { takeover($0.guest, record) }
         actions += running.compactMap { migration($0.guest, record, liveset) }
-        actions += running.compactMap { links($0.guest, record) }
         reportMissingUnmanaged(running, record)
         // A slow start advances only when the call is repeated.
         let names = Set(
@@ -184,15 +181,6 @@ package struct HostAgent: Sendable {
             let why = vm.isWantedOn ? "this host is being emptied" : "the operator stops it"
             return .stop(vm: listed.guest.id, graceSeconds: grace, why: why)
         }
-    }
-
-    /// The master ends an old copy's order only with the certificate of its host ([ACT-4]).
-    private func links(_ guest: RunningGuest, _ record: PoolRecord) -> AgentAction? {
-        guard guest.hasLinksDown == true, guest.isExecuting, let vm = record.vm(of: guest),
-            let order = startOrder(on: vm), order.orderID == guest.orderID,
-            vm.startOrders.count == 1 || mutation.linksUpEarly, let definition = record.definition(of: vm)
-        else { return nil }
-        return .raiseLinks(GuestSpec(vm, order, definition: definition))
     }
 
     private mutating func start(

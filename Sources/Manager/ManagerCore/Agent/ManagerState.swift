@@ -171,7 +171,6 @@ package struct ManagerState: Sendable {
         }
         agent.learn(payloads.mapValues(\.report))
         if case .surveying(let epoch, let needed) = role, lastReading >= needed { takeOver(epoch, now) }
-        if isComplete { takeOverEarly(now) }
     }
 
     /// Queues an operator's request; false if the queue is full.
@@ -338,31 +337,10 @@ package struct ManagerState: Sendable {
         role = .acting(epoch: epoch)
     }
 
-    /// Records what storage has answered.
-    mutating func take(_ answer: ShutOutAnswer, to shutOut: ShutOut, now: MonotonicInstant) {
-        decider.shutOuts.take(answer, to: shutOut, now: now)
-    }
-
-    /// Removes and returns the requests to make to storage.
-    mutating func takeShutOuts() -> [ShutOut] {
-        defer { decider.shutOuts.due = [] }
-        return decider.shutOuts.due
-    }
-
     /// Removes and returns the decisions to log.
     package mutating func takeJournal() -> [RecordChange] {
         defer { journal = [] }
         return journal
-    }
-
-    /// Takes the record over before this host acts, so that VMs can start early ([ACT-5]).
-    private mutating func takeOverEarly(_ now: MonotonicInstant) {
-        guard role == .none, let liveset, !liveset.failed.isEmpty, damaged.isEmpty, !distrustsOwnArea,
-            let record = newestRecord, !isRecovering,
-            Evidence(liveset: liveset, reports: payloads.mapValues(\.report)).mayTakeOverEarly(record)
-        else { return }
-        takeOver(liveset.epoch, now)
-        part?.awaitedLives = liveset.failed
     }
 
     private mutating func takeOver(_ epoch: UInt64, _ now: MonotonicInstant) {
@@ -386,9 +364,7 @@ package struct ManagerState: Sendable {
         if allReadLogs { taken.isLogged = true }
         takenOver = taken.version
         part = taken
-        let shutOuts = decider.shutOuts
         decider = RestartDecider()
-        if agent.mutation.shutOutOfWrongLife { decider.shutOuts = shutOuts }
         role = .takingOver(epoch: epoch)
     }
 }

@@ -15,7 +15,7 @@ struct DoubleRuns: Sendable {
     {
         record.vms.compactMap { vm in
             let name = vm.name
-            let writers = vm.startOrders.filter { $0.isRunning && $0.isShutOut != true }
+            let writers = vm.startOrders.filter(\.isRunning)
             let hosts = Set(writers.map(\.host)).sorted().map(liveset.name)
             guard hosts.count > 1 else {
                 doubles.end(name)

@@ -79,8 +79,7 @@ enum DefinitionRules {
         if policy.ready == "agent" || (policy.heartbeatSeconds ?? 0) > 0 {
             return "'\(name)' has no guest agent: its driver offers none"
         }
-        guard policy.earlyStart == .linksDown else { return nil }
-        return "'\(name)' cannot start early: only the libvirt driver can keep its network links down"
+        return nil
     }
 
     /// Why a change of a VM is refused; nil if it is not.

@@ -18,10 +18,6 @@ enum MoveRules {
         else {
             return "'\(name)' does not run; 'holdfast vm start \(name) --host HOST' starts it on a host"
         }
-        if let old = entry.startOrders.first(where: { $0.isShutOut == true }) {
-            return
-                "'\(name)' is being restarted after the failure of \(transaction.name(old.host)); try again"
-        }
         guard entry.startOrders.count == 1 else { return "'\(name)' is being moved already" }
         guard startOrder.host != host else {
             return "'\(name)' runs on \(transaction.name(startOrder.host)) already"

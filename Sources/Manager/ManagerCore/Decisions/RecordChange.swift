@@ -8,10 +8,6 @@ package enum RecordChange: Hashable, Sendable {
     case running(vm: String, StartOrderID, detail: String)
     /// A start order is over, for this reason; the VM may be started again if it is wanted.
     case release(vm: String, StartOrderID, OrderRelease, LedgerKind, failures: Int)
-    /// Storage has confirmed that the guest of this order can no longer write; `text` is the proof.
-    case shutOut(vm: String, StartOrder, text: String)
-    /// All of `PoolRecord.awaitedLives` are certified dead.
-    case awaitedLivesOver
     /// The record follows the fact that a host runs a VM.
     case found(vm: String, StartOrder)
     /// Somebody started it manually: it is on from now on.
@@ -70,8 +66,6 @@ extension PoolRecord {
                 text: release.text,
                 wallSeconds: wallSeconds
             )
-        case .shutOut(let vm, let startOrder, let text): shutOut(startOrder, of: vm, text, wallSeconds)
-        case .awaitedLivesOver: awaitedLives = nil
         case .found(let vm, let startOrder):
             update(vm) { ($0.startOrders, $0.search) = ($0.startOrders + [startOrder], nil) }
             ledger.add(
@@ -135,36 +129,17 @@ extension PoolRecord {
         _ name: (Int) -> String
     ) {
         precondition(
-            self.vm(vm)?.startOrders.allSatisfy { $0.isShutOut == true && startOrder.isEarly == true }
-                == true,
+            self.vm(vm)?.startOrders.isEmpty == true,
             "a VM that may be writing is not ordered again"
         )
-        update(vm) { ($0.startOrders, $0.search, $0.failedMoves) = ([startOrder] + $0.startOrders, nil, nil) }
-        let how = startOrder.isEarly == true ? " with its links down" : ""
+        update(vm) { ($0.startOrders, $0.search, $0.failedMoves) = ([startOrder], nil, nil) }
         ledger.add(
             .ordered,
             vm: vm,
             host: startOrder.host,
             orderID: startOrder.orderID,
             proofs: startOrder.proofs,
-            text: "\(name(startOrder.host)) is to start it\(how): \(orderReason(vm, startOrder))",
-            wallSeconds: wallSeconds
-        )
-    }
-
-    private mutating func shutOut(_ order: StartOrder, of vm: String, _ text: String, _ wallSeconds: Int64) {
-        update(vm) { entry in
-            entry.release = OrderRelease(cause: .hostLost, host: order.host, text: text)
-            for index in entry.startOrders.indices where entry.startOrders[index].orderID == order.orderID {
-                entry.startOrders[index].isShutOut = true
-            }
-        }
-        ledger.add(
-            .shutOut,
-            vm: vm,
-            host: order.host,
-            orderID: order.orderID,
-            text: text,
+            text: "\(name(startOrder.host)) is to start it: \(orderReason(vm, startOrder))",
             wallSeconds: wallSeconds
         )
     }

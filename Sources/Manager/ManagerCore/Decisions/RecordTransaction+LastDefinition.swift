@@ -8,9 +8,7 @@ extension RecordTransaction {
 
     /// Whether the host has booted again, and is about to report what it has kept of the run.
     func awaitsKeptChanges(of vm: VMEntry, _ order: StartOrder, _ proof: CertificateReport) -> Bool {
-        guard vm.uuid != nil, order.isRunning, order.isShutOut != true, !hasRecalled(order) else {
-            return false
-        }
+        guard vm.uuid != nil, order.isRunning, !hasRecalled(order) else { return false }
         return proof.clause == .newBoot || input.liveset.members[order.host] ?? 0 > order.number
     }
 

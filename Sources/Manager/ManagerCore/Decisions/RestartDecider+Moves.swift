@@ -82,7 +82,7 @@ extension RestartDecider {
         guard let startOrder = vm.startOrders.first,
             case .running(let guest) = transaction.evidence.standing(of: startOrder, on: vm)
         else { return false }
-        return guest.state == .running && guest.hasLinksDown != true
+        return guest.state == .running
     }
 
     private func need(toMove vm: VMEntry, _ transaction: RecordTransaction) -> PlannerVM {

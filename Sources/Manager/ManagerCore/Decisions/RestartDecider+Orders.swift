@@ -17,7 +17,7 @@ extension RestartDecider {
 
     mutating func orders(_ transaction: inout RecordTransaction) -> Ordering {
         var ordering = Ordering()
-        var (waiting, later) = candidates(transaction, &ordering)
+        var waiting = transaction.record.vms.filter(\.needsStart)
         guard transaction.isActive, !waiting.isEmpty else { return ordering }
         let index = ClashIndex(transaction.record.vms)
         let (doubt, absent) = (transaction.doubtAboutRecord(), transaction.doubtAboutImport())
@@ -44,8 +44,8 @@ extension RestartDecider {
         let kept = keepRoom(ready, transaction)
         ready.removeAll { kept[$0.name] != nil }
         ordering.reasons.merge(kept) { _, reason in reason }
-        let plan = transaction.plan((ready + later).map { need(of: $0, transaction) })
-        for missing in plan.unplaced where !later.contains(where: { $0.name == missing.name }) {
+        let plan = transaction.plan(ready.map { need(of: $0, transaction) })
+        for missing in plan.unplaced {
             ordering.reasons[missing.name] = missing.sentence
         }
         // Under a promise, the first hosts to report in a new view must not get what only others can hold.
@@ -117,14 +117,13 @@ extension RestartDecider {
     private mutating func order(_ vm: VMEntry, to host: Int, _ transaction: inout RecordTransaction) {
         guard let number = transaction.input.liveset.members[host] else { return }
         let release = vm.release
-        var startOrder = transaction.startOrder(
+        let startOrder = transaction.startOrder(
             host: host,
             number: number,
             orderID: transaction.record.takeOrderID(),
             cause: release?.cause ?? .requested,
             proofs: transaction.input.mutation.certificateUnrecorded ? [] : release?.proofs ?? []
         )
-        if !vm.startOrders.isEmpty { startOrder.isEarly = true }
         transaction.add(.order(vm: vm.name, startOrder))
         pacing.ordered(startOrder.orderID, now: transaction.input.now)
     }

@@ -35,8 +35,7 @@ extension RestartDecider {
         switch standing {
         case .hostDead(let proof):
             // Outside *active* nothing is restarted, so nothing needs to be known dead ([JOIN-3], [LEAVE-2]).
-            // After an early takeover another failed host may run it, so no links may come up ([ACT-5]).
-            guard transaction.isActive, transaction.record.awaitedLives == nil else { return }
+            guard transaction.isActive else { return }
             if transaction.awaitsKeptChanges(of: vm, startOrder, proof),
                 pacing.mayWaitForReport(on: startOrder.orderID, now: transaction.input.now)
             {
@@ -45,13 +44,9 @@ extension RestartDecider {
             hostLost(vm, startOrder, proof, &transaction)
         case .running(let guest):
             guard !startOrder.isRunning, guest.isExecuting, guest.state != .stopping else { return }
-            let awaitsLinks = startOrder.isEarly == true && vm.startOrders.count > 1
-            let detail = guest.detail + (awaitsLinks ? ", links down" : "")
-            transaction.add(.running(vm: vm.name, startOrder.orderID, detail: detail))
-            if !awaitsLinks {
-                let times = recovery(of: vm, by: startOrder, transaction.input)
-                transaction.record.ledger.countStart(startOrder.cause, recovery: times)
-            }
+            transaction.add(.running(vm: vm.name, startOrder.orderID, detail: guest.detail))
+            let times = recovery(of: vm, by: startOrder, transaction.input)
+            transaction.record.ledger.countStart(startOrder.cause, recovery: times)
             let delay = TimeSpan.milliseconds(vm.spec.startDelaySeconds * 1000)
             pacing.running(vm.name, delay: delay, now: transaction.input.now)
             pacing.startedAt[startOrder.host] = transaction.input.now
@@ -84,7 +79,6 @@ extension RestartDecider {
                 ($0.doubt, $0.unreportedOrder) = (doubt, startOrder)
             }
         }
-        if startOrder.isShutOut == true { completeEarlyStart(vm.name, proof, &transaction) }
         guard vm.spec.priority == .unprotected || transaction.input.mutation.protectedLeftOff,
             startOrder.isRunning || startOrder.arrival != nil
         else { return }

@@ -46,12 +46,11 @@ package struct DecisionInput: Sendable {
 /// The master's restart engine, which derives changes to the pool record from the current state.
 ///
 /// It is level-triggered and keeps only its pacing, so any master can call it at any time and continue
-/// another's work. A VM gets a start order only if it has none, or if storage has shut their guests out;
+/// another's work. A VM gets a start order only if it has none;
 /// `StartOrderStatus` says when one ends. A decision takes effect when its write is acknowledged.
 package struct RestartDecider: Sendable {
     var pacing = StartPacing()
     var room = KeptRoom()
-    var shutOuts = ShutOutBook()
     /// When this master first saw the shutdown of each host.
     var shutdownSince: [Int: MonotonicInstant] = [:]
     var failback = FailbackWatch()
@@ -62,12 +61,10 @@ package struct RestartDecider: Sendable {
 
     /// Returns the changes to make, and a copy of the record with them applied.
     ///
-    /// Nothing is decided unless this host is master in the epoch of the record. Before it acts, it only
-    /// follows reports and makes early starts ([ACT-5]).
+    /// Nothing is decided unless this host acts as master in the epoch of the record.
     package mutating func decide(_ input: DecisionInput) -> (changes: [RecordChange], record: PoolRecord) {
         let liveset = input.liveset
-        let isEarlyMaster = input.record.awaitedLives != nil && liveset.master == liveset.own
-        guard liveset.isActingMaster || isEarlyMaster, input.record.version.epoch == liveset.epoch else {
+        guard liveset.isActingMaster, input.record.version.epoch == liveset.epoch else {
             return ([], input.record)
         }
         begunAt = begunAt ?? input.now
@@ -75,11 +72,9 @@ package struct RestartDecider: Sendable {
         // A guest can have an order from before a format. Its number must not be given again.
         let highest = input.reports.values.lazy.flatMap(\.running).compactMap(\.orderID?.number).max() ?? 0
         transaction.record.nextOrderID = max(transaction.record.nextOrderID, highest + 1)
-        if liveset.isActingMaster {
-            transaction.takeHomeChanges()
-            answerRequests(&transaction)
-            transaction.convertAffinities()
-        }
+        transaction.takeHomeChanges()
+        answerRequests(&transaction)
+        transaction.convertAffinities()
         transaction.followDefinitions()
         for case .redefine(let name, _) in transaction.changes
         where transaction.record.vm(name)?.startOrders.isEmpty == true { pacing.forgive(name) }
@@ -87,7 +82,6 @@ package struct RestartDecider: Sendable {
         transaction.followMedia()
         transaction.followDiskHomes()
         transaction.followCephClients()
-        transaction.endEarlyTakeover()
         settleStartOrders(&transaction)
         followFacts(&transaction)
         transaction.followHomes()
@@ -96,19 +90,13 @@ package struct RestartDecider: Sendable {
         {
             transaction.add(.restored)
         }
-        if liveset.isActingMaster {
-            comeBack(&transaction)
-            transaction.extendPoolShutdown()
-            transaction.holdStrandedVMs()
-        }
-        let unproved = shutOutFailedHosts(&transaction)
+        comeBack(&transaction)
+        transaction.extendPoolShutdown()
+        transaction.holdStrandedVMs()
         var ordering = orders(&transaction)
-        ordering.reasons.merge(unproved) { own, _ in own }
-        if liveset.isActingMaster {
-            failBack(&transaction)
-            moves(&transaction, &ordering)
-            shutdowns(&transaction, ordering)
-        }
+        failBack(&transaction)
+        moves(&transaction, &ordering)
+        shutdowns(&transaction, ordering)
         takeNotes(&transaction, ordering)
         let orderIDs = transaction.record.vms.flatMap(\.startOrders).map(\.orderID)
         pacing.keep(vms: Set(transaction.record.vms.map(\.name)), orderIDs: Set(orderIDs))
@@ -220,11 +208,6 @@ package struct RestartDecider: Sendable {
                 let remarks = [
                     guest.error.map { "; it \($0)" },
                     guest.awaitsReadiness.map { _ in "; it is not ready yet" },
-                    guest.hasLinksDown.map { _ in
-                        let old = vm.startOrders.dropFirst().first.map { transaction.name($0.host) }
-                        return "; its network links "
-                            + (old.map { "stay down until \($0) is certified dead" } ?? "are being raised")
-                    },
                     vm.doubt.map { "; it would not be restarted: \($0)" },
                     transaction.fitness.deadUplink(of: vm, on: startOrder.host).map {
                         "; \($0) has lost its uplink there"
@@ -236,10 +219,7 @@ package struct RestartDecider: Sendable {
                 ]
                 return "runs on \(host)" + remarks.compactMap { $0 }.joined() + stays
             }
-        case .pending(let text): return text
-        case .unknown(let text):
-            let reason = vm.startsEarly ? ordering.reasons[vm.name] : nil
-            return text + (reason.map { "; it has not started early: \($0)" } ?? "")
+        case .pending(let text), .unknown(let text): return text
         case .hostDead(let proof): return proof.sentence
         case .done, .lapsed, .withdrawn: return "no longer runs on \(host)"
         }

@@ -12,8 +12,7 @@ extension ManagerLoop {
             ]
             let proofs = startOrder.proofs.map(\.sentence).joined(separator: "; ")
             if !proofs.isEmpty { fields["certificate"] = proofs }
-            let cause = startOrder.isEarly == true ? "an early start, with its links down" : nil
-            let because = cause ?? (proofs.isEmpty ? startOrder.cause.rawValue : proofs)
+            let because = proofs.isEmpty ? startOrder.cause.rawValue : proofs
             log.notice(
                 "'\(vm)' is ordered to \(name(startOrder.host)) (\(startOrder.orderID)): \(because)",
                 metadata: fields
@@ -23,8 +22,6 @@ extension ManagerLoop {
         case .release(let vm, let orderID, let release, let kind, _):
             let fields: LoopLog.Fields = ["vm": vm, "reason": kind.rawValue]
             log.notice("'\(vm)' is released from order \(orderID): \(release.text)", metadata: fields)
-        case .shutOut(let vm, _, let text):
-            log.notice("'\(vm)': \(text)", metadata: ["vm": vm, "reason": LedgerKind.shutOut.rawValue])
         case .found(let vm, let startOrder):
             let text =
                 "'\(vm)' runs on \(name(startOrder.host)) without a start order; the pool record is updated"
@@ -69,7 +66,7 @@ extension ManagerLoop {
             log.notice(
                 "\(name(host)) \(deed) \(change.uuid)\(isAccepted ? "" : "; another change has come first")"
             )
-        case .forgetAnswers, .booted, .awaitedLivesOver:
+        case .forgetAnswers, .booted:
             break
         }
     }
@@ -93,10 +90,6 @@ extension ManagerLoop {
             log.notice("acting as master in epoch \(epoch): reads the pool record of every host")
         case .takingOver(let epoch):
             log.notice("acting as master in epoch \(epoch): writes the pool record as its own")
-        case .acting(let epoch) where view.liveset?.isActingMaster == false:
-            log.notice(
-                "master in epoch \(epoch): makes early starts now, and all else after the certificates"
-            )
         case .acting(let epoch):
             log.notice("acting as master in epoch \(epoch): restarts VMs from now on")
         }

@@ -82,7 +82,6 @@ extension ManagerLoop {
             case .prepareIncoming(let spec, let order): prepareIncoming(spec, order)
             case .resume(let spec, let order): resume(spec, order)
             case .migrateOut(let vm, let address, let host): migrateOut(vm, address, to: host)
-            case .raiseLinks(let spec): (driver as? any EarlyStarter)?.raiseLinks(spec)
             case .leave(let by): leave(by)
             case .rejoin: rejoin()
             case .powerOff(let by): powerOff(by)
@@ -131,7 +130,6 @@ extension ManagerLoop {
             if hasBegun { attempt(spec.id) { () throws(HypervisorError) in try driver.kill(spec.id) } }
             return
         }
-        let deed = spec.hasLinksDown ? "is started here with its links down" : "is started here"
         var spec = spec
         // Its home may have reported a change that the record does not have yet.
         if let followed = homes.followed, let vm = followed.vms[spec.id],
@@ -141,7 +139,7 @@ extension ManagerLoop {
             spec.deviceMap = followed.record.settings.deviceMap(of: vm, on: settings.host)
         }
         spec.formerClients.deadHostIP = order.unrecordedCephIP(of: spec.id) { core?.payloads[$0]?.report }
-        carryOut(spec, order, deed) { () throws(HypervisorError) in
+        carryOut(spec, order, "is started here") { () throws(HypervisorError) in
             if !hasBegun, let obstacle = obstacle(to: order, spec) { throw obstacle }
             try driver.start(spec) { () throws(StartRefusal) in try permit(order) }
         }
@@ -299,7 +297,6 @@ extension RunningGuest {
             detail: guest.detail
         )
         (address, migrationBlocker, cephClients) = (guest.address, guest.migrationBlocker, guest.cephClients)
-        (uuid, pause, diskFences) = (guest.uuid, guest.pause, guest.diskFences)
-        if guest.hasLinksDown { hasLinksDown = true }
+        (uuid, pause) = (guest.uuid, guest.pause)
     }
 }

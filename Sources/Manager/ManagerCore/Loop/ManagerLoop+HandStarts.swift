@@ -153,7 +153,7 @@ extension ManagerLoop {
         {
             return .preparing(name: vm.name, reason: "this host's old definition of it is being removed")
         }
-        guard order.arrival == nil, order.isEarly != true else { return nil }
+        guard order.arrival == nil else { return nil }
         if let home = vm.home?.host, liveset.liveset.contains(home) {
             let reading = homes.lookouts[order.orderID] ?? core.readings + 1
             homes.lookouts[order.orderID] = reading

@@ -239,7 +239,7 @@ extension TrackedVM {
             isWantedOn: vm.isWantedOn,
             firmware: record.firmwarePlan(of: vm)
         )
-        (name, startsEarly, homes) = (vm.name, vm.startsEarly, vm.diskHomes)
+        (name, homes) = (vm.name, vm.diskHomes)
         hookProvidesDisks = vm.hookProvidesDisks
         deviceMap = record.settings.deviceMap(of: vm, on: host)
     }

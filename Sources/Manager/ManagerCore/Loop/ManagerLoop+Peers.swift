@@ -19,8 +19,7 @@ extension ManagerLoop {
                 let address = owing[order.host], let reportedAt = core.lastSign(of: order.host),
                 let recorded = record.definitions[vm.definitionHash]
             else { return nil }
-            var guest = PeerGuest(address: address, uuid: uuid, reportedAt: reportedAt)
-            guest.isEarly = order.isEarly == true
+            let guest = PeerGuest(address: address, uuid: uuid, reportedAt: reportedAt)
             return tracker.liveDefinition(of: guest, recorded: recorded).map { live in
                 var drift = HypervisorReport.Drift(live, of: vm, order, recorded: recorded)
                 drift.ownersBeat = core.payloads[order.host]?.report.beat

@@ -44,7 +44,7 @@ extension ManagerLoop {
 
     /// Nil if a rule needs a reading of all areas, or if the slots cannot tell.
     private func changedRows(_ now: MonotonicInstant) -> Set<Int>? {
-        guard let core, let liveset = view.liveset, let announced = reading.announced, !isHurried,
+        guard let core, let liveset = view.liveset, let announced = reading.announced, !awaitsReading,
             liveset.canReport(liveset.own), core.agent.record?.isLogged == true,
             core.lastReading >= core.readingAfterDeath
         else { return nil }
@@ -66,16 +66,9 @@ extension ManagerLoop {
     /// An idle manager reads when it has asked the daemon, so that it wakes only once.
     var nextReading: MonotonicInstant {
         guard view.isIdle else {
-            return reading.begunAt + (isHurried ? .milliseconds(100) : settings.readInterval)
+            return reading.begunAt + (awaitsReading ? .milliseconds(100) : settings.readInterval)
         }
         return reading.begunAt < polledAt ? polledAt : nextPoll
-    }
-
-    /// A start waits for the other hosts' reports; an early one for those in the new view.
-    private var isHurried: Bool {
-        guard !awaitsReading else { return true }
-        guard let liveset = view.liveset, liveset.master == liveset.own else { return false }
-        return liveset.failed.contains { digest.earlyHosts.contains($0.row) }
     }
 
     func noteDamage() {

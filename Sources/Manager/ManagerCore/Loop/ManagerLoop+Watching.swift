@@ -14,7 +14,6 @@ extension ManagerLoop {
     func followHypervisor(_ now: MonotonicInstant) {
         settle("hypervisor", driver.error)
         hypervisor.isDown = errors["hypervisor"] != nil
-        if shutOuts != nil { hypervisor.canStartEarly = true }
         // Guests change while the statefile is away, too.
         guard let record = view.claimed ?? newestKnownRecord,
             let own = core?.agent.host ?? view.copy?.own
@@ -112,7 +111,6 @@ extension ManagerLoop {
             let state = supervisor.states[order.orderID]
             let isPlain =
                 vm.spec.policy == nil && vm.startOrders.count == 1 && guest.state == .running
-                && !guest.hasLinksDown
             digest.healthy[index] = isPlain && state?.error == nil && state?.kill == nil ? guest : nil
         }
         // The report on the statefile proves that a guest is gone. Without it only a fence does.
@@ -134,12 +132,11 @@ extension ManagerLoop {
         if supervisor.awaitsReadiness(vm, order),
             let check = vm.spec.policy?.ready.flatMap(ReadinessCheck.init)
         {
-            // While its links are down, the old copy could answer in its place.
             seen.isReady =
                 guest.state == .running
                 && (check == .agent
                     ? tracker?.askAgent(vm.id) != nil
-                    : !guest.hasLinksDown && host.isReady(check, vm: vm.name, orderID: order.orderID))
+                    : host.isReady(check, vm: vm.name, orderID: order.orderID))
         }
         if (vm.spec.policy?.heartbeatSeconds ?? 0) > 0 { seen.agentAnsweredAt = tracker?.askAgent(vm.id) }
         // A path that has only vanished may still be open and working.

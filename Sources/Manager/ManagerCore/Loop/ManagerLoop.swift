@@ -41,8 +41,6 @@ package final class ManagerLoop {
     var trials = TrialState()
     /// By request: what this host has changed in its definition, for the answer.
     var remarks: [String: [String]] = [:]
-    /// Nil where no VM starts early.
-    let shutOuts: (any ShutOutPort)?
     let copies: (any LocalCopyPort)?
     /// The orders of whose runs this host would have kept every change.
     var watchedOrders: Set<StartOrderID> = []
@@ -89,7 +87,6 @@ package final class ManagerLoop {
         store: any RecordPort,
         host: any HostPort,
         operators: any OperatorPort,
-        shutOuts: (any ShutOutPort)? = nil,
         copies: (any LocalCopyPort)? = nil,
         log: LoopLog
     ) {
@@ -99,7 +96,6 @@ package final class ManagerLoop {
         tracker = driver as? any GuestTracker
         definitions = driver as? any DefinitionStore
         homes.decider.mutation = settings.mutation
-        self.shutOuts = driver is any EarlyStarter ? shutOuts : nil
         (self.store, self.copies) = (store, copies)
         self.host = host
         self.operators = operators
@@ -361,9 +357,7 @@ package final class ManagerLoop {
         core?.hypervisor = hypervisor
         let running = listed(driver.guests())
         core?.facts = inputs.facts
-        for (shutOut, answer) in shutOuts?.takeAnswers() ?? [] { core?.take(answer, to: shutOut, now: now) }
         core?.turn(running, totalMiB: driver.totalMiB, now: now, wallSeconds: host.wallSeconds)
-        for shutOut in core?.takeShutOuts() ?? [] { shutOuts?.begin(shutOut) }
         for change in core?.takeJournal() ?? [] { log(change) }
         if let role = core?.role, role != view.core?.role ?? .none { log(role) }
     }

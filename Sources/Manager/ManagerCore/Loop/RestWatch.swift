@@ -56,8 +56,6 @@ struct RecordDigest {
     /// The VMs that are held until this host has reported about their last run.
     private(set) var unreported: [(vm: VMEntry, order: StartOrder)] = []
     private(set) var checkedFrom = RecordVersion.zero
-    /// The hosts of the VMs that start early.
-    private(set) var earlyHosts: Set<Int> = []
     /// The hosts that have an order.
     private(set) var busyHosts: Set<Int> = []
     /// Some host is starting or receiving a VM.
@@ -77,7 +75,6 @@ struct RecordDigest {
             vm.unreportedOrder.flatMap { $0.host == host ? (vm, $0) : nil }
         }
         checkedFrom = record.vms.compactMap(\.checkedFrom).max() ?? .zero
-        earlyHosts = Set(record.vms.filter(\.startsEarly).compactMap(\.startOrders.first?.host))
         busyHosts = Set(record.vms.compactMap(\.startOrders.first?.host))
         hasPendingStarts = record.vms.contains { !$0.startOrders.allSatisfy(\.isRunning) }
         isSettled =

@@ -32,7 +32,7 @@ extension RecordTransaction {
     func need(of vm: VMEntry, preferred: Int? = nil, barred own: [Int: String] = [:]) -> PlannerVM {
         // A check can be wrong. If the checks rule out every target, the start is tried anyway.
         let triesAnyway =
-            (vm.needsStart || vm.needsEarlyStart) && !input.isForecast
+            vm.needsStart && !input.isForecast
             && !input.liveset.hosts.indices.contains {
                 targetObjection($0) == nil && obstacle(to: vm, on: $0) == nil
             }

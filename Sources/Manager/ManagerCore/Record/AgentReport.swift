@@ -133,8 +133,6 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     package var drifts: [Drift] = []
     /// The changed definitions of the VMs whose home is this host, and that have no order here.
     package var edits: [NewDefinition] = []
-    /// Its manager knows early starts, and its driver can make them.
-    package var canStartEarly: Bool?
     /// `drifts` includes what this host has kept from its earlier boots.
     package var hasRecalled: Bool?
     /// Nil unless its hypervisor stores definitions, and its manager knows homes.

@@ -31,10 +31,6 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     package var awaitedHosts: [String]?
     /// How often the pool had been recovered when a master last took this record over; nil for never.
     package var recoveries: Int?
-    /// The failed hosts that were not certified dead when a master took this record over ([ACT-5]).
-    ///
-    /// They may run VMs by orders that this record does not know. So only early starts are made meanwhile.
-    package var awaitedLives: [FailedLife]?
     /// By row: the number of the newest `HomeChange` of that host that a master has taken.
     package var takenChanges: [Int: UInt64]?
     /// The last VMs that have left the pool, oldest first.

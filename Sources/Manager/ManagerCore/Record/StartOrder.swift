@@ -28,7 +28,6 @@ package enum StartCause: String, Codable, Sendable {
 /// from an earlier epoch, so the host can no longer carry it out.
 ///
 /// A migrating VM has two orders, from before the destination prepares until one host no longer has the VM.
-/// So has a VM that starts early: the new order comes first, and the old one ends by (1) ([ACT-4]).
 package struct StartOrder: Codable, Hashable, Sendable {
     /// The host's row.
     package var host: Int
@@ -54,10 +53,6 @@ package struct StartOrder: Codable, Hashable, Sendable {
     package var mustStop: Bool?
     /// How long it may take to shut down then, in seconds; nil for the pool's `stop-grace`.
     package var graceSeconds: Int?
-    /// Its host has failed, and storage has confirmed that the guest can no longer write.
-    package var isShutOut: Bool?
-    /// It was given while a guest that is shut out may still run.
-    package var isEarly: Bool?
     /// When the operator last asked to start the VM while it had this order, in seconds since 1970.
     package var askedAgainAt: Int64?
 
@@ -118,7 +113,6 @@ extension GuestSpec {
         (uuid, isProtected, overrides) = (
             vm.uuid, vm.spec.priority != .unprotected, vm.overrides ?? StartOverrides()
         )
-        (startsEarly, hasLinksDown) = (vm.startsEarly, order.isEarly == true && vm.startOrders.count > 1)
         // Every earlier order is released, which takes the proof that its guest is gone.
         if vm.startOrders.count == 1, !order.isRunning { formerClients.ended = vm.cephClients ?? [] }
     }

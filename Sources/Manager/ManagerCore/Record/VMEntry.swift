@@ -88,12 +88,6 @@ extension VMEntry {
     package var uuid: String? { needs?.uuid }
     package var id: String { uuid ?? name }
     var hookProvidesDisks: Bool { spec.policy?.hookProvidesDisks == true }
-    var startsEarly: Bool { spec.policy?.earlyStart == .linksDown }
-    /// It should run, and every copy that may still run is shut out of its disks.
-    var needsEarlyStart: Bool {
-        isWantedOn && startsEarly && !startOrders.isEmpty && startOrders.allSatisfy { $0.isShutOut == true }
-    }
-
 }
 
 extension RunningGuest {

@@ -16,12 +16,6 @@ extension IncarnationsReport {
         isActive && master == own && now - lastRound < storageTimeout
     }
 
-    /// Whether storage may be asked at this moment to shut `life` out ([ACT-4]).
-    package func mayShutOut(_ life: FailedLife, at now: MonotonicInstant) -> Bool {
-        leads(at: now)
-            && hosts.contains { $0.row == life.row && $0.removedIn == life.removedIn && $0.hasFailed }
-    }
-
     /// Whether a view may remove a host soon, or a removed host awaits its certificate.
     package func isUnsettled(at now: MonotonicInstant) -> Bool {
         isActive

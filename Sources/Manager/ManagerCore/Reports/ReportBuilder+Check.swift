@@ -54,9 +54,6 @@ extension ReportBuilder {
                 }
                 add(.medium, "\(self.name(row)) cannot read the medium \(media)")
             }
-            if let reason = self.vm(vm).earlyStartObstacle {
-                add(.earlyStart, "it cannot start early: \(reason)")
-            }
             for address in vm.needs?.macAddresses ?? [] {
                 guard let other = owners[address]?.first(where: { $0 != vm.name }) else { continue }
                 add(.duplicateMAC, "the VM '\(other)' has its MAC address \(address) too")

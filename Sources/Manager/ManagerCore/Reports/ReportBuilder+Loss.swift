@@ -22,7 +22,6 @@ extension ReportBuilder {
         }
         input.isForecast = true
         input.liveset.poolState = .active
-        input.record.awaitedLives = nil
         // Starts that are under way would otherwise hold back later restart groups.
         Self.completeStarts(&input.record)
         let lost = record.vms.filter {

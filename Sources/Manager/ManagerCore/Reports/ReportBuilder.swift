@@ -56,9 +56,6 @@ package struct ReportBuilder {
             if own == nil { report.note = "was last known on \(name(startOrder.host))" }
             return report
         }
-        do throws(EarlyStartObstacle) {
-            if entry.startsEarly { _ = try evidence.fences(of: startOrder, on: entry) }
-        } catch { report.earlyStartObstacle = error.description }
         switch evidence.standing(of: startOrder, on: entry) {
         case .running(let guest):
             report.state = entry.isWantedOn ? guest.state.rawValue : "stopping"
@@ -171,12 +168,6 @@ package struct ReportBuilder {
             )
         }
         if entry.failures > 0 { sentences.append("\(entry.failures) failed starts or early exits in a row") }
-        if entry.startsEarly, !entry.startOrders.isEmpty {
-            sentences.append(
-                vm(entry).earlyStartObstacle.map { "if its host fails, it cannot start early: \($0)" }
-                    ?? "if its host fails, it starts early, with its network links down"
-            )
-        }
         switch entry.spec.priority {
         case .restart: break
         case .bestEffort: sentences.append("it is restarted if protected VMs leave room (best-effort)")
@@ -188,7 +179,6 @@ package struct ReportBuilder {
     /// Why a host has the VM, or could or could not take it.
     private func place(_ entry: VMEntry, _ row: Int, _ record: PoolRecord) -> String {
         if let startOrder = entry.startOrders.first(where: { $0.host == row }) {
-            if startOrder.isShutOut == true { return "may still run an old copy, which cannot write" }
             return startOrder.isRunning ? "runs it" : "is to start it"
         }
         let transaction = transaction(record)

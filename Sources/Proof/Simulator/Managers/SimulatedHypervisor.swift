@@ -4,7 +4,7 @@ import PoolModel
 /// The hypervisor of one boot of a host.
 ///
 /// Like libvirt, it works on its own and outlives the manager.
-final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
+final class SimulatedHypervisor: HypervisorDriver {
     struct Domain {
         let vm: Int
         var guest: Guest
@@ -15,8 +15,6 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
         var destination: (place: UInt8, orderID: String)?
         /// For an incoming guest: the run of the VM that its memory comes from; nil until all has arrived.
         var memoryOfRun: Int?
-        /// Storage has dropped its lock, so it can write no more.
-        var isShutOut = false
         /// The version of the definition that it runs with.
         var version = 0
         /// Nil unless its disk is an RBD image.
@@ -31,8 +29,6 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
     /// libvirtd is down: guests run on, but nothing can be started, stopped or migrated.
     var isDown = false
     var failsNextStart = false
-    /// When the storage last dropped this host's locks, in nanoseconds of the world.
-    private(set) var locksLostAt: Int64?
 
     let summary = "simulated hypervisor"
     /// Enough for all VMs of any world.
@@ -47,7 +43,6 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
         var needs = GuestNeeds()
         let name = String(definition.prefix { $0 != "#" })
         needs.uuid = name
-        if world.startsEarly(name) { needs.disks = [name: .write] }
         return needs
     }
     /// A simulated VM's name is also its UUID, and its first definition.
@@ -60,9 +55,6 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
     func adopt(_ order: GuestSpec) {
         guard let index = index(of: order.name) else { return }
         (running[index].guest.orderID, running[index].guest.incarnation) = (order.orderID, order.incarnation)
-        if order.startsEarly {
-            running[index].guest.diskFences = DiskFences(byDisk: [order.name: world.fence(of: host)])
-        }
     }
 
     /// The hook has admitted a start from the stored definition.
@@ -75,7 +67,7 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
             orderID: "",
             incarnation: .none
         )
-        guard !world.isLocked(spec, for: host) else { return }
+        guard !world.isLocked(spec) else { return }
         _ = create(spec, .running)
         running[running.count - 1].guest.orderID = nil
         world.guestRuns(running[running.count - 1], on: host)
@@ -112,17 +104,10 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
         guard index(of: order.name) == nil else { throw .stillRuns(name: order.name, detail: "simulated") }
         try world.checkWatchers(for: order, on: host)
         try LeaseCheck.require(for: order.name, permit) { host.now }
-        guard !world.isLocked(order, for: host) else {
+        guard !world.isLocked(order) else {
             throw .locked(name: order.name, reason: "another copy has its disk")
         }
         world.guestRuns(create(order, .running), on: host)
-    }
-
-    func raiseLinks(_ order: GuestSpec) {
-        guard !isDown, let index = index(of: order.name) else { return }
-        running[index].guest.hasLinksDown = false
-        world.checkCopies(of: running[index], on: host)
-        world.wakeManagers()
     }
 
     func stop(_ name: String, grace: TimeSpan) throws(HypervisorError) {
@@ -180,12 +165,6 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
         if !running.isEmpty { end(world.managerRandom.below(running.count), .crashed) }
     }
 
-    /// The storage drops the locks of all guests here.
-    func loseLocks() {
-        for index in running.indices { running[index].isShutOut = true }
-        locksLostAt = world.time
-    }
-
     func killAll() {
         for index in running.indices.reversed() { end(index, .crashed) }
     }
@@ -225,8 +204,6 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
             incarnation: spec.incarnation,
             detail: "simulated"
         )
-        guest.hasLinksDown = spec.hasLinksDown
-        if spec.startsEarly { guest.diskFences = DiskFences(byDisk: [spec.name: world.fence(of: host)]) }
         guest.uuid = spec.name
         var domain = Domain(vm: vm, guest: guest, createdAt: world.time, dueAt: world.time)
         domain.version = SimulatedHypervisor.version(of: spec.definition)

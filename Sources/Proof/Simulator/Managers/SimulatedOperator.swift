@@ -114,10 +114,6 @@ final class SimulatedOperator: OperatorPort {
         for name in world.vmNames where !world.requests.isRegistered && record.vm(name) == nil {
             var vm = Registration(name: name, memoryMiB: SimulatedOperator.memoryMiB, definition: "")
             vm.spec.priority = .restart
-            if world.startsEarly(name) {
-                vm.spec.policy = VMPolicy()
-                vm.spec.policy?.earlyStart = .linksDown
-            }
             kinds.append(.register(vm))
         }
         for vm in record.vms where !vm.isWantedOn && world.requests.stopped.contains(vm.name) {

@@ -58,14 +58,10 @@ extension World {
         note(.guestStarted(guest: domain.vm), on: host)
     }
 
-    /// Two copies of a VM never both write, and are never both on the network ([ACT-4]).
+    /// A VM never runs on two machines.
     func checkCopies(of domain: SimulatedHypervisor.Domain, on host: SimulatedHost) {
-        for (other, copy) in copies(of: domain.vm, besides: host) {
-            let what = "\(domain.guest.name) runs on \(host.index) and still on \(other.index)"
-            if !copy.isShutOut, !domain.isShutOut { broken("TWICE", "\(what), and both can write") }
-            if !copy.guest.hasLinksDown, !domain.guest.hasLinksDown {
-                broken("TWICE", "\(what), and both are on the network")
-            }
+        for other in hosts + clones where other !== host && other.guests & (1 << UInt64(domain.vm)) != 0 {
+            broken("TWICE", "\(domain.guest.name) runs on \(host.index) and still on \(other.index)")
         }
     }
 
@@ -104,26 +100,13 @@ extension World {
                 }
                 let key = LedgerKey(orderID: order.orderID, vm: vm.name, host: order.host)
                 guard !explainedOrders.contains(key) else { continue }
-                checkOrder(order, of: vm, in: record)
-                let needsProof = order.cause == .hostLost && order.isEarly != true
+                let needsProof = order.cause == .hostLost
                 let isExplained = record.ledger.entries.reversed().contains {
                     $0.orderID == order.orderID && (!needsProof || !$0.proofs.isEmpty)
                 }
                 if isExplained { explainedOrders.insert(key) }
             }
         }
-    }
-
-    /// A failed host that still runs can have started the VM by a record that nobody took over ([ACT-5]).
-    private func checkOrder(_ order: StartOrder, of vm: VMEntry, in record: PoolRecord) {
-        guard order.issued == record.version, order.isEarly != true, order.cause != .found,
-            order.arrival == nil,
-            let life = record.awaitedLives?.first(where: { hosts[$0.row].dangerous?.rawValue == $0.number })
-        else { return }
-        broken(
-            "ACT-5",
-            "\(vm.name) is ordered to start while host \(life.row) may run guests by other orders"
-        )
     }
 
     /// Why the VMs have not recovered; nil when each one runs or has a valid reason not to.
@@ -138,9 +121,6 @@ extension World {
             if vm.needsStart, vm.failures > 1, vm.note.contains("wait") { continue }
             guard let host = (hosts + clones).first(where: { $0.guests & (1 << UInt64(index)) != 0 }) else {
                 return "\(name) runs nowhere; the record says: \(vm.note)"
-            }
-            if host.hypervisor?.guests().contains(where: { $0.name == name && $0.hasLinksDown }) == true {
-                return "\(name) has its links down; the record says: \(vm.note)"
             }
             guard vm.startOrders.map(\.host) == [host.index.row] else {
                 return "\(name) runs on \(hostNames[host.index.row]); the record says: \(vm.note)"

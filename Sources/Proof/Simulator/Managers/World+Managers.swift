@@ -46,7 +46,6 @@ final class ManagerRun {
             store: store,
             host: Clocks(clock: host.bootClock, time: world.course),
             operators: SimulatedOperator(of: host, in: world, services: services?.ports),
-            shutOuts: world.settings.hosts.guestsStartEarly ? SimulatedDiskServer(of: host, in: world) : nil,
             copies: world.pool == nil ? nil : host.localCopy,
             log: log
         )

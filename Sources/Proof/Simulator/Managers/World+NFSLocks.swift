@@ -24,11 +24,15 @@ extension World {
         (host.hypervisor?.running ?? []).forEach(leaveWatcher)
         // A clone never boots again, so its locks could outlast the time that a repaired pool is given.
         guard settings.hosts.hasNFSLocks, host.place < hosts.count else { return }
-        for domain in host.hypervisor?.running ?? []
-        where !domain.isShutOut && domain.guest.state != .incoming {
+        for domain in host.hypervisor?.running ?? [] where domain.guest.state != .incoming {
             recovery.staleLocks[domain.vm] = (host.index.row, time + World.nfsLease.nanoseconds)
         }
     }
+
+    /// Whether a dead host's lock refuses a start.
+    ///
+    /// The lock of a running copy is left out, so that it hides no bug.
+    func isLocked(_ order: GuestSpec) -> Bool { vmNames.firstIndex(of: order.name).map(hasStaleLock) == true }
 
     /// The server drops them when a client of that name mounts again.
     func dropStaleLocks(of row: Int) {
@@ -56,7 +60,7 @@ extension World {
         else { return "it is no longer due" }
         mark(.lockRelease)
         for machine in hosts + clones where machine.index.row == row && !oracle.claimedDead[row] {
-            guard machine.hypervisor?.running.contains(where: { !$0.isShutOut }) == true else { continue }
+            guard machine.hypervisor?.running.isEmpty == false else { continue }
             broken("LOCKS", "\(host.index) takes the disks away from the guests that run on host \(row)")
         }
         dropStaleLocks(of: row)

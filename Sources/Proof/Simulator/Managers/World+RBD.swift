@@ -8,8 +8,7 @@ extension World {
     private static let watchTimeout = TimeSpan.seconds(30)
 
     func connectToCeph(_ domain: inout SimulatedHypervisor.Domain, on host: SimulatedHost) {
-        // A VM that starts early has its disk on NFS.
-        guard settings.hosts.hasRBDDisks, !startsEarly(domain.guest.name) else { return }
+        guard settings.hosts.hasRBDDisks else { return }
         recovery.cephClientCount += 1
         let client = "10.0.0.\(host.place):0/\(recovery.cephClientCount)"
         domain.cephClient = client

@@ -46,7 +46,7 @@ package struct Template: Sendable {
     /// Every template.
     package static let all: [Template] =
         certificates + promises + leases + ballots + views + lives + faults + operators + disabled + versions
-        + guests + managers + earlyStarts + times + copies + twins + agents + notices + majorities
+        + guests + managers + times + copies + twins + agents + notices + majorities
         + recoveries + blocklists
 
     /// The template of this name.

@@ -29,8 +29,6 @@ package enum Swarm {
         package var tracesChatter = false
         /// The pool has VMs, and every host runs the shipped manager.
         package var hasManagers = false
-        /// Most VMs start early; it needs `hasManagers`.
-        package var startsEarly = false
 
         /// Whether the world has every feature, and not only managers.
         var isMixed: Bool { hasManagers && !without.isSuperset(of: SwarmFault.ofMixedWorlds) }

@@ -66,7 +66,6 @@ struct SwarmManners {
         if chance.oneIn(4) { addSpans("wake-time {span} to {span}", 0, 0.003) }
         let vms = min(plan.hosts + (chance.oneIn(2) ? 0 : 2), 62)
         if plan.hasManagers { add("vms {number62}", .number(UInt64(vms))) }
-        if plan.startsEarly { add("early-start {yesno}", .phrase("yes")) }
         let slow = chance.oneIn(2)
         addSpans("boot-time {span} to {span}", slow ? 3 : 0.5, slow ? 20 : 2)
     }
@@ -84,7 +83,6 @@ struct SwarmManners {
         if !plan.without.contains(.portal), chance.oneIn(plan.without.isEmpty ? 2 : 1) {
             add("portals {portal}", .number(chance.oneIn(4) ? 3 : 2))
         }
-        if !plan.startsEarly, chance.oneIn(4) { add("early-start {yesno}", .phrase("yes")) }
         if !plan.without.contains(.fenceAgent), chance.oneIn(2) {
             add("fence-agents {yesno}", .phrase("yes"))
             if chance.oneIn(2) { add("fence-agents-power-on {yesno}", .phrase("yes")) }

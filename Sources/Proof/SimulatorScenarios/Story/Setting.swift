@@ -141,7 +141,6 @@ package struct Setting: Equatable, Sendable {
         world("watchdog-descriptor-kept {yesno}") { $0.hosts.keepsDescriptor = $1.isYes(0) },
         world("wake-time {span} to {span}") { $0.hosts.wakeTime = range($1) },
         world("vms {number62}") { $0.hosts.guests = $1.number(0) },
-        world("early-start {yesno}") { $0.hosts.guestsStartEarly = $1.isYes(0) },
         world("fence-agents {yesno}") { $0.hosts.hasFenceAgents = $1.isYes(0) },
         world("fence-agents-power-on {yesno}") { $0.hosts.agentsPowerOn = $1.isYes(0) },
         world("nfs-locks {yesno}") { $0.hosts.hasNFSLocks = $1.isYes(0) },

@@ -15,7 +15,6 @@ from lab import Broken, Failed, expect, run, within
 from lab.boards import ADDRESS
 from lab.guest import Guest
 from lab.libvirt import LibvirtPool
-from lab.machines import SERVER, Server
 from lab.nfs.client import Session, enter_network
 from lab.nfs.server import ganesha
 from lab.recovery import RecoveryPool
@@ -109,7 +108,7 @@ class NFSPool(RecoveryPool, LibvirtPool):
                 if frame[6:9] == b"\x52\x54\0" and port.startswith("vm-") and direction != socket.PACKET_OUTGOING:
                     self.frames.append((time.time(), frame[11], port[3:]))
 
-    def add_guest(self, name, is_early=True, card="<model type='ne2k_pci'/><rom file='{shared}/beacon.rom'/>", **options):
+    def add_guest(self, name, card="<model type='ne2k_pci'/><rom file='{shared}/beacon.rom'/>", **options):
         """Registers a guest that counts on its disk, and sends frames."""
         number = len(self.added) + 1
         disk = self.export / f"{name}.raw"
@@ -120,7 +119,6 @@ class NFSPool(RecoveryPool, LibvirtPool):
         guest.xml, guest.number = guest.xml.replace(str(self.export), DISKS), number
         guest.content = disk.read_bytes  # The server's lock keeps qemu-img out.
         guest.register("--no-start")
-        guest.ask("set", f"early-start={'links-down' if is_early else 'off'}")
         self.added.append(guest)
         return guest
 
@@ -128,7 +126,6 @@ class NFSPool(RecoveryPool, LibvirtPool):
         expect(super().is_whole() and self.all_vms_run(), "every VM runs")
         expect(self.holdfast("host", "list", "--json").stdout.count("Linux NFSv4.2 ") == len(self.hosts),
                "every host has the guests' bridge and shows its mount")
-        expect(not any("earlyStartObstacle" in vm for vm in self.vms()), "every VM could start early")
         return True
 
     def move(self, name, host):
@@ -156,17 +153,3 @@ class NFSPool(RecoveryPool, LibvirtPool):
                 # No VM moves twice within a second, so hosts that take turns so fast run it at the same time.
                 if any(later[0] - earlier[0] < 1 for earlier, later in zip(turns, turns[1:])):
                     raise Broken(f"two copies of {guest.name} {what} in turns")
-
-
-class NFSDPool(NFSPool):
-    """The server is Linux's nfsd, in an emulated machine."""
-
-    storage, server = "NFSv4.2 on Linux's nfsd", SERVER
-
-    def start_server(self):
-        self.machine = Server(self)
-        self.machine.serve_nfs()
-
-    def add_guest(self, name, **options):
-        self.machine.shell(f"truncate -s 512K /export/disks/{name}.raw")
-        return super().add_guest(name, **options)
