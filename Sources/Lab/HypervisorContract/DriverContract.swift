@@ -170,7 +170,7 @@ final class DriverTrial {
         } catch {
             switch error {
             case .badDefinition, .failed: break
-            case .notPermitted, .preparing, .stillRuns, .unusable, .locked, .doubted:
+            case .notPermitted, .preparing, .stillRuns, .unusable, .locked, .held:
                 expect(false, "it gave: \(error)")
             }
         }

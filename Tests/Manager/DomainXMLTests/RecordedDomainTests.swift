@@ -50,6 +50,41 @@ struct RecordedDomainTests {
         #expect(recorded.stored == (try with("vdb")).stored)
     }
 
+    /// The result of comparing `stored` with each state of a guest that was started with the first one.
+    private func follow(_ stored: RecordedDomain, _ states: RecordedDomain...) -> RecordedDomain? {
+        states.reduce(states.first) { former, live in
+            var recorded = stored
+            recorded.follow(live.next, state: nil, isStoredCurrent: true, former: former)
+            return RecordedDomain(text: recorded.text)
+        }
+    }
+
+    @Test func aDiskWithAnEditedTargetIsThereOnceAndFollowsItsCopy() throws {
+        let result = try follow(domain(["vda": "sda"]), domain(), domain(["/base": "/copy"]))
+        #expect(result?.next == (try domain(["vda": "sda", "/base": "/copy"])).next)
+    }
+
+    @Test(
+        "a device that an edit has replaced or removed does not come back",
+        arguments: [
+            ("<interface><mac address='a'/></interface>", "<interface><mac address='b'/></interface>"),
+            ("<disk><source file='/x'/><target dev='vdb'/></disk>", ""),
+            (
+                "<disk device='cdrom'><target dev='hdc'/></disk>",
+                "<disk device='cdrom'><target dev='sda'/></disk>"
+            ),
+            (
+                "<disk><source file='/x'/><target dev='vdb'/></disk><disk><source file='/y'/><target dev='vdc'/></disk>",
+                "<disk><source file='/y'/><target dev='vdb'/></disk>"
+            ),
+        ]
+    )
+    func pendingEdit(running: String, edited: String) throws {
+        let live = try domain(["</devices>": running + "</devices>"])
+        let stored = try domain(["</devices>": edited + "</devices>"])
+        #expect(follow(stored, live, live)?.next == stored.next)
+    }
+
     @Test func parentsComeFirstAndLibvirtNeverSeesTheExtras() throws {
         var (recorded, history) = (
             try domain(["<memory>": "<uuid>\(String(repeating: "a", count: 32))</uuid><memory>"]),

@@ -60,7 +60,7 @@ final class DiskRegisterTests {
         inspector.track(vms, disks: pool)
         let checks = StartChecks(domain: try DomainXML(definition(db, disk: "db")), connection: connection)
         let knowledge = inspector.knowledge(connection)
-        return checks.wrongDisk(knowledge) ?? checks.doubt(knowledge)
+        return checks.wrongDisk(knowledge) ?? checks.hold(knowledge)?.description
     }
 
     private func loseHost() {

@@ -38,7 +38,9 @@ final class SuccessorSearchTests {
         }
     }
 
-    private var isDoubted: Bool { search.doubt(about: disk, isQCOW2: false) != nil }
+    private var isDoubted: Bool {
+        search.hold(on: disk, images: [ImageLayer(path: disk, isQCOW2: false)]) != nil
+    }
 
     @Test(
         "a file of the disk's size counts if it is new, or was written while the manager was silent",

@@ -27,7 +27,7 @@ struct LastDefinitionTests {
         pool.certify(1)
         pool.decide(&decider)
         #expect(pool.startOrder("db")?.host != 1)
-        let isHeld = pool.record.vm("db")?.doubt?.contains("may have changed") == true
+        let isHeld = pool.record.vm("db")?.holds.contains { $0.ends(with: .hostReturned) } == true
         #expect(isHeld == (lastPhase != "member"))
         // The host is back, and has kept no change of that run.
         var (report, hypervisor) = (PoolFixture.report(1, number: 2), HypervisorReport())
@@ -35,6 +35,6 @@ struct LastDefinitionTests {
         report.hypervisor = hypervisor
         pool.reports[1] = report
         pool.decide(&decider)
-        #expect(pool.record.vm("db")?.doubt == nil && pool.record.vm("db")?.unreportedOrder == nil)
+        #expect(pool.record.vm("db")?.holds == [] && pool.record.vm("db")?.unreportedOrder == nil)
     }
 }

@@ -232,7 +232,7 @@ struct PlacementTests {
         var lab = RunningPool(["a": (2, 100)])
         lab.ask(.set(VMSettingsChange(name: "a", settings: ["agile": "false"])))
         let backup = PoolBackup(lab.pool.record, hosts: lab.pool.liveset.hosts)
-        #expect(backup.matched(to: ["lab1"]).vms.first?.doubt != nil)
+        #expect(backup.matched(to: ["lab1"]).vms.first?.holds.isEmpty == false)
         lab.lose(2)
         lab.pool.liveset.hosts[2] = ""
         lab.wait(1)

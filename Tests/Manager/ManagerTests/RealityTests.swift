@@ -104,7 +104,7 @@ struct RealityTests {
         try reportDrift("own")
         pool.reports[1]?.beat = beat
         loseHost()
-        #expect(Array(pool.record.definitions.values) == [recorded] && pool.record.vm("db")?.doubt == nil)
+        #expect(Array(pool.record.definitions.values) == [recorded] && pool.record.vm("db")?.holds == [])
     }
 
     @Test("the next member with a working manager watches a host, also after that host has failed")

@@ -152,7 +152,7 @@ struct RecordMediumTests {
         try statefile.medium("lab1").write(full)
         let read = try #require(try statefile.medium("lab2").readAreas()[0].payload)
         #expect(read.master == full.master && read.report.requests == [small])
-        #expect(read.report.hypervisor?.drifts.first?.doubt != nil)
+        #expect(read.report.hypervisor?.drifts.first?.holds.isEmpty == false)
     }
 
     @Test("an area without a whole copy is damaged, and the others are read all the same")

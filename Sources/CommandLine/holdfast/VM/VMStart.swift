@@ -21,6 +21,14 @@ struct VMStart: VMRequest {
     @Flag(help: "Allow a host without its current UEFI variables and TPM state. Keys in the TPM may be lost.")
     var acceptStaleFirmware = false
 
+    @Option(
+        help: ArgumentHelp(
+            "Boot from this disk, although the VM has left it for another one.",
+            valueName: "disk"
+        )
+    )
+    var acceptOldDisk: [String] = []
+
     @Flag(help: "Return once the master has accepted, instead of waiting until the VM runs.")
     var noWait = false
 
@@ -33,8 +41,9 @@ struct VMStart: VMRequest {
         var command = VMStartCommand(vm: name)
         command.host = host
         command.by = asker.name
-        if force || acceptStaleFirmware {
+        if force || acceptStaleFirmware || !acceptOldDisk.isEmpty {
             command.overrides = StartOverrides(trustsRecord: force, acceptsStaleFirmware: acceptStaleFirmware)
+            if !acceptOldDisk.isEmpty { command.overrides?.oldDisks = acceptOldDisk }
         }
         try request(command)
         if !noWait, waiting.wait > 0 { try waitUntilRunning() }

@@ -34,6 +34,26 @@ package struct DomainDisk {
         return source["protocol"].map { "\($0)://\(server)/\(source["name"] ?? "")" }
     }
 
+    /// Its key in `GuestNeeds.disks`: as `identity`, but the same through every portal or monitor.
+    package var name: String? {
+        let image = source["name"] ?? ""
+        switch source["protocol"] {
+        case "iscsi":
+            // A target's name is unique in the world, and its case does not count (RFC 7143, 4.2.7).
+            let parts = image.lowercased().split(separator: "/")
+            return "iscsi:///\(parts.first ?? "")/\(parts.dropFirst().first.flatMap { Int($0) } ?? 0)"
+        case "rbd":
+            // Two clusters can have an image of one name. Their secrets or files tell them apart.
+            let secret = (tree["source"]?["auth"] ?? tree["auth"])?["secret"]?.attributes ?? [:]
+            let cluster =
+                secret["uuid"]?.lowercased() ?? secret["usage"]
+                ?? tree["source"]?["config"]?.attributes["file"]
+            return "rbd://\(cluster ?? "")/\(image)"
+        case "nbd": return identity?.replacing(":10809/", with: "/")
+        default: return identity
+        }
+    }
+
     /// The disk itself, and the backing images that the definition lists.
     package var layers: [DomainDisk] { [self] + (tree["backingStore"].map { DomainDisk($0).layers } ?? []) }
 

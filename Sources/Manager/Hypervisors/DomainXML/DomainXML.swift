@@ -7,10 +7,13 @@ package struct DomainXML: Hashable, Sendable {
     /// The most memory that it may take, in MiB, rounded up.
     package let memoryMiB: Int
     package let tree: XMLTree
+    /// The disks that its guest still has, although an edit removes them from its next start.
+    let leavingDisks: [String]
 
     /// Reads a definition.
     package init(_ text: String) throws(DomainXMLError) {
         var tree = try XMLTree(parsing: text)
+        leavingDisks = tree[RecordedDomain.extras]?.all("edit").compactMap { DevicePairs.Edit($0).disk } ?? []
         tree[RecordedDomain.extras] = nil
         guard tree.name == "domain" else { throw .malformed("it begins with <\(tree.name)>") }
         func value(_ name: String) throws(DomainXMLError) -> String {

@@ -12,6 +12,7 @@ package struct RecordedDomain: Equatable {
     package private(set) var snapshots: [XMLTree] = []
     package private(set) var currentSnapshot: String?
     package private(set) var checkpoints: [XMLTree] = []
+    private(set) var edits: [DevicePairs.Edit] = []
 
     static let extras = "holdfast:kept"
 
@@ -28,12 +29,13 @@ package struct RecordedDomain: Equatable {
             extras?.all("domainsnapshot") ?? [], extras?.all("domaincheckpoint") ?? []
         )
         currentSnapshot = extras?.attributes["current"]
+        edits = extras?.all("edit").map { DevicePairs.Edit($0) } ?? []
     }
 
     package var text: String {
         var extras = XMLTree(RecordedDomain.extras, ["xmlns:holdfast": "urn:holdfast:1"])
         extras.attributes["current"] = currentSnapshot
-        extras.children = (stored == next ? [] : [stored]) + snapshots + checkpoints
+        extras.children = (stored == next ? [] : [stored]) + snapshots + checkpoints + edits.map(\.tree)
         var tree = next
         if !extras.children.isEmpty { tree.children.append(extras) }
         return tree.document
@@ -84,8 +86,13 @@ package struct RecordedDomain: Equatable {
     /// Follows a running guest; `state` has the backing images that libvirt's migratable XML leaves out.
     ///
     /// Without libvirt's own stored definition, each stored disk that was in use follows the guest, as it
-    /// does in libvirt.
-    package mutating func follow(_ live: XMLTree, state: DomainXML?, isStoredCurrent: Bool) {
+    /// does in libvirt. With it, `former` tells a device that an edit has removed from one that was plugged in.
+    package mutating func follow(
+        _ live: XMLTree,
+        state: DomainXML?,
+        isStoredCurrent: Bool,
+        former: RecordedDomain? = nil
+    ) {
         var live = live
         live["devices"]?.changeAll("disk") { disk in
             let own = DomainDisk(disk)
@@ -94,37 +101,35 @@ package struct RecordedDomain: Equatable {
             else { return }
             disk["backingStore"] = RecordedDomain.withoutIndex(full.tree["backingStore"])
         }
-        let plugged = live["devices"]?.children.filter { RecordedDomain.key(of: $0) != nil } ?? []
-        let used = Dictionary(plugged.map { (RecordedDomain.key(of: $0), $0) }) { first, _ in first }
+        let plugged = live["devices"]?.children.filter { $0.deviceKey != nil } ?? []
         // libvirt has chosen an address for an interface without one. That is no second interface.
         let named = Set(stored["devices"]?.all("interface").map(\.macAddress) ?? [])
         var chosen = plugged.filter { $0.name == "interface" && !named.contains($0.macAddress) }[...]
         stored["devices"]?.changeAll("interface") {
             if $0.macAddress == nil { $0["mac"] = chosen.popFirst()?["mac"] }
         }
+        var devices = stored["devices"]?.children ?? []
+        let pairs = DevicePairs(stored: devices, live: plugged, former: isStoredCurrent ? former : self)
+        let disks = pairs.running.filter { $0.value.name == "disk" }
         if !isStoredCurrent {
-            let former = Set(next["devices"]?.all("disk").map { DomainDisk($0).identity } ?? [])
-            stored["devices"]?.changeAll("disk") { disk in
-                guard former.contains(DomainDisk(disk).identity),
-                    let now = used[RecordedDomain.key(of: disk)],
-                    DomainDisk(now).identity != DomainDisk(disk).identity
-                else { return }
-                RecordedDomain.point(&disk, at: now)
+            let used = Set(next["devices"]?.all("disk").map { DomainDisk($0).identity } ?? [])
+            for (index, now) in disks {
+                let identity = DomainDisk(devices[index]).identity
+                guard used.contains(identity), identity != DomainDisk(now).identity else { continue }
+                RecordedDomain.point(&devices[index], at: now)
             }
+            stored["devices"]?.children = devices
+        }
+        // Whatever was edited, the guest's data is where the guest writes it.
+        for (index, now) in disks { RecordedDomain.point(&devices[index], at: now) }
+        let places = Set(devices.compactMap(\.place))
+        for var device in pairs.plugged {
+            if device.place.map(places.contains) == true { device["address"] = nil }
+            devices.append(device)
         }
         next = stored
-        // Whatever was edited, the guest's data is where the guest writes it.
-        next["devices"]?.changeAll("disk") { disk in
-            if let now = used[RecordedDomain.key(of: disk)] { RecordedDomain.point(&disk, at: now) }
-        }
-        let devices = next["devices"]?.children ?? []
-        let (keys, places) = (
-            Set(devices.map(RecordedDomain.key)), Set(devices.compactMap(RecordedDomain.place))
-        )
-        for var device in plugged where !keys.contains(RecordedDomain.key(of: device)) {
-            if RecordedDomain.place(of: device).map(places.contains) == true { device["address"] = nil }
-            next["devices"]?.children.append(device)
-        }
+        next["devices"]?.children = devices
+        edits = pairs.edits
     }
 
     private static func point(_ disk: inout XMLTree, at used: XMLTree) {
@@ -143,24 +148,5 @@ package struct RecordedDomain: Equatable {
         store.attributes["index"] = nil
         store["backingStore"] = withoutIndex(store["backingStore"])
         return store
-    }
-
-    /// What identifies a device that a restart must bring back; nil for other kinds.
-    private static func key(of device: XMLTree) -> String? {
-        switch device.name {
-        case "disk": "disk " + DomainDisk(device).target
-        case "interface": device["mac"]?.attributes["address"]?.lowercased()
-        case "controller" where device.attributes["type"] == "scsi":
-            "scsi " + (device.attributes["index"] ?? "0")
-        default: nil
-        }
-    }
-
-    private static func place(of device: XMLTree) -> [String: String]? {
-        var place = device["address"]?.attributes
-        place?["multifunction"] = nil
-        // Each bus has its own drive addresses.
-        if place?["type"] == "drive" { place?["kind"] = device["target"]?.attributes["bus"] }
-        return place
     }
 }

@@ -6,35 +6,67 @@ import ManagerAPI
 ///
 /// Making one may block.
 struct DiskFile: Hashable, Sendable {
-    /// Equal for all names of one file or device, on one host.
-    struct Key: Hashable, Sendable {
-        let device: UInt64
-        /// 0 for a block device, which can have several nodes.
-        let inode: UInt64
+    /// Equal for all names of one file or device.
+    enum Key: Hashable, Sendable {
+        /// Valid on one host only; a block device can have several nodes, so its `inode` is 0.
+        case node(device: UInt64, inode: UInt64)
+        /// As `DeviceIdentity` gives it.
+        case device(id: String)
 
         init(_ status: FileStatus) {
-            let numbers = status.kind == .block ? status.device : status.filesystem
-            device = UInt64(numbers.major) << 32 | UInt64(numbers.minor)
-            inode = status.kind == .block ? 0 : status.inode
+            let isDevice = status.kind == .block
+            if isDevice, let id = DeviceIdentity().of(status.device) {
+                self = .device(id: id)
+                return
+            }
+            let numbers = isDevice ? status.device : status.filesystem
+            self = .node(
+                device: UInt64(numbers.major) << 32 | UInt64(numbers.minor),
+                inode: isDevice ? 0 : status.inode
+            )
         }
+
+        var inode: UInt64? { if case .node(_, let inode) = self { inode } else { nil } }
     }
 
-    let path: String
+    /// As in `GuestNeeds.disks`.
+    var name: String
+    /// Nil for a device that is known from the pool record, and may have any path on this host.
+    var localPath: String?
     let key: Key
     let use: GuestNeeds.DiskUse
+    /// A guest decides what its header says.
+    var isRaw = false
+
+    var path: String { localPath ?? name }
 
     init?(_ path: String, use: GuestNeeds.DiskUse) {
         guard let status = try? FileStatus.of(path), status.kind == .regular || status.kind == .block else {
             return nil
         }
-        (self.path, key, self.use) = (path, Key(status), use)
+        self.init(name: path, key: Key(status), use: use)
+        localPath = path
     }
 
-    /// The disk at `path`, and the images below it.
+    init(name: String, key: Key, use: GuestNeeds.DiskUse) {
+        self.name = name
+        self.key = key
+        self.use = use
+    }
+
+    /// The disk at `path`, the images below it, and the files behind those that are loop devices.
     static func all(of disk: DomainDisk, at path: String) -> [DiskFile] {
-        // A guest decides what its raw disk holds, so that header means nothing.
-        let bases = disk.format == "qcow2" ? DiskImages.chain(of: path).dropFirst() : []
-        return ([DiskFile(path, use: disk.use)] + bases.map { DiskFile($0, use: .read) }).compactMap { $0 }
+        disk.images(at: path).enumerated().flatMap { depth, image in
+            let behind = (try? FileStatus.of(image.path)).flatMap {
+                $0.kind == .block ? DeviceIdentity().file(behind: $0.device) : nil
+            }
+            return [image.path, behind].compactMap { place -> DiskFile? in
+                var file = place.flatMap { DiskFile($0, use: depth == 0 ? disk.use : .read) }
+                file?.name = depth == 0 ? disk.name ?? path : image.path
+                file?.isRaw = !image.isQCOW2
+                return file
+            }
+        }
     }
 
     /// The file systems that only one host can mount; any other may be shared.
@@ -42,10 +74,15 @@ struct DiskFile: Hashable, Sendable {
         "ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs", "bcachefs", "tmpfs", "overlay",
     ]
 
-    /// Where the regular file at `path` is; nil for anything else.
+    /// Which file or device is at `path`; nil if there is none.
     static func home(of path: String) -> DiskHomes.File? {
-        guard let status = try? FileStatus.of(path), status.kind == .regular,
-            let table = try? SmallFile.read("/proc/self/mounts", limit: 1 << 20)
+        guard let status = try? FileStatus.of(path) else { return nil }
+        if status.kind == .block {
+            return DiskHomes.File(
+                device: DeviceIdentity().of(status.device).map { .named(id: $0) } ?? .anonymous
+            )
+        }
+        guard status.kind == .regular, let table = try? SmallFile.read("/proc/self/mounts", limit: 1 << 20)
         else { return nil }
         let isLocal = isLocal(DiskImages.resolved(path), mounts: String(decoding: table, as: UTF8.self))
         let device = "\(status.filesystem.major):\(status.filesystem.minor)"
@@ -70,8 +107,13 @@ struct DiskRegister: Sendable {
 
     var all: [DiskFile] { Array(files.values.joined()) }
     var allPaths: Set<String> { Set(paths.values.joined().map(\.path)) }
-    /// The disks whose content their guests decide.
-    var rawDisks: Set<String> { Set(paths.values.joined().filter(\.isRaw).map(\.path)) }
+
+    /// Whether `path` leads to a disk whose content a guest decides; it may block.
+    func isRaw(_ path: String) -> Bool {
+        if paths.values.joined().contains(where: { $0.isRaw && $0.path == path }) { return true }
+        guard let file = DiskFile(path, use: .write) else { return false }
+        return sharers(of: [file], besides: "").contains { $0.other.isRaw }
+    }
 
     mutating func set(_ list: [DiskFile], of uuid: String) {
         for file in files[uuid] ?? [] {
@@ -82,23 +124,30 @@ struct DiskRegister: Sendable {
         for file in list { users[file.key, default: []].insert(uuid) }
     }
 
-    /// Says which of the `rivals` has one of these files too, if either VM writes it.
-    ///
-    /// `rivals` gives the name of a VM that counts. It may block.
-    func clash(_ list: [DiskFile], of uuid: String, rivals: (String) -> String?) -> String? {
-        for own in list {
-            for user in (users[own.key] ?? []).sorted() where user != uuid {
+    /// The other VMs that have one of these files too, if either side writes it; it may block.
+    func sharers(of list: [DiskFile], besides uuid: String) -> [(
+        uuid: String, own: DiskFile, other: DiskFile
+    )] {
+        list.flatMap { own in
+            (users[own.key] ?? []).subtracting([uuid]).sorted().compactMap { user in
                 // A new file can have the inode of one that was deleted.
                 let other = files[user]?.first {
                     $0.key == own.key && $0.use.conflicts(with: own.use)
-                        && DiskFile($0.path, use: $0.use) == $0
+                        && ($0.localPath == nil || DiskFile($0.path, use: $0.use)?.key == own.key)
                 }
-                guard let other, let name = rivals(user) else { continue }
-                let alias = other.path == own.path ? "" : " (as \(other.path))"
-                return
-                    "the VM '\(name)' has the disk \(own.path) already\(alias), and two users would destroy it;"
-                    + " use another disk, or mark it <shareable/> in both"
+                return other.map { (user, own, $0) }
             }
+        }
+    }
+
+    /// Says which of the `rivals` is such a VM; `rivals` gives the name of a VM that counts.
+    func clash(_ list: [DiskFile], of uuid: String, rivals: (String) -> String?) -> String? {
+        for (user, own, other) in sharers(of: list, besides: uuid) {
+            guard let name = rivals(user) else { continue }
+            let alias = other.path == own.path ? "" : " (as \(other.path))"
+            return
+                "the VM '\(name)' has the disk \(own.path) already\(alias), and two users would destroy it;"
+                + " use another disk, or mark it <shareable/> in both"
         }
         return nil
     }

@@ -1,7 +1,7 @@
 import FoundationEssentials
 import LinuxPlatform
 
-/// Reads which image builds on which, from the headers of qcow2 images.
+/// Reads the headers of files that may be qcow2 images; `ImageLayer` has the chain of a VM's disk.
 ///
 /// Every call may block.
 enum DiskImages {
@@ -59,33 +59,28 @@ enum DiskImages {
         return target ?? path
     }
 
-    /// `path` and the images below it, as far as this host can read them.
-    static func chain(of path: String) -> [String] { Array(sequence(first: path, next: backing).prefix(200)) }
-
     /// An overlay of `path` in the same folder or volume group that may hold newer data.
     ///
     /// A file that is older than its base is left over from a block commit. Devices have no such times.
-    /// `rawDisks` are skipped, because their guests decide what they hold. So are the files that the VM
-    /// has `left`, unless they were written later.
-    static func overlay(of path: String, besides rawDisks: Set<String>, left: [String: Int64] = [:])
+    /// The files for which `isGuestData` holds are skipped, because a guest decides what they hold. So are
+    /// those that the VM has `left`, unless they were written later.
+    static func overlay(of path: String, left: [String: Int64], isGuestData: (String) -> Bool)
         -> String?
     {
         guard let base = try? FileStatus.of(path) else { return nil }
         let names = Set([path, base.kind == .regular ? resolved(path) : path]).sorted()
         return names.flatMap(neighbours).first { other in
-            guard !rawDisks.contains(other), let status = try? FileStatus.of(other),
+            guard let status = try? FileStatus.of(other),
                 status.kind == .block || status.modified >= base.modified,
                 !status.isUnchanged(since: left[other]),
                 let below = backing(of: other).flatMap({ try? FileStatus.of($0) })
             else { return false }
-            guard isSame(below, base) else { return false }
-            // A logical volume has several names in /dev.
-            return !rawDisks.contains { $0.hasPrefix("/dev/") && isSame(try? FileStatus.of($0), status) }
+            return isSame(below, base) && !isGuestData(other)
         }
     }
 
-    private static func isSame(_ one: FileStatus?, _ other: FileStatus) -> Bool {
-        one.map { $0.inode == other.inode && $0.filesystem == other.filesystem } ?? false
+    private static func isSame(_ one: FileStatus, _ other: FileStatus) -> Bool {
+        one.inode == other.inode && one.filesystem == other.filesystem
     }
 
     private static func neighbours(of path: String) -> [String] {

@@ -19,6 +19,11 @@ final class Inspector: Sendable {
         var volumes: [String: VolumePlace] = [:]
         /// By UUID: the processors with which other hosts run the VMs.
         var processors: [String: String] = [:]
+        /// By UUID: the guests without a start order, and the pool's names for those of their disks that VMs have.
+        var unmanaged: [String: DomainXML] = [:]
+        var aliases: [String: [String: GuestNeeds.DiskUse]] = [:]
+        /// How often those guests or the VMs have changed, and the count that `aliases` is from.
+        var changes = (count: 0, resolved: 0)
         var isClosed = false
 
         /// `files` is nil while they have not been looked at.
@@ -55,6 +60,7 @@ final class Inspector: Sendable {
         _ = try PlatformThread.start(name: "hf-inspect") { [self] in
             while !shared.withLock({ $0.isClosed }) {
                 while let connection = watch.connection, let vm = next() { inspect(vm, connection) }
+                if let connection = watch.connection { resolveUnmanaged(connection) }
                 let now = BootClock().now()
                 let due = shared.withLock { $0.due.values.min() } ?? .distantFuture
                 _ = waker.wait(until: min(max(due, now + .seconds(1)), now + Inspector.retryInterval))
@@ -74,7 +80,9 @@ final class Inspector: Sendable {
 
     var volumes: [String: VolumePlace] { shared.withLock { $0.volumes } }
     var hasInspectedAll: Bool {
-        shared.withLock { $0.changed.isEmpty } && rbd.book.withLock { $0.hasLookedAtAll }
+        shared.withLock {
+            $0.changed.isEmpty && ($0.unmanaged.isEmpty || $0.changes.resolved == $0.changes.count)
+        } && rbd.book.withLock { $0.hasLookedAtAll }
     }
     func definition(of uuid: String) -> String? { shared.withLock { $0.vms[uuid]?.definition } }
     func plan(of uuid: String) -> FirmwarePlan? { shared.withLock { $0.vms[uuid]?.firmware } }
@@ -95,6 +103,7 @@ final class Inspector: Sendable {
             for vm in vms where former[vm.uuid] != vm {
                 shared.due[vm.uuid] = .distantPast
                 shared.changed.insert(vm.uuid)
+                shared.changes.count += 1
                 if former[vm.uuid]?.definition != vm.definition { shared.unregistered.insert(vm.uuid) }
             }
 
@@ -120,6 +129,38 @@ final class Inspector: Sendable {
         }
     }
 
+    func track(unmanaged: [String: DomainXML]) {
+        shared.withLock {
+            $0.unmanaged = unmanaged
+            $0.changes.count += 1
+        }
+        waker.wake()
+    }
+
+    func aliases(ofUnmanaged uuid: String) -> [String: GuestNeeds.DiskUse] {
+        shared.withLock { $0.aliases[uuid] ?? [:] }
+    }
+
+    /// Only this host can tell where the paths of its guests lead.
+    private func resolveUnmanaged(_ connection: LibvirtConnection) {
+        let (domains, changes) = shared.withLock { ($0.unmanaged, $0.changes) }
+        guard changes.resolved != changes.count, !domains.isEmpty else { return }
+        let register = knowledge(connection).register
+        let aliases = BoundedCall.within(Inspector.registerTimeout) {
+            domains.mapValues { domain in
+                let files = StartChecks(domain: domain, connection: connection).placed.files
+                let uses = register.sharers(of: files, besides: domain.uuid).map {
+                    ($0.other.name, $0.own.use)
+                }
+                return Dictionary(uses) { $0 == .write ? $0 : $1 }
+            }
+        }
+        shared.withLock {
+            $0.aliases = aliases ?? $0.aliases
+            $0.changes.resolved = changes.count
+        }
+    }
+
     func checkAgain(_ uuid: String) {
         shared.withLock { if $0.vms[uuid] != nil { $0.due[uuid] = .distantPast } }
         waker.wake()
@@ -128,7 +169,8 @@ final class Inspector: Sendable {
     /// What this host knows about the disks of every tracked VM, inspected or not.
     ///
     /// It may block for some seconds. If storage hangs, some VMs are known by their paths only.
-    func knowledge(_ connection: LibvirtConnection) -> DiskKnowledge {
+    /// Without a connection, volumes have the paths of earlier inspections.
+    func knowledge(_ connection: LibvirtConnection?) -> DiskKnowledge {
         registering.withLock { _ in
             // More VMs can be tracked while some are being registered.
             while true {
@@ -147,7 +189,7 @@ final class Inspector: Sendable {
         }
     }
 
-    private func register(_ vms: [TrackedVM], _ connection: LibvirtConnection) {
+    private func register(_ vms: [TrackedVM], _ connection: LibvirtConnection?) {
         let parsed = vms.map { ($0, try? DomainXML($0.definition)) }
         for (vm, domain) in parsed {
             let paths = domain?.diskPaths(volumes: [:]) ?? []
@@ -155,8 +197,10 @@ final class Inspector: Sendable {
         }
         _ = BoundedCall.within(Inspector.registerTimeout) { [self] in
             for case (let vm, let domain?) in parsed {
-                let checks = StartChecks(domain: domain, connection: connection)
-                let (paths, files) = (domain.diskPaths(volumes: checks.volumes()), checks.diskFiles)
+                let volumes =
+                    connection.map { StartChecks(domain: domain, connection: $0).volumes() } ?? self.volumes
+                let paths = domain.diskPaths(volumes: volumes)
+                let files = PlacedDisks(domain, volumes: volumes).files(asIn: vm.homes)
                 shared.withLock { $0.register(vm, paths: paths, files: files) }
             }
         }
@@ -226,9 +270,9 @@ final class Inspector: Sendable {
         note(volumes)
         rbd.track(vm, disks: checks?.rbdDisks ?? [])
         let obstacle = domain.flatMap { self.obstacle(to: vm, $0, runsHere: runsHere, connection) }
-        let files = checks?.diskFiles ?? []
+        let files = checks?.placed.files(asIn: vm.homes) ?? []
         var homes = runsHere ? vm.ownRun : nil
-        if homes != nil { homes?.files = checks?.diskHomes ?? [:] }
+        if homes != nil { homes?.files = checks?.placed.homes ?? [:] }
         let isSaved = !runsHere && connection.hasManagedSave(vm.uuid)
         let serials =
             domain?.firmwareFiles(vm.firmware, ownStore: ownStore).map { ($0.path, $0.bestSerial) } ?? []
@@ -267,8 +311,8 @@ extension DomainXML {
     }
 
     fileprivate func diskPaths(volumes: [String: VolumePlace]) -> [(path: String, isRaw: Bool)] {
-        disks.compactMap { disk in
-            (disk.path ?? disk.identity.flatMap { volumes[$0]?.target }).map { ($0, disk.format == "raw") }
+        disks.flatMap(\.layers).compactMap { disk in
+            (disk.path ?? disk.identity.flatMap { volumes[$0]?.target }).map { ($0, disk.format != "qcow2") }
         }
     }
 }

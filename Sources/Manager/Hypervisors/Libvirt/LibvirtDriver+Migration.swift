@@ -35,28 +35,35 @@ extension LibvirtDriver {
         runs[definition.uuid] = run
     }
 
-    /// Throws `preparing` until this host's logical volumes of an incoming VM are current.
+    /// Throws `preparing` until this host's logical volumes of an incoming VM are current, and its
+    /// paths are known to lead to its devices.
     private func awaitVolumes(of definition: DomainXML, _ order: GuestSpec) throws(HypervisorError) {
         let mayHaveVolumes = definition.disks.contains {
             $0.volume != nil || $0.format == "qcow2" || $0.path?.hasPrefix("/dev/") == true
                 || $0.tree.attributes["type"] == "block"
         }
-        guard mayHaveVolumes, SmallFile.exists("/sbin/lvm") else { return }
+        guard mayHaveVolumes else { return }
         if let result = refreshes.results.withLock({ $0.removeValue(forKey: order.orderID) }) {
             refreshes.begun.withLock { _ = $0.remove(order.orderID) }
             return try result.get()
         }
         if let connection = watch.connection, refreshes.begun.withLock({ $0.insert(order.orderID).inserted })
         {
-            let refreshes = refreshes
+            let (refreshes, inspector, watch) = (refreshes, inspector, watch)
             queue.add {
                 let result = Result { () throws(HypervisorError) in
-                    try StartChecks(domain: definition, connection: connection).refreshVolumes(of: order.name)
+                    let checks = StartChecks(domain: definition, connection: connection)
+                    try checks.refreshVolumes(of: order.name)
+                    guard let mismatch = checks.placed.mismatch(inspector.knowledge(connection)) else {
+                        return
+                    }
+                    throw .failed(name: order.name, reason: "this host \(mismatch)")
                 }
                 refreshes.results.withLock { $0[order.orderID] = result }
+                watch.look()
             }
         }
-        throw .preparing(name: order.name, reason: "its logical volumes are being refreshed")
+        throw .preparing(name: order.name, reason: "its disks are being checked")
     }
 
     /// Asks libvirt to migrate the domain; returns at once.

@@ -39,7 +39,7 @@ extension LibvirtDriver: GuestTracker {
         defer { looking.spent = looking.spent + (clock.now() - begun) }
         let reason = BoundedCall.within(.seconds(1)) { () -> String? in
             let knowledge = inspector.knowledge(connection)
-            let files = StartChecks(domain: domain, connection: connection).diskFiles
+            let files = StartChecks(domain: domain, connection: connection).placed.files
             let clash = knowledge.register.clash(files, of: domain.uuid) { knowledge.vms[$0]?.name }
             guard clash == nil else { return clash }
             do throws(LibvirtError) { try connection.validate(domain.tree) } catch {
@@ -64,7 +64,11 @@ extension LibvirtDriver: GuestTracker {
         // What hangs the carrier may hang the inspector too.
         inspection.firmware.merge(carrier.outdated, uniquingKeysWith: max)
         if !unmanaged.isEmpty {
-            inspection.unmanaged = unmanaged.values.map(\.guest).sorted { $0.uuid < $1.uuid }
+            inspection.unmanaged = unmanaged.values.map(\.guest).sorted { $0.uuid < $1.uuid }.map { guest in
+                var guest = guest
+                guest.disks.merge(inspector.aliases(ofUnmanaged: guest.uuid)) { own, _ in own }
+                return guest
+            }
         }
         let unmovable = runs.compactMapValues(\.hindrance).merging(inspection.unmovable ?? [:]) { own, _ in
             own
@@ -75,16 +79,6 @@ extension LibvirtDriver: GuestTracker {
     }
     package var volumes: [String: VolumePlace] { inspector.volumes }
     package var hasInspectedAll: Bool { inspector.hasInspectedAll }
-
-    package func rivalry(forDisksOf uuid: String, request: String) -> String? {
-        guard let domain = inspector.definition(of: uuid).flatMap({ try? DomainXML($0) }) else { return nil }
-        do throws(HypervisorError) {
-            try rbd.admit(domain, request: request, former: FormerClients(), isForced: false)
-            return nil
-        } catch {
-            return if case .preparing(_, let reason) = error { reason } else { error.description }
-        }
-    }
 
     func rbdRun(_ uuid: String) -> RBDBook.Run? {
         guard let run = runs[uuid], run.record.phase == .running, let process = run.record.process,

@@ -29,6 +29,8 @@ extension LibvirtDriver {
                 unmanaged[uuid] = (texts.state, guest)
             }
         }
+        guard unmanaged.mapValues(\.text) != former.mapValues(\.text) else { return }
+        inspector.track(unmanaged: unmanaged.compactMapValues { try? DomainXML($0.text) })
     }
 
     /// Lists what runs while libvirt has not answered this manager yet.

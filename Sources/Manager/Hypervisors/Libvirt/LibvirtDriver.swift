@@ -20,6 +20,7 @@ package final class LibvirtDriver: HypervisorDriver {
     /// For calls that must neither wait for starts and migrations, nor hold them up.
     let sideQueue: CallQueue
     let inspector: Inspector
+    let diskChecks: DiskChecks
     let carrier: FirmwareCarrier
     let trials: TrialRunner
     let media: MediaWatch
@@ -96,7 +97,13 @@ package final class LibvirtDriver: HypervisorDriver {
                 settings,
                 runDirectory: address.runDirectory
             )
-            trials = try TrialRunner(address, watch: watch, directory: settings.directory)
+            diskChecks = try DiskChecks(changed: changed)
+            trials = try TrialRunner(
+                address,
+                watch: watch,
+                inspector: inspector,
+                directory: settings.directory
+            )
             media = try MediaWatch(watch: watch, needs: inspector.needWatch)
             carrier = try FirmwareCarrier { [inspector] in inspector.checkAgain($0) }
         } catch {

@@ -69,25 +69,30 @@ final class LiveDomain {
         } else if texts == nil {
             return nil
         }
-        var doubt: String?
+        var holds: [Hold] = []
         if let texts {
             guard let live = try? XMLTree(parsing: texts.live) else { return nil }
             result?.follow(
                 live.withMedia(of: former?.next),
                 state: state,
-                isStoredCurrent: inputs.stored != nil
+                isStoredCurrent: inputs.stored != nil,
+                former: former
             )
             for disk in state?.disks ?? [] {
                 guard let mirror = disk.tree["mirror"] else { continue }
-                doubt =
-                    "a block job can switch its disk from \(disk.identity ?? disk.target) to"
-                    + " \(DomainDisk(mirror).identity ?? "a copy") at any moment"
+                holds.add(.blockJob(from: disk.name ?? disk.target, to: DomainDisk(mirror).name ?? "a copy"))
             }
         }
         guard let result else { return nil }
         let text = result == former ? inputs.query.former : result.text
         var definition = LiveDefinition(text: text, needs: try? DomainXML(text).needs)
-        (definition.doubt, definition.hasUnstoredDisks) = (doubt, result.hasUnstoredDisks)
+        definition.holds = holds
+        definition.hasUnstoredDisks = result.hasUnstoredDisks
+        if texts != nil, let state {
+            definition.openDisks = Set(
+                state.disks.filter { $0.isWritable && !$0.isRemovable }.compactMap(\.name)
+            )
+        }
         return definition
     }
 
@@ -113,10 +118,10 @@ extension DomainXML {
         needs.firmware = list(firmware)
         needs.disks = disks.reduce(into: [:]) { uses, disk in
             for base in disk.chain.dropFirst() { uses[base] = .read }
-            if let identity = disk.identity {
-                uses[identity] = disk.use
-            }
+            if let name = disk.name { uses[name] = disk.use }
         }
+        // No other VM may write them yet.
+        needs.disks?.merge(leavingDisks.map { ($0, .read) }) { own, _ in own }
         return needs
     }
 }

@@ -8,7 +8,7 @@ extension StartChecks {
             let isRelabeled = disk.tree["source"]?.forbidsRelabeling != true && !domain.tree.forbidsRelabeling
             needs += [.path(path), .disk(path, isWritten: disk.isWritable, isRelabeled: isRelabeled)]
             let bases =
-                disk.format == "qcow2" && !StartChecks.isVolume(path) ? DiskImages.chain(of: path) : []
+                disk.format == "qcow2" && !StartChecks.isVolume(path) ? disk.images(at: path).map(\.path) : []
             needs += bases.dropFirst().flatMap {
                 [.path($0), .disk($0, isWritten: false, isRelabeled: isRelabeled)]
             }

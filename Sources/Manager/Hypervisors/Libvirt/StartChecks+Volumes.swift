@@ -13,7 +13,7 @@ extension StartChecks {
         for disk in domain.disks where !disk.isRemovable || disk.path?.hasPrefix("/dev/") == true {
             guard let top = try? path(of: disk) else { continue }
             do throws(LogicalVolume.Failure) {
-                try DiskVolumes.refresh(top, isQCOW2: disk.format == "qcow2")
+                try DiskVolumes.refresh(top, isQCOW2: disk.format == "qcow2", formats: disk.formats)
             } catch {
                 throw .failed(
                     name: name,
@@ -30,15 +30,17 @@ extension StartChecks {
 package enum DiskVolumes {
     /// Makes each volume in the chain that begins at `top` current, and returns the chain; it may block.
     @discardableResult
-    package static func refresh(_ top: String, isQCOW2: Bool) throws(LogicalVolume.Failure) -> [String] {
-        var chain = [top]
-        while let path = chain.last, chain.count < 200 {
+    package static func refresh(_ top: String, isQCOW2: Bool, formats: [String: String] = [:])
+        throws(LogicalVolume.Failure) -> [String]
+    {
+        var chain = [ImageLayer(path: top, isQCOW2: isQCOW2)]
+        while let layer = chain.last, chain.count < 200 {
             // A header can be read only when its volume is current.
-            try LogicalVolume.at(path, age: .zero)?.makeCurrent()
-            guard isQCOW2, let below = DiskImages.backing(of: path) else { break }
+            try LogicalVolume.at(layer.path, age: .zero)?.makeCurrent()
+            guard let below = layer.below(formats: formats) else { break }
             chain.append(below)
         }
-        return chain
+        return chain.map(\.path)
     }
 }
 

@@ -22,7 +22,7 @@ struct StartChecks {
                     guard !DiskImages.isSurelyNotQCOW2(path) else {
                         return "finds no qcow2 image in \(path), although the definition says so"
                     }
-                    paths += DiskImages.chain(of: path)
+                    paths += disk.images(at: path).map(\.path)
                 }
             } catch { return "does not have \(disk.identity ?? ""): \(error)" }
         }
@@ -60,7 +60,7 @@ struct StartChecks {
             if let wrong = wrongDisk(knowledge) {
                 throw .failed(name: order.name, reason: "this host \(wrong)")
             }
-            if let doubt = doubt(knowledge) { throw .doubted(name: order.name, reason: doubt) }
+            if let hold = hold(knowledge) { throw .held(name: order.name, hold) }
         }
         if let firmwareRival { throw .failed(name: order.name, reason: "this host \(firmwareRival)") }
         for file in firmware {
@@ -89,7 +89,7 @@ struct StartChecks {
             guard let path = disk.path else { return }
             // The chain may have changed since it was recorded. libvirt then reads it from the
             // images.
-            if disk.format == "qcow2", DiskImages.chain(of: path) != disk.chain {
+            if disk.format == "qcow2", disk.images(at: path).map(\.path) != disk.chain {
                 element["backingStore"] = nil
             }
         }

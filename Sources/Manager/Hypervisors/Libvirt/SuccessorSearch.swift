@@ -36,20 +36,20 @@ struct SuccessorSearch: Sendable {
         var suspects: [String] = []
     }
 
-    /// Why the disk at `path` may be stale; nil if nothing was found in time.
-    func doubt(about path: String, isQCOW2: Bool) -> String? {
+    /// Why the disk `name`, which has these images, may be stale; nil if nothing was found in time.
+    func hold(on name: String, images: [ImageLayer]) -> Hold? {
+        let (path, isQCOW2) = (images[0].path, images[0].isQCOW2)
         guard let disk = DiskImages.freshStatus(of: path) else { return nil }
         // The time of a device's node says nothing about its content.
         let written = disk.kind == .regular ? disk.modified : 0
-        for base in isQCOW2 ? DiskImages.chain(of: path).dropFirst() : [] {
+        for base in images.dropFirst().map(\.path) {
             guard let status = DiskImages.freshStatus(of: base), status.kind == .regular,
                 status.modified > written, unwatched.contains(status.modifiedSeconds)
             else { continue }
-            return
-                "\(base) was written later than its overlay \(path), as after a block commit that no manager saw"
+            return .newerImage(disk: name, candidates: [base], sign: .commit)
         }
         let size = isQCOW2 ? DiskImages.virtualSize(of: path) : disk.byteCount
-        let below = isQCOW2 ? bases(of: path) : []
+        let below = Set(images.dropFirst().compactMap { DiskFile($0.path, use: .read)?.key })
         let finds = Finds()
         _ = BoundedCall.within(SuccessorSearch.timeout) {
             walk(from: roots(of: path, disk)) { other in
@@ -67,15 +67,11 @@ struct SuccessorSearch: Sendable {
             }
         }
         let (overlays, copies) = finds.all.withLock { $0 }
-        if let overlay = overlays.first { return SuccessorSearch.sentence(overlay: overlay, of: path) }
-        guard !copies.isEmpty else { return nil }
-        return
-            "\(copies.prefix(3).joined(separator: " or ")) has the size of its disk \(path) and was written later,"
-            + " as after a block copy that no manager saw"
-    }
-
-    static func sentence(overlay: String, of path: String) -> String {
-        "\(overlay) is an overlay of its disk \(path), and may hold newer data"
+        if let overlay = overlays.first {
+            return .newerImage(disk: name, candidates: [overlay], sign: .overlay)
+        }
+        return copies.isEmpty
+            ? nil : .newerImage(disk: name, candidates: Array(copies.prefix(3)), sign: .copy)
     }
 
     /// What was found counts even if the search then hangs.
@@ -83,8 +79,18 @@ struct SuccessorSearch: Sendable {
         let all = Mutex<(overlays: [String], copies: [String])>(([], []))
     }
 
+    /// What the headers say, down to a raw disk.
+    ///
+    /// No program gets to read a file whose format nobody has stated.
     private func bases(of path: String) -> Set<DiskFile.Key> {
-        Set(DiskImages.chain(of: path).dropFirst().compactMap { DiskFile($0, use: .read)?.key })
+        let files = sequence(state: DiskFile(path, use: .read)) { file -> DiskFile? in
+            guard let upper = file, !known.contains(where: { $0.isRaw && $0.key == upper.key }) else {
+                return nil
+            }
+            file = DiskImages.backing(of: upper.path).flatMap { DiskFile($0, use: .read) }
+            return file
+        }
+        return Set(files.prefix(200).map(\.key))
     }
 
     private func isKnown(_ path: String, _ status: FileStatus) -> Bool {

@@ -44,11 +44,14 @@ final class TrialRunner: Sendable {
     let shared = Mutex(SharedState())
     private let waker: Waker
     private let watch: LibvirtWatch
+    private let inspector: Inspector
     private let uri: String
     private let directory: String
     let uuid: String
     private let clock = BootClock()
 
+    /// How long a trial waits for storage, and for the report of the VM's host on its devices.
+    private static let identityWait = TimeSpan.seconds(8)
     private static let bookName = "trials.json"
     private static let softwareInterval = TimeSpan.seconds(60)
     /// Each change of a report wakes every manager of the pool.
@@ -57,7 +60,10 @@ final class TrialRunner: Sendable {
     /// QEMU's user reaches this place, and libvirt's security drivers permit it.
     private var folder: String { "/var/lib/libvirt/qemu/\(StandIn.name)-\(uuid.suffix(12))" }
 
-    init(_ address: LibvirtAddress, watch: LibvirtWatch, directory: String) throws(SystemError) {
+    init(_ address: LibvirtAddress, watch: LibvirtWatch, inspector: Inspector, directory: String)
+        throws(SystemError)
+    {
+        self.inspector = inspector
         (uri, self.watch, self.directory) = (address.uri, watch, directory)
         uuid =
             StandIn.uuidPrefix + String(TrialTimes.hash(address.migrationURI) | 1 << 63, radix: 16).suffix(12)
@@ -140,10 +146,16 @@ final class TrialRunner: Sendable {
         let (text, fingerprint) = shared.withLock {
             ($0.vms[vm]?.definition, $0.book.subjects[vm]?.fingerprint)
         }
-        let outcome =
-            (try? DomainXML(text ?? "")).map { attempt(StandIn(for: $0, uuid: uuid, folder: folder)) }
-            ?? TrialOutcome(.notTried, "does not have the VM's definition")
-        let entry = (outcome.result == .notTried ? nil : fingerprint).map {
+        let domain = try? DomainXML(text ?? "")
+        var outcome = domain.map(compareDisks) ?? TrialOutcome(.notTried, "does not have the VM's definition")
+        var isTried = false
+        if let domain, outcome.result == .proved {
+            let untried = outcome.untried
+            outcome = attempt(StandIn(for: domain, uuid: uuid, folder: folder))
+            outcome.untried += untried
+            isTried = outcome.result != .notTried
+        }
+        let entry = (isTried ? fingerprint : nil).map {
             TrialBook.Entry(
                 fingerprint: $0,
                 wallSeconds: WallClock.secondsSince1970,
@@ -161,6 +173,22 @@ final class TrialRunner: Sendable {
         guard let data = try? JSONEncoder().encode(entries) else { return }
         // If this fails, the next run of the manager repeats the trial.
         try? WholeFile.write([Array(data)], as: TrialRunner.bookName, in: directory)
+    }
+
+    /// A stand-in has scratch disks, so it cannot show that a path leads to another LUN.
+    private func compareDisks(of domain: DomainXML) -> TrialOutcome {
+        let deadline = clock.now() + TrialRunner.identityWait
+        while true {
+            let found = BoundedCall.within(TrialRunner.identityWait) { [inspector] in
+                PlacedDisks(domain, volumes: inspector.volumes).trial(inspector.knowledge(nil))
+            }
+            guard let found else { return TrialOutcome(.notTried, "gets no answer from the VM's storage") }
+            if found.result == .failed { inspector.checkAgain(domain.uuid) }
+            guard found.result == .notTried, clock.now() < deadline, !shared.withLock({ $0.isAborted }) else {
+                return found
+            }
+            clock.sleep(until: clock.now() + .milliseconds(250))
+        }
     }
 
     private func attempt(_ standIn: StandIn) -> TrialOutcome {

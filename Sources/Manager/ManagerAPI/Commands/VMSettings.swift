@@ -13,11 +13,9 @@ package struct Registration: Hashable, Sendable {
     /// From a backup: the newest serial of each firmware file.
     package var firmwareSerials: [String: Int]?
     /// From a backup: why it must not start without the operator's word.
-    package var doubt: String?
-
-    /// The doubt about a bound VM whose host is gone.
-    package static let strandedWords =
-        "it is bound to a host that the pool does not have; name another one with --host"
+    package var holds: [Hold] = []
+    /// From a backup.
+    package var diskTrail: DiskTrail?
 
     package init(name: String, spec: VMSpec, definition: String) {
         (self.name, self.spec, self.definition) = (name, spec, definition)
@@ -34,7 +32,7 @@ package struct Registration: Hashable, Sendable {
 extension Registration: Codable {
     enum CodingKeys: String, CodingKey, CaseIterable {
         case name, definition, host, isStarted, needs, firmwareSerials
-        case doubt
+        case holds, diskTrail
     }
 
     package init(from decoder: any Decoder) throws {
@@ -46,7 +44,8 @@ extension Registration: Codable {
         isStarted = try fields.decode(Bool.self, forKey: .isStarted)
         needs = try fields.decodeIfPresent(GuestNeeds.self, forKey: .needs)
         firmwareSerials = try fields.decodeIfPresent([String: Int].self, forKey: .firmwareSerials)
-        doubt = try fields.decodeIfPresent(String.self, forKey: .doubt)
+        holds = try [Hold](besideKeysOf: decoder)
+        diskTrail = try fields.decodeIfPresent(DiskTrail.self, forKey: .diskTrail)
     }
 
     package func encode(to encoder: any Encoder) throws {
@@ -58,7 +57,8 @@ extension Registration: Codable {
         try fields.encode(isStarted, forKey: .isStarted)
         try fields.encodeIfPresent(needs, forKey: .needs)
         try fields.encodeIfPresent(firmwareSerials, forKey: .firmwareSerials)
-        try fields.encodeIfPresent(doubt, forKey: .doubt)
+        try holds.encode(besideKeysOf: encoder)
+        try fields.encodeIfPresent(diskTrail, forKey: .diskTrail)
     }
 }
 
@@ -92,6 +92,8 @@ package struct NewDefinition: Codable, Hashable, Sendable {
     package var basedOn: String?
     /// Filled in by the driver.
     package var needs: GuestNeeds?
+    /// Nil unless the host has seen the guest change its disks.
+    package var diskTrail: DiskTrail?
 
     package init(text: String, basedOn: String?, needs: GuestNeeds? = nil) {
         (self.text, self.basedOn, self.needs) = (text, basedOn, needs)

@@ -12,10 +12,25 @@ package struct DiskHistory: Codable, Hashable, Sendable {
 
 /// Which files one run of a VM wrote, so that no host mistakes another file of the same path for them.
 package struct DiskHomes: Codable, Hashable, Sendable {
+    /// What a block device is, whatever its path.
+    package enum Device: Codable, Hashable, Sendable {
+        /// By its WWID or UUID.
+        case named(id: String)
+        /// The kernel shows neither.
+        case anonymous
+    }
+
     package struct File: Codable, Hashable, Sendable {
         package var inode: UInt64
         /// The device of its file system if only one host can mount that; nil for a shared one.
         package var localDevice: String?
+        /// Nil for a regular file.
+        package var device: Device?
+
+        package init(device: Device) {
+            inode = 0
+            self.device = device
+        }
 
         package init(inode: UInt64, localDevice: String?) {
             (self.inode, self.localDevice) = (inode, localDevice)
@@ -27,7 +42,9 @@ package struct DiskHomes: Codable, Hashable, Sendable {
         /// An operator may replace a file, so inodes count only where the file systems may differ. A host
         /// that exports its own file system has the same inodes as its clients.
         package func admits(_ found: File, isHome: Bool) -> Bool {
-            switch (localDevice, found.localDevice) {
+            // A boot can give a path to another device on the same host too.
+            guard device == nil, found.device == nil else { return device == found.device }
+            return switch (localDevice, found.localDevice) {
             case (nil, nil): true
             case (_?, _?): isHome || self == found
             case (_?, nil): isHome || inode == found.inode

@@ -45,6 +45,8 @@ package struct StartOverrides: Codable, Hashable, Sendable {
     package var trustsRecord: Bool
     /// It may start with old or empty UEFI variables and TPM state.
     package var acceptsStaleFirmware: Bool
+    /// The disks from which it may boot although it was seen to leave them.
+    package var oldDisks: [String]?
 
     package init(trustsRecord: Bool = false, acceptsStaleFirmware: Bool = false) {
         (self.trustsRecord, self.acceptsStaleFirmware) = (trustsRecord, acceptsStaleFirmware)

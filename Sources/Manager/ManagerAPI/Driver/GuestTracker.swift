@@ -35,10 +35,10 @@ package protocol GuestTracker: DefinitionStore {
     var volumes: [String: VolumePlace] { get }
     /// Whether every tracked VM has been checked.
     var hasInspectedAll: Bool { get }
-    /// Why storage may have another writer of a VM's disks; nil if it has none.
+    /// Checks the disks of any domain that is about to start here, by their identities.
     ///
-    /// The first calls only say that storage is being asked. `request` names the start by hand.
-    func rivalry(forDisksOf uuid: String, request: String) -> String?
+    /// It asks the hypervisor about no domain, because that waits for the hook. `request` names the start.
+    func checkDisks(of definition: String, request: String, isIncoming: Bool) -> DiskVerdict
     /// Resumes a guest that a disk error paused or that went to sleep, with a permit as in `start`.
     func unpause(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError)
     /// Aborts an outgoing migration.
@@ -49,12 +49,26 @@ package protocol GuestTracker: DefinitionStore {
     func askAgent(_ uuid: String) -> MonotonicInstant?
 }
 
+/// What a host finds behind the paths of a definition.
+package enum DiskVerdict: Hashable, Sendable {
+    /// Ask again; if the caller cannot wait any longer, this is why it refuses.
+    case pending(String)
+    /// A disk is not the current one of this VM of the pool.
+    case refused(String)
+    /// By UUID: the other VMs that have one of its files or devices, if either side writes it, with that disk.
+    ///
+    /// Network disks are left out; their names in `GuestNeeds.disks` identify them.
+    case checked(shared: [String: String])
+}
+
 /// The definition of a guest as it runs.
 package struct LiveDefinition: Hashable, Sendable {
     package var text: String
     package var needs: GuestNeeds?
-    /// Why no definition can be trusted after a crash at this moment; nil if one can.
-    package var doubt: String?
+    /// Why no definition can be trusted after a crash at this moment.
+    package var holds: [Hold] = []
+    /// The disks that the guest writes, by their names in `GuestNeeds.disks`; nil unless it runs.
+    package var openDisks: Set<String>?
     /// It has a disk whose changes the hypervisor does not store, such as one that was only plugged in.
     package var hasUnstoredDisks = false
 

@@ -126,7 +126,7 @@ package enum HypervisorError: Error, Hashable, Sendable, CustomStringConvertible
     /// Another process, possibly on a dead host, has locked a disk; nothing runs.
     case locked(name: String, reason: String)
     /// A start could destroy the guest's data, so it needs the operator's word; nothing runs.
-    case doubted(name: String, reason: String)
+    case held(name: String, Hold)
 
     /// The message for log and ledger.
     package var description: String {
@@ -136,7 +136,9 @@ package enum HypervisorError: Error, Hashable, Sendable, CustomStringConvertible
         case .stillRuns(let name, let detail):
             "'\(name)' still runs here (\(detail)); a second one is never started"
         case .badDefinition(let name, let reason): "the definition of '\(name)' cannot be used: \(reason)"
-        case .failed(let name, let reason), .locked(let name, let reason), .doubted(let name, let reason):
+        case .held(let name, let hold):
+            HypervisorError.failed(name: name, reason: hold.description).description
+        case .failed(let name, let reason), .locked(let name, let reason):
             "'\(name)': \(reason)"
         case .unusable(let reason): "the driver cannot work: \(reason)"
         }

@@ -91,7 +91,7 @@ struct GuestSupervisor {
         } else if let limit = policy.heartbeatSeconds, limit > 0, let answeredAt = seen.agentAnsweredAt,
             now - max(answeredAt, state.excusedAt) > .milliseconds(limit * 1000)
         {
-            if seen.vm.doubt == nil,
+            if seen.vm.holds.isEmpty,
                 seen.vm.heartbeatRestarts(before: seen.wallSeconds).count < policy.restartBudget
                     ?? VMPolicy.defaultRestartBudget
             {
@@ -99,7 +99,7 @@ struct GuestSupervisor {
             } else {
                 state.error =
                     "has a silent guest agent, and is left running: "
-                    + (seen.vm.doubt ?? "its restart-budget is used up")
+                    + (seen.vm.holds.reason ?? "its restart-budget is used up")
             }
         }
         if let kill = state.kill { return .kill(why: kill.why) }

@@ -265,8 +265,10 @@ package struct HostAgent: Sendable {
         )
     }
 
-    mutating func mark(_ orderID: StartOrderID, as mark: StartOrderResult.Mark) {
-        if let index = results.firstIndex(where: { $0.orderID == orderID }) { results[index].mark = mark }
+    mutating func mark(_ orderID: StartOrderID, as mark: StartOrderResult.Mark, hold: Hold? = nil) {
+        guard let index = results.firstIndex(where: { $0.orderID == orderID }) else { return }
+        results[index].mark = mark
+        results[index].hold = hold
     }
 
     mutating func mark(_ orderID: StartOrderID, unwatchedSince since: Int64) {

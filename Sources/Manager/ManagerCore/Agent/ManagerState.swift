@@ -218,8 +218,8 @@ package struct ManagerState: Sendable {
         _ text: String
     ) { agent.ended(vm, orderID, outcome, ranSeconds: ranSeconds, text) }
 
-    mutating func mark(_ orderID: StartOrderID, as mark: StartOrderResult.Mark) {
-        agent.mark(orderID, as: mark)
+    mutating func mark(_ orderID: StartOrderID, as mark: StartOrderResult.Mark, hold: Hold? = nil) {
+        agent.mark(orderID, as: mark, hold: hold)
     }
 
     /// A guest has ended, and this run of the manager has not seen it since `since`.

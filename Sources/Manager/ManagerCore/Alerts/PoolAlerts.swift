@@ -142,7 +142,7 @@ package struct PoolAlerts: Sendable {
                     "\(name) is no longer down: it \(vm.isWantedOn ? "runs" : "is off")"
                 )
             }
-            let timeout = (error ?? vm.doubt) == nil ? PoolAlerts.timeout : PoolAlerts.settling
+            let timeout = (error ?? vm.holds.reason) == nil ? PoolAlerts.timeout : PoolAlerts.settling
             guard down.isNews(vm.id, after: timeout, now: now) else { return nil }
             return PoolAlert(
                 .vmDown,

@@ -45,7 +45,9 @@ package struct Evacuation: Codable, Hashable, Sendable {
             )
             reasons = Dictionary(uniqueKeysWithValues: plan.unplaced.map { ($0.name, $0.sentence) })
             // It would be stopped, and not started again.
-            for vm in vms where stuck.contains(vm.name) { reasons[vm.name] = vm.doubt ?? reasons[vm.name] }
+            for vm in vms where stuck.contains(vm.name) {
+                reasons[vm.name] = vm.holds.reason ?? reasons[vm.name]
+            }
         }
         steps = vms.map { vm in
             let target = reasons[vm.name] == nil ? plan.placements[vm.name]?.row : nil

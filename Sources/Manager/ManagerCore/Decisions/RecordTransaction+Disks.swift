@@ -14,7 +14,9 @@ extension RecordTransaction {
             if let former = vm.diskHomes, former.order == homes.order {
                 homes.files.merge(former.files) { $1 }
             }
-            homes.files = homes.files.filter { vm.needs?.disks?[$0.key] == .write }
+            homes.files = homes.files.filter { name, file in
+                vm.needs?.disks?[name].map { $0 == .write || file.device != nil } == true
+            }
             if homes != vm.diskHomes { amend(vm.name) { $0.diskHomes = homes } }
         }
     }

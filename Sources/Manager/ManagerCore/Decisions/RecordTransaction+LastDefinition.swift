@@ -3,9 +3,6 @@ import ManagerAPI
 
 /// Whether the record has the definition with which a VM last ran on a host that is lost ([REC-3]).
 extension RecordTransaction {
-    /// How every doubt of this kind begins.
-    static let unknownDefinition = "its disks may have changed without the pool's knowledge"
-
     /// Whether the host has booted again, and is about to report what it has kept of the run.
     func awaitsKeptChanges(of vm: VMEntry, _ order: StartOrder, _ proof: CertificateReport) -> Bool {
         guard vm.uuid != nil, order.isRunning, !hasRecalled(order) else { return false }
@@ -13,27 +10,36 @@ extension RecordTransaction {
     }
 
     /// Why the last definition of the run is unknown; nil if the pool has it, as far as it can tell.
-    func doubt(about vm: VMEntry, lost order: StartOrder) -> String? {
+    func hold(on vm: VMEntry, lost order: StartOrder) -> Hold? {
         guard vm.uuid != nil, order.isRunning, !hasRecalled(order) else { return nil }
         let host = name(order.host)
         guard let report = input.reports[order.host] else {
-            return "\(Self.unknownDefinition): the last report of \(host) is lost"
+            return .definitionUnknown(cause: .reportLost(host: host))
         }
         let wasOff = [PhaseWord.disabled, .unguarded].contains { $0.rawValue == report.facts?.phase }
         guard wasOff, report.number == order.number else { return nil }
-        return "\(Self.unknownDefinition): \(host) went down while high availability was off"
+        return .definitionUnknown(cause: .downWhileOff(host: host))
     }
 
     /// Takes what a host that is back has kept of the runs for which VMs are held.
     mutating func endHolds() {
         for vm in record.vms {
-            guard let order = vm.unreportedOrder, vm.doubt == nil || hasRecalled(order) else { continue }
-            let drift = input.reports[order.host]?.hypervisor?.drifts.first { $0.orderID == order.orderID }
+            guard let order = vm.unreportedOrder else { continue }
             // The operator may have decided meanwhile.
-            let doubt =
-                vm.doubt == nil ? nil : drift?.definition.flatMap { follow($0, for: vm) } ?? drift?.doubt
+            guard vm.holds.contains(where: { $0.ends(with: .hostReturned) }) else {
+                amend(vm.name) { $0.unreportedOrder = nil }
+                continue
+            }
+            guard hasRecalled(order) else { continue }
+            if let drift = input.reports[order.host]?.hypervisor?.drifts.first(where: {
+                $0.orderID == order.orderID
+            }) {
+                follow(drift, of: vm)
+            } else {
+                amend(vm.name) { $0.holds.end(with: .hostReturned) }
+            }
             amend(vm.name) { entry in
-                (entry.doubt, entry.unreportedOrder) = (doubt, nil)
+                entry.unreportedOrder = nil
                 // A home that it was given meanwhile must define it again.
                 if entry.definitionHash != vm.definitionHash, entry.home?.host != order.host {
                     entry.home?.token = "\(order.orderID)+"

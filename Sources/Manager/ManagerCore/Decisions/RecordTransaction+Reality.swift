@@ -2,9 +2,6 @@ import ManagerAPI
 
 /// The record follows what runs, and no VM starts while the two may differ (docs/decisions/0100).
 extension RecordTransaction {
-    /// How the doubt about a definition begins that is too large.
-    static let unstorable = "its live definition cannot be stored"
-
     /// Takes over the definitions that hosts report.
     ///
     /// The last report of a dead host counts too.
@@ -26,10 +23,17 @@ extension RecordTransaction {
                 // It has run there, so the old home's definition is out of date.
                 amend(vm.name) { $0.home = Home(order) }
             }
-            let doubt = drift.definition.flatMap { follow($0, for: vm) } ?? drift.doubt
-            amend(vm.name, doubt.map { "it is not restarted without the operator: \($0)" }) {
-                $0.doubt = doubt
-            }
+            follow(drift, of: vm)
+        }
+    }
+
+    /// Takes a host's report on a run, with the holds that follow from it.
+    mutating func follow(_ drift: HypervisorReport.Drift, of vm: VMEntry) {
+        var holds = drift.holds
+        if let hold = drift.definition.flatMap({ follow($0, for: vm) }) { holds.add(hold) }
+        let text = holds.reason.map { "it is not restarted without the operator: \($0)" }
+        amend(record.vm(uuid: vm.id)?.name ?? vm.name, text) {
+            $0.holds.replace(endedBy: .runReported, with: holds)
         }
     }
 
@@ -46,18 +50,18 @@ extension RecordTransaction {
     }
 
     /// Applies a live definition; returns why that is impossible.
-    mutating func follow(_ live: NewDefinition, for vm: VMEntry) -> String? {
-        guard record.definitions[vm.definitionHash] != live.text else { return nil }
+    mutating func follow(_ live: NewDefinition, for vm: VMEntry) -> Hold? {
+        guard live.isNew(for: vm, in: record) else { return nil }
         guard vm.uuid == nil || vm.uuid == live.needs?.uuid else {
-            return "its host reports another VM's definition"
+            return .definitionUnknown(cause: .otherVM)
         }
         // Its host reports again once it has read the newer definition.
         guard live.basedOn == vm.definitionHash else {
             return live.needs?.storages == vm.needs?.storages
-                ? nil : "its disks changed while its definition was being replaced"
+                ? nil : .definitionUnknown(cause: .concurrentChange)
         }
         if let reason = DefinitionRules.sizeRefusal(live.text, replacing: vm, self) {
-            return "\(RecordTransaction.unstorable): \(reason)"
+            return .definitionTooLarge(detail: reason)
         }
         add(.redefine(vm: vm.name, live))
         noteLeftDisks(of: vm, now: live.needs)
@@ -84,11 +88,10 @@ extension RecordTransaction {
 
     /// Why a VM gets no start order now, whatever host has room; nil if it may get one.
     func startObstacle(_ vm: VMEntry, among index: ClashIndex? = nil) -> String? {
-        if let doubt = vm.doubt {
-            return
-                "needs the operator: \(doubt); correct its disks with 'virsh edit' on"
-                + " \(vm.home.map { name($0.host) } ?? "its home"), or confirm them with"
-                + " 'holdfast vm start --force'"
+        if !vm.holds.isEmpty {
+            let home = vm.home.map { name($0.host) } ?? "its home"
+            return "needs the operator: "
+                + vm.holds.map { "\($0); \($0.remedy(home: home))" }.joined(separator: "; also, ")
         }
         if vm.spec.policy?.onHostShutdown == .wait || fitness.tie(of: vm) != nil, vm.release?.cause == .moved,
             let host = vm.release?.host, isShuttingDown(host)

@@ -50,7 +50,9 @@ extension PoolRecord {
 
     private mutating func register(_ request: Registration) {
         var entry = VMEntry(request)
-        (entry.firmwareSerials, entry.doubt) = (request.firmwareSerials, request.doubt)
+        entry.firmwareSerials = request.firmwareSerials
+        entry.holds = request.holds
+        entry.diskTrail = request.diskTrail
         // Only a VM with a UUID can have been started by somebody else.
         if entry.uuid != nil { (entry.search, entry.checkedFrom) = (.everyHost, version) }
         (entry.homeHost, entry.isWantedOn, entry.wantedSince) = (request.host, request.isStarted, version)
@@ -84,7 +86,7 @@ extension PoolRecord {
             if !entry.isWantedOn { entry.release = nil }
             if entry.startOrders.isEmpty {
                 entry.overrides = overrides
-                if overrides?.trustsRecord == true { entry.doubt = nil }
+                if let overrides { entry.endHolds(by: overrides) }
                 if entry.uuid != nil {
                     (entry.search, entry.checkedFrom) = (entry.search ?? .answeringHosts, version)
                 }

@@ -74,9 +74,10 @@ extension RestartDecider {
         )
         transaction.add(.release(vm: vm.name, startOrder.orderID, release, .hostLost, failures: 0))
         transaction.noteUnwatched(vm, lost: startOrder)
-        if vm.doubt == nil, let doubt = transaction.doubt(about: vm, lost: startOrder) {
-            transaction.amend(vm.name, "it is not restarted without the operator: \(doubt)") {
-                ($0.doubt, $0.unreportedOrder) = (doubt, startOrder)
+        if let hold = transaction.hold(on: vm, lost: startOrder) {
+            transaction.amend(vm.name, "it is not restarted without the operator: \(hold)") {
+                $0.holds.add(hold)
+                $0.unreportedOrder = startOrder
             }
         }
         guard vm.spec.priority == .unprotected || transaction.input.mutation.protectedLeftOff,
@@ -107,7 +108,9 @@ extension RestartDecider {
         let isAskedAgain = startOrder.askedAgainAt.map { transaction.input.wallSeconds - $0 < 10 } == true
         switch result.outcome {
         case .failed:
-            if result.mark == .doubted { transaction.amend(vm.name) { $0.doubt = result.text } }
+            if result.mark == .doubted {
+                transaction.amend(vm.name) { $0.holds.add(result.hold ?? .untyped(text: result.text)) }
+            }
             let failures = vm.failures + 1
             // The certificate that allowed this start allows the next one, and is kept with it.
             let release = OrderRelease(

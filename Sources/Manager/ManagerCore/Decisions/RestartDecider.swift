@@ -179,7 +179,7 @@ package struct RestartDecider: Sendable {
             let reason =
                 ordering.reasons[vm.name]
                 ?? "is to be started; the pool is \(transaction.input.liveset.poolState.rawValue)"
-            guard let release = vm.release, release.cause == .failedStart, vm.doubt == nil else {
+            guard let release = vm.release, release.cause == .failedStart, vm.holds.isEmpty else {
                 return reason
             }
             return "is down because \(release.text); \(reason)"
@@ -208,7 +208,7 @@ package struct RestartDecider: Sendable {
                 let remarks = [
                     guest.error.map { "; it \($0)" },
                     guest.awaitsReadiness.map { _ in "; it is not ready yet" },
-                    vm.doubt.map { "; it would not be restarted: \($0)" },
+                    vm.holds.reason.map { "; it would not be restarted: \($0)" },
                     transaction.fitness.deadUplink(of: vm, on: startOrder.host).map {
                         "; \($0) has lost its uplink there"
                     },

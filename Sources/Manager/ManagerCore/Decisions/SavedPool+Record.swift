@@ -64,7 +64,7 @@ extension SavedPool.VM {
         )
         let startOrder = entry.startOrders.first
         let guest = evidence.guest(of: entry)
-        let migrationBlocker = entry.doubt ?? fitness.tie(of: entry)
+        let migrationBlocker = entry.holds.reason ?? fitness.tie(of: entry)
         self.init(
             id: entry.name,
             memoryBytes: entry.spec.memoryMiB << 20,

@@ -42,29 +42,29 @@ extension RecordTransaction {
     ///
     /// The last report of a dead home counts too.
     mutating func followEdits() {
-        for vm in record.vms where vm.startOrders.isEmpty && vm.doubt?.hasPrefix(Self.unstorable) == true {
+        for vm in record.vms
+        where vm.startOrders.isEmpty && vm.holds.contains(where: { $0.ends(with: .definitionFits) }) {
             // Its home has a smaller one now, or reports the large one again.
             guard let host = vm.home?.host, vm.release?.host == host, evidence.hasShownEpoch(host) != nil,
                 let edits = input.reports[host]?.hypervisor?.edits
             else { continue }
             let text = edits.first { $0.needs?.uuid == vm.uuid }?.text
             if text.flatMap({ DefinitionRules.sizeRefusal($0, replacing: vm, self) }) == nil {
-                amend(vm.name) { $0.doubt = nil }
+                amend(vm.name) { $0.holds.end(with: .definitionFits) }
             }
         }
         for (host, report) in input.reports.sorted(by: { $0.key < $1.key }) {
             for var edit in report.hypervisor?.edits ?? [] {
                 guard let vm = edit.needs?.uuid.flatMap(record.vm(uuid:)), vm.home?.host == host,
-                    record.definitions[vm.definitionHash] != edit.text
+                    edit.isNew(for: vm, in: record)
                 else { continue }
                 // Only the home changes the definition, so the record has nothing newer.
                 edit.basedOn = vm.definitionHash
-                let hasNewDisk =
-                    edit.needs?.disks?.contains { $1 == .write && vm.needs?.disks?[$0] != .write } == true
-                let (doubt, version) = (follow(edit, for: vm), record.version)
+                let (hold, version) = (follow(edit, for: vm), record.version)
+                let endsAll = input.mutation.anyDiskEndsHolds && edit.needs?.disks != vm.needs?.disks
                 amend(record.vm(uuid: vm.id)?.name ?? vm.name) { entry in
-                    // Whoever names another disk has answered the question which one is right.
-                    entry.doubt = doubt ?? (hasNewDisk && entry.startOrders.isEmpty ? nil : entry.doubt)
+                    if endsAll { entry.holds = [] }
+                    if let hold { entry.holds.replace(endedBy: .definitionFits, with: [hold]) }
                     if entry.failures > 0, entry.startOrders.isEmpty {
                         (entry.failures, entry.checkedFrom) = (0, version)
                     }
@@ -99,7 +99,7 @@ extension RecordTransaction {
     /// A VM that waits for the operator needs a host on which it can be edited.
     private func needsHome(_ vm: VMEntry) -> Bool {
         guard let home = vm.home, input.liveset.hasHost(home.host) else { return true }
-        return vm.isWantedOn && vm.doubt != nil && vm.unreportedOrder == nil
+        return vm.isWantedOn && !vm.holds.isEmpty && vm.unreportedOrder == nil
             && !input.liveset.liveset.contains(home.host)
     }
 
@@ -126,7 +126,7 @@ extension RecordTransaction {
             return
         }
         // Otherwise its start gives it one.
-        guard !vm.isWantedOn || vm.failures > 0 || vm.doubt != nil else { return }
+        guard !vm.isWantedOn || vm.failures > 0 || !vm.holds.isEmpty else { return }
         // Saved memory on any other host than its last one is older than its disks.
         let last = (vm.release?.host ?? hostWithSavedMemory(of: vm)).flatMap {
             input.reports[$0]?.copy(of: vm) == nil ? nil : $0

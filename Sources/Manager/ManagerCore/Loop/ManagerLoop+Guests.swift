@@ -141,6 +141,12 @@ extension ManagerLoop {
         spec.formerClients.deadHostIP = order.unrecordedCephIP(of: spec.id) { core?.payloads[$0]?.report }
         carryOut(spec, order, "is started here") { () throws(HypervisorError) in
             if !hasBegun, let obstacle = obstacle(to: order, spec) { throw obstacle }
+            // The definition can have changed since the order was given.
+            if !hasBegun, let vm = homes.followed?.vms[spec.id],
+                let reason = vm.diskTrail?.holds(booting: vm.needs).reason
+            {
+                throw .failed(name: spec.name, reason: reason)
+            }
             try driver.start(spec) { () throws(StartRefusal) in try permit(order) }
         }
     }
@@ -168,10 +174,10 @@ extension ManagerLoop {
                 wait(spec, order, reason)
             case .locked where starts.metLock(order, now: host.now(), wallSeconds: host.wallSeconds):
                 wait(spec, order, "")
-            case .doubted(_, let reason):
+            case .held(_, let hold):
                 log.error("\(error)", metadata: ["vm": spec.name])
-                core?.failed(spec.name, order.orderID, reason)
-                core?.mark(order.orderID, as: .doubted)
+                core?.failed(spec.name, order.orderID, hold.description)
+                core?.mark(order.orderID, as: .doubted, hold: hold)
             case .stillRuns(_, let detail):
                 core?.refused(spec.name, "its previous run is still being cleaned up (\(detail))")
             case .badDefinition, .failed, .unusable, .locked:
@@ -211,7 +217,7 @@ extension ManagerLoop {
             if let (entry, order) = digest.own.first(where: { $0.vm.id == vm }),
                 hypervisor.drifts.contains(where: { $0.orderID == order.orderID && $0.definition != nil })
             {
-                if let doubt = entry.doubt { core?.notMigrated(vm, doubt) }
+                if let doubt = entry.holds.reason { core?.notMigrated(vm, doubt) }
                 return
             }
             homes.decider.book.tokens[vm] = HomeBook.spoiled

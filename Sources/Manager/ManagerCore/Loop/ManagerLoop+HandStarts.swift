@@ -76,10 +76,13 @@ extension ManagerLoop {
         }
         let isRead =
             if case .written(let reading) = start.stage { core.lastReading >= reading } else { false }
-        if vm != nil, let rivalry = tracker?.rivalry(forDisksOf: start.uuid, request: start.request.id) {
-            guard age > ManagerLoop.rivalryLimit else { return start }
-            answer(rivalry)
+        let text = vm.flatMap { followed.record.definition(of: $0) }
+        switch text.flatMap({ tracker?.checkDisks(of: $0, request: start.request.id, isIncoming: false) }) {
+        case .pending where age <= ManagerLoop.rivalryLimit: return start
+        case .pending(let reason), .refused(let reason):
+            answer(reason)
             return nil
+        case .checked, nil: break
         }
         let isReady = vm.map(isSettled) ?? true
         guard vm == nil || isReady && (isRead || isOff && age > ManagerLoop.statefileLimit)
@@ -128,7 +131,7 @@ extension ManagerLoop {
                 "the last host of '\(vm.name)' has failed, so its disks must be checked;"
                 + " start it with 'holdfast vm start'"
         }
-        if let doubt = vm.doubt {
+        if let doubt = vm.holds.reason {
             return "'\(vm.name)' may not have its newest disks: \(doubt); see 'holdfast why \(vm.name)'"
         }
         let fitness = HostFitness(

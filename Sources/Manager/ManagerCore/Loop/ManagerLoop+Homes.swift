@@ -206,7 +206,7 @@ extension ManagerLoop {
     /// What the hypervisor has of a VM now; its text is that of `former` if nothing has changed.
     func presentDefinition(of vm: VMEntry, recorded: String, former: NewDefinition?) -> LiveDefinition? {
         let text = former?.basedOn == vm.definitionHash ? former?.text : nil
-        return definitions?.definition(
+        var live = definitions?.definition(
             DefinitionQuery(
                 uuid: vm.id,
                 former: text ?? recorded,
@@ -214,6 +214,8 @@ extension ManagerLoop {
                 isWantedOn: vm.isWantedOn
             )
         )
+        if settings.mutation.leftDiskBoots { live?.openDisks = nil }
+        return live
     }
 
     /// The changes of the VMs whose home is this host, and that have no order here.
@@ -222,10 +224,9 @@ extension ManagerLoop {
             let former = hypervisor.edits.first { $0.needs?.uuid == vm.uuid }
             guard let recorded = record.definitions[vm.definitionHash] else { return nil }
             let live = isSettled(vm) ? presentDefinition(of: vm, recorded: recorded, former: former) : nil
-            let edit =
-                live.map { NewDefinition(text: $0.text, basedOn: vm.definitionHash, needs: $0.needs) }
-                ?? (former?.basedOn == vm.definitionHash ? former : nil)
-            return edit?.text == recorded ? nil : edit
+            if let live { return NewDefinition(live, of: vm, recorded: recorded, former: former) }
+            return former?.basedOn == vm.definitionHash && former?.isNew(for: vm, in: record) == true
+                ? former : nil
         }
     }
 }

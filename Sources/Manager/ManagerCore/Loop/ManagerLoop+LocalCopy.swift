@@ -3,8 +3,6 @@ import PoolModel
 
 /// What this host keeps across its boots, and without the statefile ([REC-2]).
 extension ManagerLoop {
-    static let lostState = "its host has lost its state directory"
-
     /// Continues from what the previous run has kept.
     func recall() {
         homes.decider.hasLostBook = copies?.inherited == nil
@@ -12,7 +10,7 @@ extension ManagerLoop {
         if copy.boot != settings.boot {
             for orderID in copy.unwatched {
                 copy.drifts.removeAll { $0.orderID == orderID }
-                copy.drifts.append(unknownDrift(orderID, "its manager was stopped before its host went down"))
+                copy.drifts.append(unknownDrift(orderID, .managerStopped))
             }
         }
         (view.copy, view.hosts, hypervisor.drifts) = (copy, copy.hosts, copy.drifts)
@@ -65,11 +63,11 @@ extension ManagerLoop {
         guard copies != nil, vm.uuid != nil, order.isRunning, order.number < view.liveset?.ownNumber ?? 0,
             !watchedOrders.contains(order.orderID)
         else { return nil }
-        return unknownDrift(order.orderID, ManagerLoop.lostState)
+        return unknownDrift(order.orderID, .stateLost)
     }
 
-    private func unknownDrift(_ orderID: StartOrderID, _ why: String) -> HypervisorReport.Drift {
-        HypervisorReport.Drift(orderID: orderID, doubt: "\(RecordTransaction.unknownDefinition): \(why)")
+    private func unknownDrift(_ orderID: StartOrderID, _ cause: Hold.Cause) -> HypervisorReport.Drift {
+        HypervisorReport.Drift(orderID: orderID, holds: [.definitionUnknown(cause: cause)])
     }
 
     /// Logs each change of disks that has come too late, because the VM was given up without it.

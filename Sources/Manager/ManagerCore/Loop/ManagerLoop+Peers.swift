@@ -61,10 +61,8 @@ extension LivesetSnapshot {
 }
 
 extension HypervisorReport.Drift {
-    init(_ live: LiveDefinition, of vm: VMEntry, _ order: StartOrder, recorded: String) {
-        let definition =
-            live.text == recorded
-            ? nil : NewDefinition(text: live.text, basedOn: vm.definitionHash, needs: live.needs)
-        self.init(orderID: order.orderID, definition: definition, doubt: live.doubt)
+    init(_ live: LiveDefinition, of vm: VMEntry, _ order: StartOrder, recorded: String, former: Self? = nil) {
+        let definition = NewDefinition(live, of: vm, recorded: recorded, former: former?.definition)
+        self.init(orderID: order.orderID, definition: definition, holds: live.holds)
     }
 }

@@ -47,16 +47,14 @@ extension ManagerLoop {
             var live = presentDefinition(of: vm, recorded: recorded, former: former?.definition)
         else { return former }
         watchedOrders.insert(order.orderID)
+        let known = vm.holds.filter { $0.ends(with: .runReported) }
         // The stored definition has every change of its own disks, but not the outcome of a block job.
         if definitions?.domains?[vm.id]?.isRunning != true {
-            let doubt = former.map(\.doubt) ?? vm.doubt
-            let isAnswered =
-                !live.hasUnstoredDisks && doubt?.hasPrefix(RecordTransaction.unknownDefinition) == true
-                && doubt?.hasSuffix(ManagerLoop.lostState) == false
-            live.doubt = isAnswered ? nil : doubt
+            live.holds = former?.holds ?? known
+            if !live.hasUnstoredDisks { live.holds.end(with: .storedDefinitionRead) }
         }
-        guard live.text != recorded || live.doubt != vm.doubt else { return nil }
-        return HypervisorReport.Drift(live, of: vm, order, recorded: recorded)
+        let drift = HypervisorReport.Drift(live, of: vm, order, recorded: recorded, former: former)
+        return drift.definition == nil && Set(drift.holds) == Set(known) ? nil : drift
     }
 
     private func take(_ record: PoolRecord, host: Int) {
@@ -158,7 +156,7 @@ extension ManagerLoop {
 
     /// Whether the master would restart the VM on a host that has `disk`.
     private func hasRefuge(_ vm: VMEntry, _ disk: String, isRBD: Bool) -> Bool {
-        guard var liveset = view.liveset, let core, let record = core.agent.record, vm.doubt == nil
+        guard var liveset = view.liveset, let core, let record = core.agent.record, vm.holds.isEmpty
         else { return false }
         var reports = core.payloads.mapValues(\.report)
         if !liveset.storageLive.contains(liveset.own) {

@@ -40,11 +40,11 @@ extension HostFitness {
 extension RecordTransaction {
     /// Holds the bound VMs of a host that was removed, because a new host can get its row.
     mutating func holdStrandedVMs() {
-        for vm in record.vms where vm.agileObstacle != nil && vm.doubt == nil && vm.startOrders.isEmpty {
+        for vm in record.vms where vm.agileObstacle != nil && vm.startOrders.isEmpty {
             guard let row = vm.boundHost, !input.liveset.hasHost(row),
                 !input.liveset.rows.contains(where: { fitness.binding(of: vm, on: $0) == nil })
             else { continue }
-            amend(vm.name, Registration.strandedWords) { $0.doubt = Registration.strandedWords }
+            amend(vm.name, Hold.boundHostRemoved.description) { $0.holds.add(.boundHostRemoved) }
         }
     }
 }

@@ -28,6 +28,8 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
     /// A description for operators.
     package var text: String
     package var mark: Mark?
+    /// What `Mark.doubted` is about; nil from version 1.0.0.
+    package var hold: Hold?
     /// When a manager last saw the guest, in seconds since 1970; nil if one watched until its end.
     package var unwatchedSince: Int64?
 
@@ -110,19 +112,18 @@ package struct AgentReport: Codable, Hashable, Sendable {
 /// What a host has learned from its hypervisor, besides what runs.
 package struct HypervisorReport: Codable, Hashable, Sendable {
     /// A guest that differs from its entry in the pool record, or whose host's manager is silent.
-    package struct Drift: Codable, Hashable, Sendable {
+    package struct Drift: Hashable, Sendable {
         package var orderID: StartOrderID
         package var definition: NewDefinition?
-        package var doubt: String?
+        package var holds: [Hold] = []
         /// Set if another host than the guest's own reports this: the last `beat` of the guest's host.
         package var ownersBeat: UInt64?
 
         /// Keeps the fact and drops the text, where the record area has no room for it now.
         package mutating func shed() {
             guard definition != nil else { return }
-            (definition, doubt) = (
-                nil, "its definition has changed, and the pool record does not have the new one"
-            )
+            definition = nil
+            holds.add(.definitionUnknown(cause: .notReported))
         }
     }
 
@@ -139,4 +140,24 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     package var homes: HomeReport?
 
     package init() {}
+}
+
+extension HypervisorReport.Drift: Codable {
+    private enum CodingKeys: String, CodingKey { case orderID, definition, ownersBeat }
+
+    package init(from decoder: any Decoder) throws {
+        let fields = try decoder.container(keyedBy: CodingKeys.self)
+        orderID = try fields.decode(StartOrderID.self, forKey: .orderID)
+        definition = try fields.decodeIfPresent(NewDefinition.self, forKey: .definition)
+        ownersBeat = try fields.decodeIfPresent(UInt64.self, forKey: .ownersBeat)
+        holds = try [Hold](besideKeysOf: decoder)
+    }
+
+    package func encode(to encoder: any Encoder) throws {
+        var fields = encoder.container(keyedBy: CodingKeys.self)
+        try fields.encode(orderID, forKey: .orderID)
+        try fields.encodeIfPresent(definition, forKey: .definition)
+        try fields.encodeIfPresent(ownersBeat, forKey: .ownersBeat)
+        try holds.encode(besideKeysOf: encoder)
+    }
 }

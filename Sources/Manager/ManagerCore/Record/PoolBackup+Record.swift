@@ -11,7 +11,9 @@ extension PoolBackup {
                 entry.agileObstacle == nil ? entry.home?.host ?? entry.homeHost : entry.boundHost,
                 entry.isWantedOn, entry.needs
             )
-            (request.firmwareSerials, request.doubt) = (entry.firmwareSerials, entry.doubt)
+            request.firmwareSerials = entry.firmwareSerials
+            request.holds = entry.holds
+            request.diskTrail = entry.diskTrail
             return request
         }
     }

@@ -137,7 +137,8 @@ package struct PoolRecord: Codable, Hashable, Sendable {
             {
                 vm.spec.memoryMiB = memory
             }
-            (vm.definitionHash, vm.needs) = (hash, new.needs)
+            vm.definitionHash = hash
+            vm.takeNeeds(of: new)
         }
         dropUnusedDefinitions()
     }

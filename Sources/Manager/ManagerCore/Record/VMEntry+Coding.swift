@@ -5,7 +5,7 @@ extension VMEntry: Codable {
     enum CodingKeys: String, CodingKey, CaseIterable {
         case name, definitionHash, isWantedOn, wantedSince, isStopForced, homeHost
         case startOrders, release, failures, note, needs, moveTo
-        case movedFrom, doubt, overrides, search, checkedFrom, firmwareSerials
+        case movedFrom, holds, diskTrail, overrides, search, checkedFrom, firmwareSerials
         case heartbeatRestarts, diskHistory, diskHomes, unreportedOrder, home, autostarts, failedMoves
         case missingMedia, cephClients
     }
@@ -27,7 +27,8 @@ extension VMEntry: Codable {
         moveTo = try fields.decodeIfPresent(MoveRequest.self, forKey: .moveTo)
         failedMoves = try fields.decodeIfPresent(FailedMoves.self, forKey: .failedMoves)
         movedFrom = try fields.decodeIfPresent(Int.self, forKey: .movedFrom)
-        doubt = try fields.decodeIfPresent(String.self, forKey: .doubt)
+        holds = try [Hold](besideKeysOf: decoder)
+        diskTrail = try fields.decodeIfPresent(DiskTrail.self, forKey: .diskTrail)
         unreportedOrder = try fields.decodeIfPresent(StartOrder.self, forKey: .unreportedOrder)
         overrides = try fields.decodeIfPresent(StartOverrides.self, forKey: .overrides)
         search = try fields.decodeIfPresent(Search.self, forKey: .search)
@@ -59,7 +60,8 @@ extension VMEntry: Codable {
         try fields.encodeIfPresent(moveTo, forKey: .moveTo)
         try fields.encodeIfPresent(failedMoves, forKey: .failedMoves)
         try fields.encodeIfPresent(movedFrom, forKey: .movedFrom)
-        try fields.encodeIfPresent(doubt, forKey: .doubt)
+        try holds.encode(besideKeysOf: encoder)
+        try fields.encodeIfPresent(diskTrail, forKey: .diskTrail)
         try fields.encodeIfPresent(unreportedOrder, forKey: .unreportedOrder)
         try fields.encodeIfPresent(overrides, forKey: .overrides)
         try fields.encodeIfPresent(search, forKey: .search)

@@ -35,11 +35,11 @@ package struct VMEntry: Hashable, Sendable {
     package var failedMoves: FailedMoves?
     /// The host in maintenance that it was moved away from.
     package var movedFrom: Int?
-    /// Why its disks may not be those of its definition.
-    ///
-    /// It is not started until the operator decides.
-    package var doubt: String?
-    /// The lost order about which `doubt` is, until its host has reported what it kept of that run ([REC-3]).
+    /// It is not started while it has any.
+    package var holds: [Hold] = []
+    /// Nil while it has had no other disks than those in `needs`.
+    package var diskTrail: DiskTrail?
+    /// The lost order for which it is held, until its host has reported what it kept of that run ([REC-3]).
     package var unreportedOrder: StartOrder?
     /// They apply until it runs.
     package var overrides: StartOverrides?

@@ -38,7 +38,7 @@ extension ReportBuilder {
                 report.findings.append(PoolCheckReport.Finding(vm: vm.name, text: text, kind: kind))
             }
             addHosts(hosts, for: vm, transaction, to: &report)
-            if let doubt = vm.doubt { add(.doubt, "it is not started without the operator: \(doubt)") }
+            if let doubt = vm.holds.reason { add(.doubt, "it is not started without the operator: \(doubt)") }
             if let text = transaction.comingBinding(of: vm) { add(.obstacle, text) }
             if let rival = users.rival(of: vm) { add(.obstacle, rival) }
             if let reason = transaction.migrationBlocker(of: vm) ?? transaction.migrationRefusal(of: vm) {
@@ -153,7 +153,7 @@ extension RecordTransaction {
                 }
         }
         let own = vm.boundHost ?? -1
-        if sentences.isEmpty, vm.doubt == nil, vm.spec.priority != .unprotected || own < 0,
+        if sentences.isEmpty, vm.holds.isEmpty, vm.spec.priority != .unprotected || own < 0,
             let risk = risk(of: vm, on: own)
         {
             sentences = [
@@ -193,7 +193,7 @@ extension RecordTransaction {
 
     /// Why the loss of `host` would keep the VM down, whatever memory is free; nil if it would not.
     func risk(of vm: VMEntry, on host: Int) -> String? {
-        if let doubt = vm.doubt { return doubt }
+        if let doubt = vm.holds.reason { return doubt }
         let others = input.liveset.members.keys.sorted().filter { $0 != host }
         guard !others.isEmpty, others.allSatisfy({ obstacle(to: vm, on: $0) != nil }) else { return nil }
         return others.prefix(3).compactMap { row in obstacle(to: vm, on: row).map { "\(name(row)) \($0)" } }

@@ -71,7 +71,7 @@ extension ReportBuilder {
                 entry.note =
                     host.map { "runs on \(name($0))" }
                     ?? (entry.isWantedOn ? "is started when high availability is on" : "is off")
-                if let doubt = vm.doubt, host == nil { entry.note = "needs the operator: \(doubt)" }
+                if let doubt = vm.holds.reason, host == nil { entry.note = "needs the operator: \(doubt)" }
             }
         }
         armed.record = record

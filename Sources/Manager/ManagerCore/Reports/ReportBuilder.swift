@@ -31,7 +31,7 @@ package struct ReportBuilder {
         (report.haRestartPriority, report.order) = (entry.spec.priority.rawValue, entry.spec.order)
         (report.startDelaySeconds, report.failures) = (entry.spec.startDelaySeconds, entry.failures)
         report.isWantedOn = entry.isWantedOn
-        (report.uuid, report.policy, report.doubt) = (entry.uuid, entry.spec.policy, entry.doubt)
+        (report.uuid, report.policy, report.doubt) = (entry.uuid, entry.spec.policy, entry.holds.reason)
         if let media = entry.missingMedia { report.note += "; its drive lacks \(media)" }
         report.home = entry.home.map { name($0.host) }
         if let own = entry.home.flatMap({ reports[$0.host] }),

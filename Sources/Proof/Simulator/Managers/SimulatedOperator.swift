@@ -127,7 +127,7 @@ final class SimulatedOperator: OperatorPort {
             kinds.append(.start(name: vm.name, host: nil, overrides: StartOverrides(trustsRecord: true)))
         }
         for vm in record.vms
-        where vm.startOrders.isEmpty && vm.doubt?.hasSuffix("lost its state directory") == true {
+        where vm.startOrders.isEmpty && vm.holds.contains(.definitionUnknown(cause: .stateLost)) {
             kinds.append(.start(name: vm.name, host: nil, overrides: StartOverrides(trustsRecord: true)))
         }
         if !world.requests.hasRules { kinds += world.removals(from: record) }

@@ -128,7 +128,7 @@ extension World {
 
                 for vm in record.vms
                 where vm.needsStart && !promise.bound.contains(vm.name) && vm.note.hasPrefix("needs ")
-                    && vm.doubt == nil
+                    && vm.holds.isEmpty
                 {
                     broken(
                         "PROMISE",

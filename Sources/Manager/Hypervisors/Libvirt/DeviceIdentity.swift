@@ -1,0 +1,53 @@
+import LinuxPlatform
+
+/// Reads from sysfs what a block device is, in a form that is the same on every host and through every path.
+struct DeviceIdentity {
+    var sysfs = "/sys"
+
+    /// Its WWID or UUID; nil if the kernel shows none, as for DRBD and NBD.
+    func of(_ device: (major: UInt32, minor: UInt32)) -> String? {
+        let folder = folder(device)
+        guard let number = line(folder + "/partition") else { return whole(folder) }
+        return whole(folder + "/..").map { "\($0) part\(number)" }
+    }
+
+    /// The file behind a loop device that begins at its first byte.
+    func file(behind device: (major: UInt32, minor: UInt32)) -> String? {
+        guard line(folder(device) + "/loop/offset") == "0" else { return nil }
+        return SmallFile.firstLine(of: folder(device) + "/loop/backing_file")
+    }
+
+    private func folder(_ device: (major: UInt32, minor: UInt32)) -> String {
+        "\(sysfs)/dev/block/\(device.major):\(device.minor)"
+    }
+
+    private func whole(_ folder: String) -> String? {
+        if let uuid = line(folder + "/dm/uuid") { return mapped(uuid[...]) }
+        if let path = SmallFile.firstLine(of: folder + "/loop/backing_file") {
+            return (try? FileStatus.of(path)).map {
+                "inode \($0.inode) at \(line(folder + "/loop/offset") ?? "0")"
+            }
+        }
+        if let image = line(folder + "/device/image_id") {
+            let place = ["cluster_fsid", "pool_id"].compactMap { line(folder + "/device/" + $0) }
+            return "rbd " + (place + [image]).joined(separator: "/")
+        }
+        return ["wwid", "device/wwid", "md/uuid", "serial"].lazy.compactMap { line(folder + "/" + $0) }.first
+    }
+
+    /// A multipath device is the LUN of its paths, whose kind of WWID it writes as one digit.
+    private func mapped(_ uuid: Substring) -> String {
+        let parts = uuid.split(separator: "-", maxSplits: 1)
+        guard parts.count == 2 else { return String(uuid) }
+        if parts[0].hasPrefix("part") { return "\(mapped(parts[1])) \(parts[0])" }
+        guard parts[0] == "mpath" else { return String(uuid) }
+        let kind = ["1": "t10.", "2": "eui.", "3": "naa."][parts[1].prefix(1)]
+        return kind.map { $0 + parts[1].dropFirst() } ?? String(parts[1])
+    }
+
+    /// With `_` for blanks, as multipath writes them; nil if the file is empty.
+    private func line(_ path: String) -> String? {
+        let words = SmallFile.firstLine(of: path)?.split(whereSeparator: \.isWhitespace) ?? []
+        return words.isEmpty ? nil : words.joined(separator: "_")
+    }
+}

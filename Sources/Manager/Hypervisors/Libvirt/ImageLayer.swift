@@ -1,0 +1,76 @@
+import FoundationEssentials
+import LinuxPlatform
+import PoolModel
+import Synchronization
+
+/// One image of a disk, in the format that the definition or the image above it states.
+///
+/// No format is ever guessed, because a guest can write any header into a raw image. Every call may block.
+struct ImageLayer: Hashable, Sendable {
+    let path: String
+    let isQCOW2: Bool
+
+    private struct Info: Decodable {
+        enum CodingKeys: String, CodingKey {
+            case backing = "full-backing-filename"
+            case format = "backing-filename-format"
+        }
+
+        let backing: String?
+        let format: String?
+    }
+
+    private static let program = "/usr/bin/qemu-img"
+    private static let timeout = TimeSpan.seconds(10)
+    private static let cacheLimit = 10_000
+    /// By path: what `qemu-img` has said, and a hash of the header at that time.
+    private static let cache = Mutex<[String: (header: [Int], info: Info)]>([:])
+
+    /// The image that this one builds on; `formats` are those that the definition states, by path.
+    func below(formats: [String: String] = [:]) -> ImageLayer? {
+        // Most images name no base, and need no run of a program.
+        guard isQCOW2, let named = DiskImages.backing(of: path) else { return nil }
+        let info = info(naming: named)
+        let base = info?.backing ?? named
+        return ImageLayer(path: base, isQCOW2: formats[base] ?? info?.format == "qcow2")
+    }
+
+    /// This image and those below it, as far as this host can read them.
+    func chain(formats: [String: String] = [:]) -> [ImageLayer] {
+        Array(sequence(first: self) { $0.below(formats: formats) }.prefix(200))
+    }
+
+    /// It opens only this image, so the one below may be missing or an inactive volume.
+    private func info(naming base: String) -> Info? {
+        let bytes = try? Descriptor.open(path, .read).read(4096, at: 0, path: path)
+        let header = [base.hashValue, bytes.hashValue]
+        if let known = ImageLayer.cache.withLock({ $0[path] }), known.header == header { return known.info }
+        let arguments = ["info", "-U", "-f", "qcow2", "--output=json", "--", path]
+        guard
+            let run = try? ProgramRun(
+                ImageLayer.program,
+                arguments,
+                deadline: BootClock().now() + ImageLayer.timeout
+            ),
+            let info = try? JSONDecoder().decode(Info.self, from: Data(run.output.drop { $0 != "{" }.utf8))
+        else { return nil }
+        ImageLayer.cache.withLock { cache in
+            if cache.count >= ImageLayer.cacheLimit { cache = [:] }
+            cache[path] = (header, info)
+        }
+        return info
+    }
+}
+
+extension DomainDisk {
+    /// The formats that the definition states for its images, by path.
+    var formats: [String: String] {
+        layers.reduce(into: [:]) { formats, layer in if let path = layer.path { formats[path] = layer.format }
+        }
+    }
+
+    /// Its images on this host, where the top one is at `path`; it may block.
+    func images(at path: String) -> [ImageLayer] {
+        ImageLayer(path: path, isQCOW2: format == "qcow2").chain(formats: formats)
+    }
+}

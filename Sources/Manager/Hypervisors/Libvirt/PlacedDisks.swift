@@ -1,0 +1,106 @@
+import ManagerAPI
+
+/// The fixed disks of a definition that are files or devices of this host.
+///
+/// Every call may block on storage. None calls libvirt.
+struct PlacedDisks {
+    let uuid: String
+    let all: [(disk: DomainDisk, name: String, path: String)]
+
+    init(_ domain: DomainXML, place: (DomainDisk) -> String?) {
+        uuid = domain.uuid
+        all = domain.disks.filter { !$0.isRemovable }.compactMap { disk in
+            place(disk).map { (disk, disk.name ?? $0, $0) }
+        }
+    }
+
+    /// Takes the paths of volumes from earlier inspections.
+    init(_ domain: DomainXML, volumes: [String: VolumePlace]) {
+        self.init(domain) { disk in
+            disk.path
+                ?? disk.identity.flatMap { volumes[$0]?.target }.flatMap { $0.hasPrefix("/") ? $0 : nil }
+        }
+    }
+
+    var files: [DiskFile] { all.flatMap { DiskFile.all(of: $0.disk, at: $0.path) } }
+
+    /// `files`, with the devices of the last run in place of whatever their paths lead to on this host.
+    func files(asIn homes: DiskHomes?) -> [DiskFile] {
+        all.flatMap { disk, name, path in
+            guard let device = homes?.files[name]?.device, case .named(let id) = device,
+                DiskFile.home(of: path)?.device != device
+            else { return DiskFile.all(of: disk, at: path) }
+            return [DiskFile(name: name, key: .device(id: id), use: disk.use)]
+        }
+    }
+
+    /// The files that only this VM writes, and all of its devices, by their names in `GuestNeeds.disks`.
+    var homes: [String: DiskHomes.File] {
+        let written = Set(all.filter { $0.disk.use == .write }.map(\.name))
+        return found.filter { written.contains($0.key) || $0.value.device != nil }
+    }
+
+    private var found: [String: DiskHomes.File] {
+        all.reduce(into: [:]) { found, placed in
+            for base in placed.disk.chain.dropFirst() { found[base] = DiskFile.home(of: base) }
+            found[placed.name] = DiskFile.home(of: placed.path)
+        }
+    }
+
+    /// Says, as a sentence about the host, which path does not lead to the disk of the VM's last run.
+    func mismatch(_ knowledge: DiskKnowledge) -> String? {
+        guard let vm = knowledge.vms[uuid], let homes = vm.homes else { return nil }
+        for (name, found) in found.sorted(by: { $0.key < $1.key }) {
+            guard let recorded = homes.files[name], !recorded.admits(found, isHome: vm.isHome) else {
+                continue
+            }
+            guard recorded.device == nil, found.device == nil else {
+                return
+                    "has another disk at \(name) (\(found.words)) than the VM's (\(recorded.words)); use a path in"
+                    + " /dev/disk/by-id, or confirm this disk with 'holdfast vm start --force'"
+            }
+            return "has another file at \(name) than the one that the VM wrote last; mount the shared"
+                + " storage there, or confirm this file with 'holdfast vm start --force'"
+        }
+        return nil
+    }
+
+    /// Whether the paths are proved to lead to the VM's disks.
+    func trial(_ knowledge: DiskKnowledge) -> TrialOutcome {
+        if let mismatch = mismatch(knowledge) { return TrialOutcome(.failed, mismatch) }
+        var outcome = TrialOutcome(.proved, "has its disks")
+        let vm = knowledge.vms[uuid]
+        for name in found.filter({ $0.value.device != nil }).keys.sorted() {
+            switch vm?.homes?.files[name]?.device {
+            case .named: break
+            case nil where vm?.isWantedOn == true:
+                return TrialOutcome(.notTried, "does not know yet which device the VM has at \(name)")
+            case nil, .anonymous: outcome.untried.append("the identity of \(name)")
+            }
+        }
+        return outcome
+    }
+
+    /// The hold for an overlay that lies beside a written disk.
+    func overlay(_ knowledge: DiskKnowledge) -> Hold? {
+        let pool = knowledge.pool
+        for (disk, name, path) in all where disk.isWritable {
+            let overlay = DiskImages.overlay(of: path, left: pool.histories[uuid]?.left ?? [:]) { other in
+                knowledge.register.isRaw(other) || pool.foreign.contains(other)
+                    || pool.histories.contains { $0.key != uuid && $0.value.left?[other] != nil }
+            }
+            if let overlay { return .newerImage(disk: name, candidates: [overlay], sign: .overlay) }
+        }
+        return nil
+    }
+}
+
+extension DiskHomes.File {
+    fileprivate var words: String {
+        switch device {
+        case .named(let id): id
+        case .anonymous: "a device without a WWID"
+        case nil: "a file"
+        }
+    }
+}

@@ -1,0 +1,54 @@
+import ManagerAPI
+
+/// A VM never boots from a disk that it was seen to leave, unless the operator names that disk ([OWN-5]).
+extension VMEntry {
+    /// Its holds if it were booted with `needs`, which need not be the recorded ones.
+    func holds(booting needs: GuestNeeds?) -> [Hold] {
+        var holds = holds
+        holds.replace(endedBy: .trailCompared, with: diskTrail?.holds(booting: needs) ?? [])
+        return holds
+    }
+
+    /// Takes the needs of a new definition, from whatever source, and sets and ends the holds on its disks.
+    mutating func takeNeeds(of new: NewDefinition) {
+        var trail = (diskTrail ?? DiskTrail(needs)).newest(new.diskTrail)
+        if let written = new.needs?.writtenDisks, !written.isSubset(of: needs?.writtenDisks ?? []) {
+            let event = Hold.Event.newDisk(written: written)
+            // The pool has asked which disk is right, and this is the answer.
+            trail.accept(holds.filter { $0.ends(with: event) }.flatMap(\.candidates).filter(written.contains))
+            holds.end(with: event)
+        }
+        needs = new.needs
+        diskTrail = trail == DiskTrail(needs) ? nil : trail
+        holds = holds(booting: needs)
+    }
+
+    /// Ends the holds that the operator overrules with a start.
+    mutating func endHolds(by overrides: StartOverrides) {
+        if overrides.trustsRecord { holds.end(with: .confirmed) }
+        diskTrail?.accept(overrides.oldDisks ?? [])
+        holds = holds(booting: needs)
+    }
+}
+
+extension NewDefinition {
+    /// What a host must report of `live`; nil if the record has all of it.
+    ///
+    /// `former` is its last report, which has the moves that no master has taken yet.
+    init?(_ live: LiveDefinition, of vm: VMEntry, recorded: String, former: NewDefinition? = nil) {
+        // Another version may have given the recorded disks other names.
+        let known = vm.diskTrail ?? DiskTrail(live.text == recorded ? live.needs : vm.needs)
+        // A master of version 1.0.0 takes a definition without its trail.
+        let isPending = former?.basedOn == vm.definitionHash || vm.diskTrail != nil
+        var trail = known.newest(isPending ? former?.diskTrail : nil)
+        if let open = live.openDisks { trail.follow(open: open, needs: live.needs) }
+        guard live.text != recorded || trail != known else { return nil }
+        self.init(text: live.text, basedOn: vm.definitionHash, needs: live.needs)
+        if trail != known { diskTrail = trail }
+    }
+
+    /// Whether it has anything that `record` lacks.
+    func isNew(for vm: VMEntry, in record: PoolRecord) -> Bool {
+        record.definitions[vm.definitionHash] != text || diskTrail?.serial ?? 0 > vm.diskTrail?.serial ?? 0
+    }
+}
