@@ -31,8 +31,6 @@ struct DomainRecord: Hashable, Sendable {
     var sentAt: MonotonicInstant?
     /// Where its emulator may have written.
     var routes = WriteRoutes()
-    /// It was started early, and libvirt has not yet shown its links up.
-    var hasLinksDown = false
 
     /// The files with its UEFI variables and TPM state.
     var firmware: [String] = []
@@ -58,8 +56,7 @@ extension DomainRecord {
             memoryMiB: order.memoryMiB,
             startedAt: now,
             phase: phase,
-            process: nil,
-            hasLinksDown: order.hasLinksDown
+            process: nil
         )
         if let domain = try? DomainXML(order.definition) { routes.follow(domain, volumes: [:]) }
     }
@@ -103,7 +100,6 @@ struct DomainFiles {
         let paths = record.routes.paths.filter { $0.utf8.allSatisfy { $0 >= 0x20 } }
         pairs += paths.sorted().enumerated().map { ("disk-\($0)", $1) }
         pairs += record.firmware.enumerated().map { ("firmware-\($0)", $1) }
-        if record.hasLinksDown { pairs.append(("links-down", "yes")) }
         do throws(OwnFileError) {
             try file(record.uuid).write(pairs)
         } catch {
@@ -141,7 +137,6 @@ struct DomainFiles {
             process: process,
             sentAt: pairs["sent-ns"].flatMap { Int64($0) }.map { MonotonicInstant(nanoseconds: $0) },
             routes: routes,
-            hasLinksDown: pairs["links-down"] != nil,
             firmware: pairs.filter { $0.key.hasPrefix("firmware-") }.sorted { $0.key < $1.key }.map(\.value)
         )
     }

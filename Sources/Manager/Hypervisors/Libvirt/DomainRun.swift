@@ -80,7 +80,6 @@ final class DomainRun {
     var showsLateWrites = false
     /// When its emulator was last checked for threads that outlive it.
     var lookedAt = MonotonicInstant.distantPast
-    var early = EarlyStartState()
     var isPaused = false
     var pause: Guest.Pause?
     /// When a disk error last had it paused.
@@ -147,8 +146,6 @@ final class DomainRun {
         guest.uuid = record.uuid.isEmpty ? nil : record.uuid
         if step == .running, !isStranded { (guest.pause, guest.hadDiskErrors) = (pause, hadDiskErrors) }
         (guest.lateWrites, guest.routes) = (showsLateWrites ? lateWrites?.risk : nil, record.routes)
-        (guest.hasLinksDown, guest.diskFences) = (record.hasLinksDown, early.fences)
-        guest.linkError = early.linkError
         return guest
     }
 }

@@ -43,12 +43,6 @@ package struct Guest: Hashable, Sendable {
     package var lateWrites: LateWriteRisk?
     /// Where it could leave such writes.
     package var routes = WriteRoutes()
-    /// It was started early, and its network links have not been raised yet.
-    package var hasLinksDown = false
-    /// Why the last try to raise them failed.
-    package var linkError: String?
-    /// How it can be shut out of its disks; nil unless its VM starts early and the driver has looked.
-    package var diskFences: DiskFences?
     /// Nil unless it has RBD disks, and this host has found its clients.
     package var cephClients: [CephClients]?
     /// An RBD disk of it that this host cannot read.

@@ -33,8 +33,6 @@ struct GuestSupervisor {
         /// Silence of the agent counts only after this.
         var excusedAt: MonotonicInstant
         var strandedSince: MonotonicInstant?
-        /// Since when a guest that started early should have had its links.
-        var linksDueSince: MonotonicInstant?
         /// Since when it is paused for none of the reasons in `Guest.Pause`.
         var stalledSince: MonotonicInstant?
         var unpausedAt = MonotonicInstant.distantPast
@@ -57,8 +55,6 @@ struct GuestSupervisor {
     /// Snapshots and migrations pause a guest for a moment.
     private static let stallLimit = TimeSpan.seconds(20)
     private static let unpauseInterval = TimeSpan.seconds(2)
-    /// How long a guest that started early may wait for links that are due, before it is restarted.
-    private static let linksLimit = TimeSpan.seconds(20)
     /// How long a guest that was killed, or has ended, may take to be proved gone.
     static let proofLimit = TimeSpan.seconds(30)
     /// The same for writes in a closed socket, which the kernel gives up by itself.
@@ -97,8 +93,6 @@ struct GuestSupervisor {
             state.excusedAt = now
         }
         state.strandedSince = seen.lostDisk != nil && seen.hasRefuge ? state.strandedSince ?? now : nil
-        let awaitsLinks = guest.hasLinksDown && seen.vm.startOrders.count == 1
-        state.linksDueSince = awaitsLinks ? state.linksDueSince ?? now : nil
         guard seen.vm.isWantedOn, seen.vm.spec.priority != .unprotected, seen.vm.startOrders.count == 1,
             guest.state == .running || guest.state == .paused, state.kill == nil
         else { return nil }
@@ -114,7 +108,7 @@ struct GuestSupervisor {
         } else if let limit = policy.heartbeatSeconds, limit > 0, let answeredAt = seen.agentAnsweredAt,
             now - max(answeredAt, state.excusedAt) > .milliseconds(limit * 1000)
         {
-            if seen.vm.doubt == nil,
+            if seen.vm.holds.isEmpty,
                 seen.vm.heartbeatRestarts(before: seen.wallSeconds).count < policy.restartBudget
                     ?? VMPolicy.defaultRestartBudget
             {
@@ -122,12 +116,8 @@ struct GuestSupervisor {
             } else {
                 state.error =
                     "has a silent guest agent, and is left running: "
-                    + (seen.vm.doubt ?? "its restart-budget is used up")
+                    + (seen.vm.holds.reason ?? "its restart-budget is used up")
             }
-        }
-        if let since = state.linksDueSince, now - since > GuestSupervisor.linksLimit {
-            let why = guest.linkError ?? "its hypervisor does not answer"
-            state.kill = ("was killed because its network links could not be raised: \(why)", now, nil)
         }
         if let kill = state.kill { return .kill(why: kill.why) }
         guard guest.state == .paused, guest.pause == .diskError || guest.pause == .asleep,
@@ -139,7 +129,7 @@ struct GuestSupervisor {
 
     /// The orders whose guests should have been proved gone by now.
     func overdue(now: MonotonicInstant) -> [StartOrderID] {
-        states.filter { $0.value.linksDueSince == nil }.filter { _, state in
+        states.filter { _, state in
             let killedAt = state.kill.flatMap { $0.mark == nil ? $0.at : nil }
             return (killedAt ?? state.unprovedSince).map { now - $0 > state.proofLimit } == true
         }.map(\.key)
@@ -175,7 +165,6 @@ extension GuestSupervisor.Observation {
         case .person: return "is paused by somebody else, and left alone"
         case nil: break
         }
-        if let why = guest.linkError { return "has no network, because its links cannot be raised: \(why)" }
         if let lostDisk { return "cannot use its disk \(lostDisk)" }
         return guest.hadDiskErrors
             ? "has had disk errors, so its file systems may refuse writes; restart it" : nil

@@ -82,7 +82,6 @@ extension ManagerLoop {
             case .prepareIncoming(let spec, let order): prepareIncoming(spec, order)
             case .resume(let spec, let order): resume(spec, order)
             case .migrateOut(let vm, let address, let host): migrateOut(vm, address, to: host)
-            case .raiseLinks(let spec): (driver as? any EarlyStarter)?.raiseLinks(spec)
             case .leave(let by): leave(by)
             case .rejoin: rejoin()
             case .powerOff(let by): powerOff(by)
@@ -131,7 +130,6 @@ extension ManagerLoop {
             if hasBegun { attempt(spec.id) { () throws(HypervisorError) in try driver.kill(spec.id) } }
             return
         }
-        let deed = spec.hasLinksDown ? "is started here with its links down" : "is started here"
         var spec = spec
         // Its home may have reported a change that the record does not have yet.
         if let followed = homes.followed, let vm = followed.vms[spec.id],
@@ -141,8 +139,14 @@ extension ManagerLoop {
             spec.deviceMap = followed.record.settings.deviceMap(of: vm, on: settings.host)
         }
         spec.formerClients.deadHostIP = order.unrecordedCephIP(of: spec.id) { core?.payloads[$0]?.report }
-        carryOut(spec, order, deed) { () throws(HypervisorError) in
+        carryOut(spec, order, "is started here") { () throws(HypervisorError) in
             if !hasBegun, let obstacle = obstacle(to: order, spec) { throw obstacle }
+            // The definition can have changed since the order was given.
+            if !hasBegun, let vm = homes.followed?.vms[spec.id],
+                let reason = vm.diskTrail?.holds(booting: vm.needs).reason
+            {
+                throw .failed(name: spec.name, reason: reason)
+            }
             try driver.start(spec) { () throws(StartRefusal) in try permit(order) }
         }
     }
@@ -170,10 +174,10 @@ extension ManagerLoop {
                 wait(spec, order, reason)
             case .locked where starts.metLock(order, now: host.now(), wallSeconds: host.wallSeconds):
                 wait(spec, order, "")
-            case .doubted(_, let reason):
+            case .held(_, let hold):
                 log.error("\(error)", metadata: ["vm": spec.name])
-                core?.failed(spec.name, order.orderID, reason)
-                core?.mark(order.orderID, as: .doubted)
+                core?.failed(spec.name, order.orderID, hold.description)
+                core?.mark(order.orderID, as: .doubted, hold: hold)
             case .stillRuns(_, let detail):
                 core?.refused(spec.name, "its previous run is still being cleaned up (\(detail))")
             case .badDefinition, .failed, .unusable, .locked:
@@ -213,7 +217,7 @@ extension ManagerLoop {
             if let (entry, order) = digest.own.first(where: { $0.vm.id == vm }),
                 hypervisor.drifts.contains(where: { $0.orderID == order.orderID && $0.definition != nil })
             {
-                if let doubt = entry.doubt { core?.notMigrated(vm, doubt) }
+                if let doubt = entry.holds.reason { core?.notMigrated(vm, doubt) }
                 return
             }
             homes.decider.book.tokens[vm] = HomeBook.spoiled
@@ -299,7 +303,6 @@ extension RunningGuest {
             detail: guest.detail
         )
         (address, migrationBlocker, cephClients) = (guest.address, guest.migrationBlocker, guest.cephClients)
-        (uuid, pause, diskFences) = (guest.uuid, guest.pause, guest.diskFences)
-        if guest.hasLinksDown { hasLinksDown = true }
+        (uuid, pause) = (guest.uuid, guest.pause)
     }
 }

@@ -19,8 +19,7 @@ extension ManagerLoop {
                 let address = owing[order.host], let reportedAt = core.lastSign(of: order.host),
                 let recorded = record.definitions[vm.definitionHash]
             else { return nil }
-            var guest = PeerGuest(address: address, uuid: uuid, reportedAt: reportedAt)
-            guest.isEarly = order.isEarly == true
+            let guest = PeerGuest(address: address, uuid: uuid, reportedAt: reportedAt)
             return tracker.liveDefinition(of: guest, recorded: recorded).map { live in
                 var drift = HypervisorReport.Drift(live, of: vm, order, recorded: recorded)
                 drift.ownersBeat = core.payloads[order.host]?.report.beat
@@ -62,10 +61,8 @@ extension LivesetSnapshot {
 }
 
 extension HypervisorReport.Drift {
-    init(_ live: LiveDefinition, of vm: VMEntry, _ order: StartOrder, recorded: String) {
-        let definition =
-            live.text == recorded
-            ? nil : NewDefinition(text: live.text, basedOn: vm.definitionHash, needs: live.needs)
-        self.init(orderID: order.orderID, definition: definition, doubt: live.doubt)
+    init(_ live: LiveDefinition, of vm: VMEntry, _ order: StartOrder, recorded: String, former: Self? = nil) {
+        let definition = NewDefinition(live, of: vm, recorded: recorded, former: former?.definition)
+        self.init(orderID: order.orderID, definition: definition, holds: live.holds)
     }
 }

@@ -14,7 +14,6 @@ extension ManagerLoop {
     func followHypervisor(_ now: MonotonicInstant) {
         settle("hypervisor", driver.error)
         hypervisor.isDown = errors["hypervisor"] != nil
-        if shutOuts != nil { hypervisor.canStartEarly = true }
         // Guests change while the statefile is away, too.
         guard let record = view.claimed ?? newestKnownRecord,
             let own = core?.agent.host ?? view.copy?.own
@@ -48,16 +47,14 @@ extension ManagerLoop {
             var live = presentDefinition(of: vm, recorded: recorded, former: former?.definition)
         else { return former }
         watchedOrders.insert(order.orderID)
+        let known = vm.holds.filter { $0.ends(with: .runReported) }
         // The stored definition has every change of its own disks, but not the outcome of a block job.
         if definitions?.domains?[vm.id]?.isRunning != true {
-            let doubt = former.map(\.doubt) ?? vm.doubt
-            let isAnswered =
-                !live.hasUnstoredDisks && doubt?.hasPrefix(RecordTransaction.unknownDefinition) == true
-                && doubt?.hasSuffix(ManagerLoop.lostState) == false
-            live.doubt = isAnswered ? nil : doubt
+            live.holds = former?.holds ?? known
+            if !live.hasUnstoredDisks { live.holds.end(with: .storedDefinitionRead) }
         }
-        guard live.text != recorded || live.doubt != vm.doubt else { return nil }
-        return HypervisorReport.Drift(live, of: vm, order, recorded: recorded)
+        let drift = HypervisorReport.Drift(live, of: vm, order, recorded: recorded, former: former)
+        return drift.definition == nil && Set(drift.holds) == Set(known) ? nil : drift
     }
 
     private func take(_ record: PoolRecord, host: Int) {
@@ -112,7 +109,6 @@ extension ManagerLoop {
             let state = supervisor.states[order.orderID]
             let isPlain =
                 vm.spec.policy == nil && vm.startOrders.count == 1 && guest.state == .running
-                && !guest.hasLinksDown
             digest.healthy[index] = isPlain && state?.error == nil && state?.kill == nil ? guest : nil
         }
     }
@@ -126,12 +122,11 @@ extension ManagerLoop {
         if supervisor.awaitsReadiness(vm, order),
             let check = vm.spec.policy?.ready.flatMap(ReadinessCheck.init)
         {
-            // While its links are down, the old copy could answer in its place.
             seen.isReady =
                 guest.state == .running
                 && (check == .agent
                     ? tracker?.askAgent(vm.id) != nil
-                    : !guest.hasLinksDown && host.isReady(check, vm: vm.name, orderID: order.orderID))
+                    : host.isReady(check, vm: vm.name, orderID: order.orderID))
         }
         if (vm.spec.policy?.heartbeatSeconds ?? 0) > 0 { seen.agentAnsweredAt = tracker?.askAgent(vm.id) }
         // A path that has only vanished may still be open and working.
@@ -153,7 +148,7 @@ extension ManagerLoop {
 
     /// Whether the master would restart the VM on a host that has `disk`.
     private func hasRefuge(_ vm: VMEntry, _ disk: String, isRBD: Bool) -> Bool {
-        guard var liveset = view.liveset, let core, let record = core.agent.record, vm.doubt == nil
+        guard var liveset = view.liveset, let core, let record = core.agent.record, vm.holds.isEmpty
         else { return false }
         var reports = core.payloads.mapValues(\.report)
         if !liveset.storageLive.contains(liveset.own) {

@@ -114,10 +114,6 @@ final class SimulatedOperator: OperatorPort {
         for name in world.vmNames where !world.requests.isRegistered && record.vm(name) == nil {
             var vm = Registration(name: name, memoryMiB: SimulatedOperator.memoryMiB, definition: "")
             vm.spec.priority = .restart
-            if world.startsEarly(name) {
-                vm.spec.policy = VMPolicy()
-                vm.spec.policy?.earlyStart = .linksDown
-            }
             kinds.append(.register(vm))
         }
         for vm in record.vms where !vm.isWantedOn && world.requests.stopped.contains(vm.name) {
@@ -131,7 +127,7 @@ final class SimulatedOperator: OperatorPort {
             kinds.append(.start(name: vm.name, host: nil, overrides: StartOverrides(trustsRecord: true)))
         }
         for vm in record.vms
-        where vm.startOrders.isEmpty && vm.doubt?.hasSuffix("lost its state directory") == true {
+        where vm.startOrders.isEmpty && vm.holds.contains(.definitionUnknown(cause: .stateLost)) {
             kinds.append(.start(name: vm.name, host: nil, overrides: StartOverrides(trustsRecord: true)))
         }
         if !world.requests.hasRules { kinds += world.removals(from: record) }
