@@ -1,5 +1,6 @@
 import DaemonAPI
 import ManagerAPI
+import PoolModel
 
 /// Which host is a VM's home ([HOME-1]).
 extension RecordTransaction {
