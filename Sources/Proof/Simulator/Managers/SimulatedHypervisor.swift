@@ -1,3 +1,4 @@
+import LivesetEngine
 import ManagerAPI
 import PoolModel
 
