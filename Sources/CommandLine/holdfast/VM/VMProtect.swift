@@ -157,6 +157,7 @@ struct VMProtect: VMRequest {
         }
         outcome.refusals += try ask(homesOf: new) { host, uuids in
             var command = VMProtectionCommand(ProtectionRequest(host: host, uuids: uuids, spec: spec))
+            command.change.isChosen = choice.host != nil
             command.by = asker.name
             return command
         }
@@ -253,42 +254,5 @@ struct VMRelease: VMRequest {
         try outcome.conclude(output) {
             "\($0.name) is released; it stays on \($0.home ?? ""), and is not protected any more"
         }
-    }
-}
-
-/// `holdfast vm admit`, which the libvirt hook runs.
-struct VMAdmit: ParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "admit",
-        abstract: "Ask whether this host's libvirt may start a VM.",
-        shouldDisplay: false
-    )
-
-    @Argument(help: "The VM's UUID.") var uuid: String
-    @OptionGroup var connection: Connection
-
-    /// The hook takes exit status 1 as a decision, and every other failure as the lack of one.
-    func run() throws {
-        let (client, deadline) = (connection.client(of: .manager), BootClock().now() + .seconds(6))
-        var status: RequestStatus
-        do throws(AdminClientError) {
-            status = try client.call(VMAdmitCommand(uuid: uuid))
-            while status.state == .pending, BootClock().now() < deadline {
-                usleep(20_000)
-                status = try client.call(VMRequestCommand(id: status.id))
-            }
-        } catch {
-            let isDecided =
-                if case .refused(let failure) = error { failure.code == .refusedByMaster } else { false }
-            throw CommandFailure(
-                isDecided ? .refused : .unreachable,
-                CommandFailure(error, server: .manager).message
-            )
-        }
-        guard status.state == .pending else { return }
-        throw CommandFailure(
-            .timedOut,
-            "the manager cannot read or write the pool record; see 'holdfast status'"
-        )
     }
 }

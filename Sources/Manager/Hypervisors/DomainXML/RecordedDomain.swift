@@ -66,6 +66,12 @@ package struct RecordedDomain: Equatable {
         currentSnapshot = history.current
     }
 
+    package mutating func takeHistory(of other: RecordedDomain) {
+        (snapshots, currentSnapshot, checkpoints) = (
+            other.snapshots, other.currentSnapshot, other.checkpoints
+        )
+    }
+
     /// Gives the domain another name, with the same UEFI variables.
     package mutating func rename(to name: String) {
         next = (try? DomainXML(next.document))?.renamed(name) ?? next

@@ -33,13 +33,11 @@ struct Housekeeping {
         }
     }
 
-    /// Makes `recorded` the stored definition; returns the snapshots and checkpoints that libvirt refused.
-    func define(_ recorded: RecordedDomain, named name: String, keepsHistory: Bool) throws(LibvirtError)
-        -> [String]
-    {
+    /// Makes `recorded` the stored definition, without its history.
+    func define(_ recorded: RecordedDomain, named name: String) throws(LibvirtError) {
         var recorded = recorded
         try save()
-        if connection.name(of: uuid) != nil, !keepsHistory {
+        if connection.name(of: uuid) != nil {
             // An old copy can have saved memory and snapshots, which a new definition would inherit.
             try connection.undefine(uuid)
             try connection.removeManagedSave(uuid)
@@ -53,6 +51,10 @@ struct Housekeeping {
         }
         recorded.rename(to: connection.freeName(name, for: uuid))
         try connection.define(recorded.stored.document)
+    }
+
+    /// Adds the snapshots and checkpoints that libvirt lacks, and returns those that it has refused.
+    func restoreHistory(of recorded: RecordedDomain) throws(LibvirtError) -> [String] {
         var present = recorded
         present.set(try connection.history(of: uuid))
         var refused: [String] = []

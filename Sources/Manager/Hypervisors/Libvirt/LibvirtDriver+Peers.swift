@@ -17,9 +17,19 @@ extension LibvirtDriver {
     }
 
     package func liveDefinition(of guest: PeerGuest, recorded: String) -> LiveDefinition? {
-        guard let seen = peers[guest.address]?.seen(guest.uuid), seen.listedAt > guest.reportedAt else {
-            return nil
+        guard let peer = peers[guest.address] else { return nil }
+        var live = peer.seen(guest.uuid).flatMap { definition(of: guest, $0, recorded: recorded) }
+        // A report lists a guest for some seconds after its end.
+        if peer.hasLeft(guest.uuid, after: guest.reportedAt - .seconds(15)) {
+            live = live ?? LiveDefinition(text: recorded, needs: needs(of: recorded))
+            live?.hasLeft = true
         }
+        return live
+    }
+
+    private func definition(of guest: PeerGuest, _ seen: PeerWatch.Seen, recorded: String) -> LiveDefinition?
+    {
+        guard seen.listedAt > guest.reportedAt else { return nil }
         let now = clock.now()
         let live = peerLives[guest.uuid]?.live ?? LiveDomain()
         peerLives[guest.uuid] = (live, now)

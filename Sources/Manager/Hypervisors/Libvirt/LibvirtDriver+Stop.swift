@@ -137,9 +137,7 @@ extension LibvirtDriver {
             watch.takeEnding(record.uuid)
             ?? (sight?.stored[record.uuid]?.hasManagedSave == true ? .saved : .unknown)
         let cause = cause(of: run, how, now)
-        if how == .migrated {
-            if cause == .saved { chores.report(.undefined(uuid: record.uuid)) }
-        } else if [.destroyed, .saved, .shutDown].contains(cause), record.phase == .running {
+        if [.destroyed, .saved, .shutDown].contains(cause), record.phase == .running, how != .migrated {
             chores.report(.stopped(uuid: record.uuid, isByOperator: cause != .shutDown))
         }
         guard !run.isUnmanaged else { return nil }
@@ -171,7 +169,9 @@ extension LibvirtDriver {
     {
         if run.hasMigratedOut { return .migratedOut }
         // Without an order it was 'virsh migrate', to a host that the pool may not even know.
-        if how == .migrated { return run.record.isSent(now) ? .migratedOut : .saved }
+        if how == .migrated {
+            return run.record.isSent(now) && run.migrationFailure == nil ? .migratedOut : .saved
+        }
         if run.wasStopped { return .stopped }
         // libvirt-guests shuts down or saves every guest, and none of them is meant to stay off.
         if [.switchedOff, .shutDown, .saved, .destroyed].contains(how), isShuttingDown(now) {

@@ -40,7 +40,7 @@ extension LibvirtDriver: DefinitionStore {
         return live.definition(query, stored: sight.stored[query.uuid])
     }
 
-    package func define(_ vm: TrackedVM, token: String, keepsHistory: Bool) throws(HypervisorError) {
+    package func define(_ vm: TrackedVM, token: String, onlyHistory: Bool) throws(HypervisorError) {
         let (store, chores) = (settings.directory, chores)
         let isRunning = known?[vm.uuid]?.isRunning == true
         let chore = perform("define \(token)", vm.uuid, "define") { work throws(LibvirtError) in
@@ -53,7 +53,8 @@ extension LibvirtDriver: DefinitionStore {
             if !isRunning {
                 try work.prepare(domain, firmware: domain.firmwareFiles(vm.firmware, ownStore: store))
             }
-            let refused = try work.define(recorded, named: vm.name, keepsHistory: keepsHistory)
+            if !onlyHistory { try work.define(recorded, named: vm.name) }
+            let refused = try work.restoreHistory(of: recorded)
             guard !refused.isEmpty else { return }
             let file = try? work.folders?.save(vm.definition, of: vm.uuid)
             let text =
@@ -97,22 +98,41 @@ extension LibvirtDriver: DefinitionStore {
         disown(run, domain, clock.now())
     }
 
-    package func guardStarts(of uuids: Set<String>) {
-        guard uuids != guarded, clock.now() >= guardAt else { return }
+    package func mayHaveLeft(_ uuid: String, named name: String, since: Int64, isThisBoot: Bool) -> Bool {
+        let event = isThisBoot ? watch.lastEnding(of: uuid, since: since) : nil
+        guard event != .migrated, address.folders != nil else { return event == .migrated }
+        return switch DomainLog(of: name, since: since) {
+        case .migrated: true
+        case .ended, .silent: false
+        case .migrating, .unusable: isThisBoot && event ?? .unknown == .unknown
+        }
+    }
+
+    package func save(_ vm: TrackedVM) -> Bool {
+        guard let folders = address.folders else { return true }
+        guard let file = try? folders.save(vm.definition, of: vm.uuid) else { return false }
+        chores.report(.notice("somebody has undefined '\(vm.name)'; its last definition is in \(file)"))
+        return true
+    }
+
+    package func guardStarts(of uuids: Set<String>, disks: Set<String>) {
+        guard uuids != guarded || disks != guardedDisks || clock.now() >= guardAt else { return }
+        (guarded, guardedDisks, guardAt) = (uuids, disks, .distantFuture)
         do throws(SystemError) {
-            try address.folders?.list(uuids)
-            guarded = uuids
+            try address.folders?.list(uuids, disks: disks)
         } catch {
             guardAt = clock.now() + LibvirtDriver.retryInterval
-            chores.report(.warning("libvirt's hook does not learn which VMs are the pool's: \(error)"))
+            chores.report(.warning("after a boot, libvirt's hook would not know the pool's VMs: \(error)"))
         }
     }
 
     package func takeNews() -> [StoreNews] {
-        let undefined = watch.takeUndefined()
-        undefined.forEach(inspector.checkAgain)
+        let changes = watch.takeDefinitionChanges().map { uuid, isDefined in
+            inspector.checkAgain(uuid)
+            return isDefined ? StoreNews.defined(uuid: uuid) : .undefined(uuid: uuid)
+        }
         return (carrier.takeSentences() + exchange(&notices, with: [])).map { .warning($0) }
-            + inspector.needWatch.takeSentences().map { .notice($0) } + undefined.map { .undefined(uuid: $0) }
+            + inspector.needWatch.takeSentences().map { .notice($0) } + changes
             + chores.news.withLock { exchange(&$0, with: []) }
     }
 

@@ -31,6 +31,7 @@ package final class LibvirtDriver: HypervisorDriver {
     var known: [String: KnownDomain]?
     /// The VMs for which the hook asks, and when their list may be written again after a failure.
     var guarded: Set<String>?
+    var guardedDisks: Set<String> = []
     var guardAt = MonotonicInstant.distantPast
     /// By UUID: the id of the run whose checkpoints were checked.
     var checkedRuns: [String: Int32] = [:]
@@ -167,6 +168,7 @@ package final class LibvirtDriver: HypervisorDriver {
             "with systemd it is /sys/fs/cgroup/machine.slice, which is there when a first domain has run:"
                 + " 'systemctl start machine.slice' makes it"
         )
+        address.folders?.withdrawPasses()
         var sentences: [String] = []
         for name in try files.names() {
             if let sentence = try recoverGuests(name) { sentences.append(sentence) }
@@ -232,7 +234,6 @@ package final class LibvirtDriver: HypervisorDriver {
             known = sight?.known
         }
         self.sight = sight
-        watch.takeDefined().forEach(inspector.checkAgain)
         followDefinitions(sight, now)
         listedAt = sight?.begun ?? listedAt
         if let sight { checkCheckpoints(sight) }

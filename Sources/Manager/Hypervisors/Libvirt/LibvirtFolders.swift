@@ -33,17 +33,39 @@ package struct LibvirtFolders: Sendable {
         }
     }
 
-    /// Tells the hook for which VMs it must ask, and whom.
-    func list(_ uuids: Set<String>) throws(SystemError) {
-        let lines = [program, runDirectory, StartHook.probeUUID] + uuids.sorted()
-        try write(lines.map { $0 + "\n" }.joined(), as: "vms", in: own)
+    /// Tells the hook whom to ask, and what to refuse without an answer.
+    func list(_ uuids: Set<String>, disks: Set<String>) throws(SystemError) {
+        let lists = [
+            "vms": [program, runDirectory, StartHook.probeUUID] + uuids.sorted(),
+            "disks": disks.compactMap(LibvirtFolders.pattern).sorted(),
+        ]
+        for folder in [StartHook.folder, own] {
+            for (name, lines) in lists { try write(lines.map { $0 + "\n" }.joined(), as: name, in: folder) }
+        }
+    }
+
+    /// The text by which the hook finds a disk of `GuestNeeds.disks` in domain XML.
+    static func pattern(of disk: String) -> String? {
+        guard !disk.hasPrefix("/") else { return "'\(disk)'" }
+        // A server or storage pool comes first, and has an attribute of its own.
+        let place = disk.components(separatedBy: "://").last ?? disk
+        let name = place.drop { $0 != "/" }.split(separator: "/").joined(separator: "/")
+        return name.isEmpty ? nil : (place.hasPrefix("/") ? "" : "'") + name + "'"
+    }
+
+    /// Removes the passes of an earlier run, whose orders may have ended.
+    func withdrawPasses() {
+        for name in (try? Folder.names(in: StartHook.folder)) ?? [] where name.hasSuffix(".admitted") {
+            try? SmallFile.remove(StartHook.folder + "/" + name)
+        }
     }
 
     /// Lets one start pass the hook while `body` runs.
     func withPass<Result>(for uuid: String, _ body: () throws(LibvirtError) -> Result) throws(LibvirtError)
         -> Result
     {
-        let path = "\(own)/\(uuid).pass"
+        let path = "\(StartHook.folder)/\(uuid).admitted"
+        try? SmallFile.remove("\(StartHook.folder)/\(uuid).migrate")
         // Without the file, the hook asks the manager.
         _ = FileManager.default.createFile(atPath: path, contents: nil)
         defer { try? FileManager.default.removeItem(atPath: path) }

@@ -1,3 +1,4 @@
+import FoundationEssentials
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
@@ -21,6 +22,7 @@ struct Sight: Sendable {
             var entry = KnownDomain(name: domain.name, uuid: domain.uuid, memoryMiB: domain.memoryMiB)
             (entry.isRunning, entry.isDefined) = (true, known[domain.uuid] != nil)
             entry.autostarts = known[domain.uuid]?.autostarts == true
+            entry.digest = known[domain.uuid]?.digest
             known[domain.uuid] = entry
         }
         return known
@@ -44,11 +46,11 @@ final class LibvirtWatch: Sendable {
         /// When a call was begun that has not ended; nil between calls.
         var askedAt: MonotonicInstant?
         var hints: [String: (how: DomainEnding.How, at: MonotonicInstant)] = [:]
-        var undefined: Set<String> = []
+        var lastEndings: [String: (how: DomainEnding.How, at: Date)] = [:]
         var capabilities = HostCapabilities()
         var isClosed = false
         var diskErrors: Set<String> = []
-        var defined: Set<String> = []
+        var definitionChanges: [String: Bool] = [:]
         var isListWanted = false
     }
     private let uri: String
@@ -106,8 +108,10 @@ final class LibvirtWatch: Sendable {
     /// How a domain ended, if libvirt has said so.
     func ending(of uuid: String) -> DomainEnding.How? { shared.withLock { $0.endings[uuid] } }
 
-    /// The domains that somebody has defined since the last call.
-    func takeDefined() -> Set<String> { shared.withLock { exchange(&$0.defined, with: []) } }
+    /// By UUID: whether the last change since the last call has defined the domain, or undefined it.
+    func takeDefinitionChanges() -> [String: Bool] {
+        shared.withLock { exchange(&$0.definitionChanges, with: [:]) }
+    }
 
     func hadDiskErrors(_ uuid: String) -> Bool { shared.withLock { $0.diskErrors.contains(uuid) } }
 
@@ -116,8 +120,12 @@ final class LibvirtWatch: Sendable {
         shared.withLock { $0.endings.removeValue(forKey: uuid) }
     }
 
-    /// The domains that somebody has undefined since the last call.
-    func takeUndefined() -> Set<String> { shared.withLock { exchange(&$0.undefined, with: []) } }
+    /// How a domain last ended, if that was at or after `since`, in seconds since 1970.
+    func lastEnding(of uuid: String, since: Int64) -> DomainEnding.How? {
+        shared.withLock { $0.lastEndings[uuid] }.flatMap {
+            $0.at.timeIntervalSince1970 >= Double(since) ? $0.how : nil
+        }
+    }
 
     // MARK: The thread
 
@@ -178,16 +186,18 @@ final class LibvirtWatch: Sendable {
                     ending.how == .shutDown && clock.now() - $0.at < LibvirtWatch.buttonLimit ? $0.how : nil
                 }
                 shared.endings[ending.uuid] = hint ?? ending.how
+                if shared.lastEndings.count >= LibvirtWatch.endingLimit { shared.lastEndings = [:] }
+                shared.lastEndings[ending.uuid] = (ending.how, Date())
                 shared.diskErrors.remove(ending.uuid)
             }
         case .diskError(let uuid):
             guard shared.withLock({ $0.diskErrors.insert(uuid).inserted }) else { return }
         case .hint(let uuid, let how):
             return shared.withLock { $0.hints[uuid] = how.map { ($0, clock.now()) } }
-        case .undefined(let uuid): shared.withLock { _ = $0.undefined.insert(uuid) }
+        case .undefined(let uuid): shared.withLock { $0.definitionChanges[uuid] = false }
         case .changed: break
         case .defined(let uuid):
-            shared.withLock { _ = $0.defined.insert(uuid) }
+            shared.withLock { $0.definitionChanges[uuid] = true }
             changed()
         }
         look()
@@ -228,6 +238,7 @@ final class LibvirtWatch: Sendable {
             )
             new.domain.memoryMiB =
                 (text == old?.text ? old?.domain.memoryMiB : try? DomainXML(text).memoryMiB) ?? 0
+            new.domain.digest = text == old?.text ? old?.domain.digest : ContentHash.of(text)
             found[uuid] = new == old ? old : new
         }
         return found

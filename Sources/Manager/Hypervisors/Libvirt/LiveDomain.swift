@@ -65,7 +65,11 @@ final class LiveDomain {
             if inputs.query.isWantedOn, result?.stored == former?.stored {
                 result = former
             }
-            result?.set(stored.history)
+            if inputs.query.keepsHistory, let former {
+                result?.takeHistory(of: former)
+            } else {
+                result?.set(stored.history)
+            }
         } else if texts == nil {
             return nil
         }

@@ -15,6 +15,8 @@ final class PeerWatch: Sendable {
     private struct SharedState {
         /// By UUID; a domain stays for a while after its end, or its host's.
         var domains: [String: Seen] = [:]
+        /// By UUID: when a domain migrated away that has not been listed since.
+        var departures: [String: MonotonicInstant] = [:]
         var eventAt = MonotonicInstant.distantPast
         var polls = false
         var isClosed = false
@@ -39,6 +41,10 @@ final class PeerWatch: Sendable {
     }
 
     func seen(_ uuid: String) -> Seen? { shared.withLock { $0.domains[uuid] } }
+
+    func hasLeft(_ uuid: String, after instant: MonotonicInstant) -> Bool {
+        shared.withLock { $0.departures[uuid] ?? .distantPast > instant }
+    }
 
     func set(polls: Bool) {
         if shared.withLock({ exchange(&$0.polls, with: polls) }) != polls { waker.wake() }
@@ -78,6 +84,9 @@ final class PeerWatch: Sendable {
         if case .diskError = event { return }
         let now = clock.now()
         shared.withLock { $0.eventAt = now }
+        if case .ended(let ending) = event {
+            shared.withLock { $0.departures[ending.uuid] = ending.how == .migrated ? now : nil }
+        }
         waker.wake()
     }
 
@@ -93,6 +102,8 @@ final class PeerWatch: Sendable {
         // A persistent domain that has just ended answers with its stored definition, which may be stale.
         let active = Set(try connection.domains().map(\.uuid))
         shared.withLock { shared in
+            let departures = shared.departures.filter { $0.value > begun || !active.contains($0.key) }
+            shared.departures = departures
             shared.domains = shared.domains.filter { begun - $0.value.listedAt < PeerWatch.memory }
             shared.domains.merge(found.filter { active.contains($0.key) }) { $1 }
         }

@@ -76,6 +76,8 @@ package struct ProtectionRequest: Codable, Hashable, Sendable {
     package var uuids: [String]
     /// The settings with which they join the pool; nil releases them.
     package var spec: VMSpec?
+    /// The operator has named this host as the one with their newest definitions.
+    package var isChosen: Bool?
 
     package init(host: String, uuids: [String], spec: VMSpec?) {
         (self.host, self.uuids, self.spec) = (host, uuids, spec)
@@ -110,6 +112,7 @@ package struct VMAdmitCommand: AdminCommand {
     package typealias Reply = RequestStatus
     package static let name = "vm-admit"
     package var uuid: String
+    package var attempt: StartAttempt
 
-    package init(uuid: String) { self.uuid = uuid }
+    package init(uuid: String, _ attempt: StartAttempt) { (self.uuid, self.attempt) = (uuid, attempt) }
 }

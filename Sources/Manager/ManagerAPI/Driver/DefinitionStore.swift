@@ -17,8 +17,17 @@ package protocol DefinitionStore: AnyObject {
     /// Replaces what the hypervisor has stored of a VM, after it has saved that.
     ///
     /// A guest keeps running. The call throws `preparing` until `domains` shows the result. `token` tells
-    /// one such request from the next. `keepsHistory` leaves its snapshots and saved memory in place.
-    func define(_ vm: TrackedVM, token: String, keepsHistory: Bool) throws(HypervisorError)
+    /// one such request from the next. `onlyHistory` just adds the snapshots and checkpoints that it lacks.
+    func define(_ vm: TrackedVM, token: String, onlyHistory: Bool) throws(HypervisorError)
+
+    /// Whether the last emulator of a domain, which is gone, has or may have migrated away.
+    ///
+    /// It ran at or after `since`, in seconds since 1970. The end of an earlier boot explains its end unless a
+    /// migration is on record.
+    func mayHaveLeft(_ uuid: String, named name: String, since: Int64, isThisBoot: Bool) -> Bool
+
+    /// Saves a definition that no hypervisor has, for the operator; false if that has failed.
+    func save(_ vm: TrackedVM) -> Bool
 
     /// Saves and removes the definition of a VM that does not run here. Its disks and firmware state stay.
     func undefine(_ uuid: String)
@@ -32,8 +41,8 @@ package protocol DefinitionStore: AnyObject {
     /// Forgets the start order of a guest, which keeps running.
     func disown(_ uuid: String)
 
-    /// Names the VMs for whose starts the hypervisor must ask the manager, also after a boot.
-    func guardStarts(of uuids: Set<String>)
+    /// Names the VMs and written disks that the hook must refuse if no manager answers, also after a boot.
+    func guardStarts(of uuids: Set<String>, disks: Set<String>)
 
     /// What has happened since the last call.
     func takeNews() -> [StoreNews]
@@ -53,6 +62,8 @@ package struct KnownDomain: Codable, Hashable, Sendable {
     package var autostarts = false
     /// This host was its home in an earlier pool record.
     package var wasHome: Bool?
+    /// Changes with its stored definition; nil without one, and in reports.
+    package var digest: String?
 
     package init(name: String, uuid: String, memoryMiB: Int) {
         (self.name, self.uuid, self.memoryMiB) = (name, uuid, memoryMiB)
@@ -70,6 +81,8 @@ package struct DefinitionQuery: Hashable, Sendable {
     package var isHome: Bool
     /// A guest that has ended is to be restarted, with the devices that were plugged into it.
     package var isWantedOn: Bool
+    /// The snapshots and checkpoints are those of `former`, because the hypervisor may lack them.
+    package var keepsHistory = false
 
     package init(uuid: String, former: String, isHome: Bool, isWantedOn: Bool) {
         (self.uuid, self.former, self.isHome, self.isWantedOn) = (uuid, former, isHome, isWantedOn)
@@ -81,7 +94,8 @@ package enum StoreNews: Hashable, Sendable {
     /// Sentences for the log.
     case notice(String)
     case warning(String)
-    /// Somebody has removed the definition, or may have done so with a migration.
+    /// A definition was stored or removed, by whomever.
+    case defined(uuid: String)
     case undefined(uuid: String)
     /// An operator has stopped or saved the guest, or it has shut itself down.
     case stopped(uuid: String, isByOperator: Bool)
@@ -89,8 +103,29 @@ package enum StoreNews: Hashable, Sendable {
     case lostCheckpoints(uuid: String, names: [String])
 }
 
-/// The libvirt hook, which asks the manager before each start of one of the pool's VMs.
+/// An emulator that the hypervisor is about to begin.
+package struct StartAttempt: Codable, Hashable, Sendable {
+    package var definition: String
+    /// It receives a migration.
+    package var isIncoming: Bool
+    /// The operator has run `vm allow-start`.
+    package var isAllowed: Bool
+
+    package init(definition: String, isIncoming: Bool, isAllowed: Bool) {
+        self.definition = definition
+        self.isIncoming = isIncoming
+        self.isAllowed = isAllowed
+    }
+}
+
+/// The libvirt hook, which asks the manager before each emulator begins.
 package enum StartHook {
+    /// What the hook shares with the manager and `vm allow-start` during one boot.
+    package static let folder = "/run/libvirt/holdfast"
+    /// The manager refuses what it has not admitted by then.
+    package static let decisionLimit = TimeSpan.seconds(6)
+    /// The hook has given up by then; libvirt lists no domain while it waits.
+    package static let limit = TimeSpan.seconds(8)
     /// The UUID of the domain that `pool check` tries to start.
     package static let probeUUID = "686f6c64-6661-4374-8000-70726f626521"
     /// How the manager refuses that start.

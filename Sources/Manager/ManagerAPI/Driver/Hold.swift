@@ -12,6 +12,8 @@ package enum Hold: Codable, Hashable, Sendable {
     case definitionUnknown(cause: Cause)
     case definitionTooLarge(detail: String)
     case boundHostRemoved
+    /// It has left this host without a known end, and has not been found ([OWN-3]).
+    case mayRunAnywhere(from: String)
     /// Another version has set it, and only its sentence is known.
     case untyped(text: String)
 
@@ -45,6 +47,8 @@ package enum Hold: Codable, Hashable, Sendable {
         case definitionFits
         /// The definition is compared with the `DiskTrail` anew.
         case trailCompared
+        /// It has arrived on a host of the pool.
+        case found
     }
 
     package func ends(with event: Event) -> Bool {
@@ -52,6 +56,7 @@ package enum Hold: Codable, Hashable, Sendable {
         case .blockJob(let disk, _): event.replaces(disk) || [.confirmed, .runReported].contains(event)
         case .newerImage(let disk, _, _): event.replaces(disk) || event == .confirmed
         case .leftDisk: event == .trailCompared
+        case .mayRunAnywhere: [.confirmed, .found].contains(event)
         case .definitionUnknown(.reportLost), .definitionUnknown(.downWhileOff):
             [.confirmed, .runReported, .hostReturned, .storedDefinitionRead].contains(event)
         case .definitionUnknown(.managerStopped):
@@ -89,6 +94,7 @@ extension Hold: CustomStringConvertible {
             "its disks may have changed without the pool's knowledge: \(cause.words)"
         case .definitionTooLarge(let detail): "its live definition cannot be stored: \(detail)"
         case .boundHostRemoved: "it is bound to a host that the pool does not have"
+        case .mayRunAnywhere(let host): "it has left \(host) without a known end, and may run anywhere"
         case .untyped(let text): text
         }
     }
@@ -103,6 +109,9 @@ extension Hold: CustomStringConvertible {
             "if needed, \(edit); then confirm them with 'holdfast vm start --force'"
         case .definitionTooLarge:
             "make it smaller on \(home), or take the recorded one with 'holdfast vm start --force'"
+        case .mayRunAnywhere:
+            "migrate it back, or let it go with 'holdfast vm release'; if it runs nowhere and still has the recorded"
+                + " disks, run 'holdfast vm start --force'"
         case .boundHostRemoved: "name another one with 'holdfast vm start --force --host'"
         }
     }

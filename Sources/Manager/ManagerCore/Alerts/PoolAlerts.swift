@@ -132,9 +132,11 @@ package struct PoolAlerts: Sendable {
 
     private mutating func downVMs(_ transaction: RecordTransaction, _ now: MonotonicInstant) -> [PoolAlert] {
         transaction.record.vms.compactMap { vm in
-            guard vm.spec.priority == .restart else { return nil }
+            guard vm.spec.priority == .restart || vm.hasLeft || down.wasReported(vm.id) else { return nil }
             let (name, error) = (vm.name, transaction.evidence.guest(of: vm)?.error)
-            guard vm.isWantedOn, error != nil || !vm.startOrders.contains(where: \.isRunning) else {
+            guard
+                vm.hasLeft || vm.isWantedOn && (error != nil || !vm.startOrders.contains(where: \.isRunning))
+            else {
                 guard down.end(vm.id) else { return nil }
                 return PoolAlert(
                     .vmBack,
@@ -144,6 +146,13 @@ package struct PoolAlerts: Sendable {
             }
             let timeout = (error ?? vm.holds.reason) == nil ? PoolAlerts.timeout : PoolAlerts.settling
             guard down.isNews(vm.id, after: timeout, now: now) else { return nil }
+            if vm.hasLeft, let reason = transaction.startObstacle(vm) {
+                return PoolAlert(
+                    .vmDown,
+                    name,
+                    "\(name) \(vm.spec.priority == .restart ? "is protected and " : "")\(reason)"
+                )
+            }
             return PoolAlert(
                 .vmDown,
                 name,

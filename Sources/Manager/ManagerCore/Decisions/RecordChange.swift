@@ -68,6 +68,7 @@ extension PoolRecord {
             )
         case .found(let vm, let startOrder):
             update(vm) { ($0.startOrders, $0.search) = ($0.startOrders + [startOrder], nil) }
+            update(vm) { $0.sortOrders() }
             ledger.add(
                 .found,
                 vm: vm,
@@ -102,7 +103,7 @@ extension PoolRecord {
         case .redefine(let vm, let definition): redefine(vm, definition)
         case .rename(let vm, let newName): rename(vm, to: newName)
         case .homeChange(let host, let change, let isAccepted):
-            take(change, of: host, isAccepted: isAccepted, wallSeconds: wallSeconds)
+            take(change, of: host, named: name(host), isAccepted: isAccepted, wallSeconds: wallSeconds)
         case .amend(let entry, let text):
             update(entry.name) { $0 = entry }
             if let text {
@@ -133,6 +134,7 @@ extension PoolRecord {
             "a VM that may be writing is not ordered again"
         )
         update(vm) { ($0.startOrders, $0.search, $0.failedMoves) = ([startOrder], nil, nil) }
+        update(vm) { $0.handovers?.beats[startOrder.host] = nil }
         ledger.add(
             .ordered,
             vm: vm,

@@ -19,7 +19,7 @@ extension RecordTransaction {
             else { continue }
             if let home = vm.home, home.host != order.host {
                 // Somebody has migrated it away since.
-                if order.isRunning { continue }
+                if order.isRunning || vm.hasMovedOn(from: order.host) { continue }
                 // It has run there, so the old home's definition is out of date.
                 amend(vm.name) { $0.home = Home(order) }
             }
@@ -114,8 +114,14 @@ extension RecordTransaction {
                     + " with 'virsh start', or discard it with 'virsh managedsave-remove'"
             }
         }
-        if let (host, _) = evidence.handStart(of: vm, besides: -1), vm.startOrders.isEmpty {
-            return "was started by hand on \(name(host)); no second copy is started"
+        if vm.uuid != nil, vm.startOrders.isEmpty,
+            case .inUse(let use) = evidence.ownership(of: vm, in: record).refusal(
+                of: .order,
+                on: -1,
+                isRecorded: true
+            )
+        {
+            return "\(use.words(name)); no second copy is started"
         }
         return searchObstacle(vm)
     }
@@ -128,7 +134,7 @@ extension RecordTransaction {
             let report = input.reports[host]
             let answers = report != nil && !input.silent.contains(host) && report?.hypervisor?.isDown != true
             guard answers || search == .everyHost && vm.overrides?.trustsRecord != true else { continue }
-            if report?.guest(of: vm) != nil {
+            if let report, report.guest(of: vm) != nil, !vm.outdates(report) {
                 return "runs on \(name(host)), outside the pool; no second copy is started"
             }
             if (report?.checked ?? .zero) < since { awaited.append(name(host)) }

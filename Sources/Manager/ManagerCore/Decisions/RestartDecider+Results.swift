@@ -13,6 +13,10 @@ extension RestartDecider {
                     vm.startOrders.contains(where: { $0.arrival?.of == startOrder.orderID })
                 {
                     transaction.add(.move(vm: vm.name, .freed(startOrder.orderID)))
+                } else if transaction.hasLeft(vm, startOrder) {
+                    let text = "it no longer runs on \(transaction.name(startOrder.host))"
+                    let release = OrderRelease(cause: .requested, host: startOrder.host, text: text)
+                    transaction.add(.release(vm: vm.name, startOrder.orderID, release, .saved, failures: 0))
                 } else {
                     settle(
                         vm,
@@ -141,7 +145,7 @@ extension RestartDecider {
             }
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))
         case .saved:
-            // It may run outside the pool, so only an operator may start it again.
+            // A boot would make the saved memory stale, so only an operator may start it again.
             let release = OrderRelease(cause: .requested, host: startOrder.host, text: text)
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .saved, failures: 0))
             let stays =
@@ -232,5 +236,21 @@ extension RestartDecider {
                 failures: vm.failures
             )
         )
+    }
+}
+
+extension RecordTransaction {
+    /// Whether an order is over because its guest has moved on; that is no crash, stop or loss of the VM.
+    fileprivate func hasLeft(_ vm: VMEntry, _ order: StartOrder) -> Bool {
+        guard vm.hasLeft || vm.hasMovedOn(from: order.host) else { return false }
+        switch evidence.standing(of: order, on: vm) {
+        case .done, .lapsed, .withdrawn: return true
+        case .hostDead: return isActive
+        case .pending, .unknown: return false
+        case .running:
+            // The arrival speaks for a host that cannot, so a host without the statefile can be emptied.
+            return input.reports[order.host].map(vm.outdates) == true
+                && (!input.liveset.canReport(order.host) || input.silent.contains(order.host))
+        }
     }
 }

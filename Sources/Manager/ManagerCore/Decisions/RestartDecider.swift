@@ -141,6 +141,10 @@ package struct RestartDecider: Sendable {
                 guard let vm = transaction.record.vm(of: guest) else { continue }
                 guard !vm.startOrders.contains(where: { $0.host == host && $0.number == report.number })
                 else { continue }
+                // The host of an arrival reports that itself, with the definition.
+                if vm.outdates(report) || report.homes?.entries(for: vm.id).contains(.arrival) == true {
+                    continue
+                }
                 // libvirt also starts an emulator, paused, to work on the disks of a VM that is off.
                 if guest.orderID == nil, guest.state == .paused, !vm.isWantedOn { continue }
                 transaction.adoptDefinition(of: vm, guest, on: host)

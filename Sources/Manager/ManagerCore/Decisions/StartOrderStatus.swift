@@ -114,7 +114,8 @@ struct Evidence {
     /// The members that report a VM as running, whoever started it there.
     func hosts(running vm: VMEntry) -> [Int] {
         liveset.members.keys.sorted().filter { host in
-            report(of: host)?.running.contains { $0.isRun(of: vm) && $0.isExecuting } == true
+            guard let report = report(of: host), !vm.outdates(report) else { return false }
+            return report.running.contains { $0.isRun(of: vm) && $0.isExecuting }
         }
     }
 

@@ -12,6 +12,8 @@ struct FollowedRecord {
     /// The VMs of `record`, by UUID.
     let vms: [String: VMEntry]
     let ownVMs: Set<String>
+    /// What the VMs write, by the names in `GuestNeeds.disks`.
+    let writtenDisks: Set<String>
     /// The changes that `claimed` has in addition, and the highest number that any change is known to have.
     let pending: [UInt64]
     let newestNumber: UInt64
@@ -44,5 +46,17 @@ struct FollowedRecord {
         }
         vms = Dictionary(record.vms.compactMap { vm in vm.uuid.map { ($0, vm) } }) { first, _ in first }
         ownVMs = Set(vms.filter { $0.value.home?.host == own }.keys)
+        writtenDisks = Set(
+            record.vms.flatMap { ($0.needs?.disks ?? [:]).lazy.filter { $0.value == .write }.map(\.key) }
+        )
+    }
+
+    /// By UUID: a disk that each other VM would have in common with a domain, and that one of the two writes.
+    func sharers(of needs: GuestNeeds) -> [String: String] {
+        vms.compactMapValues { vm in
+            guard vm.uuid != needs.uuid else { return nil }
+            return needs.disks?.filter { vm.needs?.disks?[$0.key]?.conflicts(with: $0.value) == true }.keys
+                .min()
+        }
     }
 }

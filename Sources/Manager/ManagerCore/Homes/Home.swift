@@ -11,8 +11,6 @@ package struct Home: Codable, Hashable, Sendable {
 
     /// The token of a home whose stored definition was there before the VM joined the pool.
     static let found = "found"
-    /// The token of a home on which an earlier build has left snapshots or saved memory, which must stay.
-    static let converted = "converted"
 }
 
 /// What a host has decided about one of its own VMs ([HOME-3]).
@@ -25,14 +23,25 @@ package struct HomeChange: Codable, Hashable, Sendable {
         case protect(Registration)
         /// It leaves the pool.
         case release
-        /// Somebody has migrated it here from this home while no master followed, with this definition.
-        case arrival(from: Home, NewDefinition)
+        /// Somebody has moved it here from this home, with this definition. Version 1.0.0 names no sources.
+        case arrival(from: Home, NewDefinition, sources: Sources? = nil)
+        /// It has left this host without a known end; `wasArriving` if the host has never seen it run.
+        case departure(wasArriving: Bool)
         /// Somebody has started or stopped it while no master followed.
         case power(isOn: Bool)
         /// The host has switched its autostart off.
         case autostart
         /// The host has dropped these checkpoints.
         case lostCheckpoints([String])
+    }
+
+    /// What a host knew when a VM arrived there.
+    package struct Sources: Codable, Hashable, Sendable {
+        /// Its own boot, during which its claim has excluded every other start.
+        var boot: String
+        var seen: RecordVersion
+        /// As in `Handovers`.
+        var beats: [Int: UInt64]
     }
 
     /// Higher than that of every change that the host had seen.
@@ -43,6 +52,29 @@ package struct HomeChange: Codable, Hashable, Sendable {
     package var by: String
 
     func home(_ host: Int) -> Home { Home(host: host, token: "\(host)-\(number)") }
+}
+
+// Version 1.0.0 takes an unknown kind for damage. It reads a departure as a stop, and leaves the VM off.
+extension HomeChange {
+    private enum CodingKeys: String, CodingKey { case number, uuid, kind, by, newKind }
+
+    package init(from decoder: any Decoder) throws {
+        let fields = try decoder.container(keyedBy: CodingKeys.self)
+        number = try fields.decode(UInt64.self, forKey: .number)
+        uuid = try fields.decode(String.self, forKey: .uuid)
+        kind = try fields.decode(Kind.self, forKey: fields.contains(.newKind) ? .newKind : .kind)
+        by = try fields.decode(String.self, forKey: .by)
+    }
+
+    package func encode(to encoder: any Encoder) throws {
+        var fields = encoder.container(keyedBy: CodingKeys.self)
+        try fields.encode(number, forKey: .number)
+        try fields.encode(uuid, forKey: .uuid)
+        try fields.encode(by, forKey: .by)
+        guard case .departure = kind else { return try fields.encode(kind, forKey: .kind) }
+        try fields.encode(Kind.power(isOn: false), forKey: .kind)
+        try fields.encode(kind, forKey: .newKind)
+    }
 }
 
 /// A VM that has left the pool, for hosts that learn of it late.
@@ -66,12 +98,23 @@ package struct HomeReport: Codable, Hashable, Sendable {
     package var missing: [String] = []
     /// The UUIDs of its VMs that it has yet to define.
     package var unsettled: [String] = []
-    /// By request: the UUIDs of the VMs that somebody is starting by hand ([HOME-2]).
-    package var handStarts: [String: String] = [:]
+    /// Nil if it has none.
+    package var claims: [Claim]?
+    /// Its values are the UUIDs in `claims`, for version 1.0.0.
+    var handStarts: [String: String] = [:]
+    /// Nil if a death certificate of the host would cover its guests.
+    var mode: Mode?
     /// By UUID: why it cannot define a VM.
     package var errors: [String: String] = [:]
     /// The newest change of any host whose VM it has checked.
     package var checkedChange: UInt64 = 0
+
+    enum Mode: String, Codable, Sendable {
+        /// High availability is off, so the host carries out no order.
+        case off
+        /// The host is no member, as in maintenance.
+        case outside
+    }
 
     package init() {}
 }
@@ -85,11 +128,36 @@ package struct HomeBook: Codable, Hashable, Sendable {
     var known: Set<String>?
     /// The last boot in which the host has dealt with autostart.
     var boot: String?
+    /// By the domain's UUID.
+    var claims: [String: Claim] = [:]
+    /// By UUID: the `KnownDomain.digest` of the last stored definition that the pool record was seen to have.
+    var recorded: [String: String] = [:]
+    /// The VMs whose snapshots and checkpoints a migration has left only in the pool record.
+    var lacksHistory: Set<String> = []
 
     /// The token of a definition that must be made again.
     static let spoiled = "spoiled"
     /// The token of a definition whose VM is missing from the pool record, as it is before an import.
     static let orphaned = "orphaned"
+}
+
+extension HomeBook {
+    /// Also reads the book of version 1.0.0.
+    package init(from decoder: any Decoder) throws {
+        let fields = try decoder.container(keyedBy: CodingKeys.self)
+        tokens = try fields.decode([String: String].self, forKey: .tokens)
+        changes = try fields.decode([HomeChange].self, forKey: .changes)
+        known = try fields.decodeIfPresent(Set<String>.self, forKey: .known)
+        boot = try fields.decodeIfPresent(String.self, forKey: .boot)
+        claims = try fields.decodeIfPresent([String: Claim].self, forKey: .claims) ?? [:]
+        recorded = try fields.decodeIfPresent([String: String].self, forKey: .recorded) ?? [:]
+        lacksHistory = try fields.decodeIfPresent(Set<String>.self, forKey: .lacksHistory) ?? []
+    }
+
+    mutating func forget(_ uuid: String) {
+        (tokens[uuid], recorded[uuid]) = (nil, nil)
+        lacksHistory.remove(uuid)
+    }
 }
 
 extension AgentReport {
@@ -106,7 +174,13 @@ extension PoolRecord {
     func hasTaken(_ change: HomeChange, of host: Int) -> Bool { change.number <= takenChanges?[host] ?? 0 }
 
     /// Carries out a host's change, or only notes it as taken.
-    mutating func take(_ change: HomeChange, of host: Int, isAccepted: Bool, wallSeconds: Int64) {
+    mutating func take(
+        _ change: HomeChange,
+        of host: Int,
+        named hostName: String,
+        isAccepted: Bool,
+        wallSeconds: Int64
+    ) {
         takenChanges = (takenChanges ?? [:]).merging([host: change.number], uniquingKeysWith: max)
         guard isAccepted else { return }
         let name = vm(uuid: change.uuid)?.name ?? ""
@@ -125,10 +199,22 @@ extension PoolRecord {
                 if isOn, !vm.startOrders.isEmpty { vm.startOrders[0].askedAgainAt = wallSeconds }
             }
             log("somebody has \(isOn ? "started" : "stopped") it while high availability was off")
-        case .arrival(_, let definition):
+        case .arrival(_, let definition, let sources):
             redefine(name, definition)
-            update(name) { $0.home = change.home(host) }
-            log("somebody has migrated it, and its home has moved")
+            update(name) { vm in
+                vm.home = change.home(host)
+                vm.holds.end(with: .found)
+                vm.handovers?.beats[host] = nil
+                vm.moveOn(from: sources?.beats ?? [:])
+                vm.handovers?.number = change.number
+            }
+            log("somebody has moved it to \(hostName), which is its home now")
+        case .departure:
+            update(name) { vm in
+                if !vm.hasLeft { vm.holds.add(.mayRunAnywhere(from: hostName)) }
+                vm.isWantedOn = true
+            }
+            log("it has left \(hostName), and is not started until it is found")
         case .autostart: update(name) { $0.autostarts = true }
         case .lostCheckpoints(let names):
             log(
@@ -141,7 +227,11 @@ extension PoolRecord {
     /// Remembers where the definition of a VM stays when it leaves the pool.
     mutating func noteRelease(of vm: VMEntry) {
         guard let uuid = vm.uuid, let home = vm.home else { return }
-        let entry = ReleasedVM(uuid: uuid, host: home.host, autostarts: vm.autostarts == true)
+        let entry = ReleasedVM(
+            uuid: uuid,
+            host: home.host,
+            autostarts: vm.autostarts == true && vm.holds.isEmpty
+        )
         released = ((released ?? []).filter { $0.uuid != uuid } + [entry]).suffix(ReleasedVM.limit)
     }
 }

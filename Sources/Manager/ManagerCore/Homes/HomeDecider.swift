@@ -9,8 +9,6 @@ struct HomeDecider {
         /// The pool record with all that hosts have reported since, and its VMs by UUID.
         var record: PoolRecord
         var vms: [String: VMEntry]
-        /// The same without the reported definitions.
-        var claimed: PoolRecord
         /// The UUIDs of the VMs whose home is this host.
         var ownVMs: Set<String>
         var domains: [String: KnownDomain]
@@ -19,14 +17,23 @@ struct HomeDecider {
         var reports: [Int: AgentReport]
         /// High availability is off, so no master follows what happens.
         var isOff: Bool
-        var isMember: Bool
         var now: MonotonicInstant
+        var ownership: (VMEntry) -> Ownership?
+        /// How this host's stored definition compares with the recorded one; nil while that is not known.
+        var comparison: (VMEntry) -> Ownership.Copy?
+        /// Whether every other host has reported its domains since that instant.
+        var haveAllListed: (MonotonicInstant) -> Bool
     }
 
     enum Chore: Equatable {
         /// Replace the stored definition by the recorded one.
         case define(uuid: String, token: String)
+        case restoreHistory(uuid: String)
         case undefine(uuid: String)
+        /// Become the home of a stopped VM, because this host has its last definition.
+        case adopt(uuid: String, keepsCopy: Bool)
+        /// Somebody has deleted the VM.
+        case release(uuid: String)
         case setAutostart(uuid: String, Bool)
         /// The VM has left the pool for good.
         case letGo(uuid: String)
@@ -38,18 +45,21 @@ struct HomeDecider {
     /// This run began without the book of the one before.
     var hasLostBook = false
     var mutation = Mutation()
-    /// When somebody last undefined each VM, or migrated it away.
-    var undefined: [String: MonotonicInstant] = [:]
-    /// When each stray copy appeared, or each of this host's definitions vanished.
-    private var oddSince: [String: MonotonicInstant] = [:]
+    /// The VMs that somebody has undefined on this host, their home.
+    var undefined: Set<String> = []
+    /// When each of this host's definitions vanished.
+    private var missingSince: [String: MonotonicInstant] = [:]
     private var hasLooked = false
 
-    /// How long a definition may come or go before this host acts; a migration by hand explains it by then.
+    /// How long a home leaves a missing definition alone, for a tool that undefines and then defines.
+    ///
+    /// It only delays; no step follows from it without evidence.
     static let grace = TimeSpan.seconds(10)
 
     /// The token of this host's stay as the VM's home, or of the one that begins with its guest.
     static func token(of vm: VMEntry, on own: Int, guest: RunningGuest?) -> String? {
         if let home = vm.home, home.host == own { return home.token }
+        guard !vm.hasMovedOn(from: own) else { return nil }
         return vm.startOrders.first { $0.host == own && $0.orderID == guest?.orderID }.map { Home($0).token }
     }
 
@@ -60,7 +70,7 @@ struct HomeDecider {
 
     /// `isRecorded` says whether the pool has a change of this host for certain.
     mutating func step(_ seen: Scene, isRecorded: (HomeChange) -> Bool) -> [Chore] {
-        var (chores, odd) = ([Chore](), [String: MonotonicInstant]())
+        var chores: [Chore] = []
         let guests = Dictionary(seen.guests.map { ($0.id, $0) }) { first, _ in first }
         for uuid in seen.ownVMs.union(seen.domains.keys).union(book.tokens.keys).sorted() {
             guard let vm = seen.vms[uuid] else {
@@ -69,9 +79,7 @@ struct HomeDecider {
                 }
                 continue
             }
-            let since = oddSince[uuid] ?? (hasLooked ? seen.now : .distantPast)
-            let (due, isOdd) = tend(vm, guests[uuid], seen, isLate: since <= seen.now - HomeDecider.grace)
-            if isOdd { odd[uuid] = since }
+            let due = book.claims[uuid]?.isArriving == true ? [] : tend(vm, guests[uuid], seen)
             chores += due
             if due.isEmpty, seen.domains[uuid]?.autostarts == true {
                 let isNoted = vm.autostarts == true
@@ -80,19 +88,18 @@ struct HomeDecider {
                 )
             }
         }
-        (oddSince, hasLooked) = (odd, true)
-        undefined = undefined.filter { seen.now - $0.value < HomeDecider.grace * 3 }
+        hasLooked = true
+        missingSince = missingSince.filter { seen.domains[$0.key] == nil && seen.ownVMs.contains($0.key) }
+        undefined.formIntersection(seen.ownVMs)
         return chores
     }
 
-    private mutating func tend(_ vm: VMEntry, _ guest: RunningGuest?, _ seen: Scene, isLate: Bool)
-        -> (chores: [Chore], isOdd: Bool)
-    {
+    private mutating func tend(_ vm: VMEntry, _ guest: RunningGuest?, _ seen: Scene) -> [Chore] {
         let (uuid, domain) = (vm.id, seen.domains[vm.id])
         let isStarting = vm.startOrders.contains { $0.host == seen.own && !$0.isRunning } && !seen.isOff
         let isElsewhere = vm.startOrders.contains { $0.host != seen.own } && !seen.isOff
         guard let token = HomeDecider.token(of: vm, on: seen.own, guest: guest) else {
-            return stray(vm, guest, seen, mustGo: isLate || isStarting || book.tokens[uuid] != nil)
+            return stray(vm, seen, isStarting: isStarting && !vm.hasMovedOn(from: seen.own))
         }
         // Without its book, a host still knows that it removes an old copy before it runs a VM.
         let ranHere =
@@ -102,64 +109,74 @@ struct HomeDecider {
         let isKept =
             token == Home.found && book.tokens[uuid] != HomeBook.spoiled || ranHere || mutation.staleCopyKept
         if isKept, domain?.isDefined == true { book.tokens[uuid] = token }
+        let isLeaving =
+            isElsewhere && vm.startOrders.contains { $0.arrival != nil && $0.arrival?.of == guest?.orderID }
+        let isSteady =
+            guest.map { !isLeaving && ($0.state == .running || $0.state == .paused) } ?? !isElsewhere
+        if book.tokens[uuid] == token, domain?.isDefined == true {
+            if seen.isOff, guest?.state == .running, guest?.orderID == nil, !vm.isWantedOn {
+                return [.change(uuid: uuid, .power(isOn: true), by: "")]
+            }
+            return book.lacksHistory.contains(uuid) && isSteady ? [.restoreHistory(uuid: uuid)] : []
+        }
         if book.tokens[uuid] == token {
-            guard domain?.isDefined != true else {
-                let wasStarted =
-                    seen.isOff && guest?.state == .running && guest?.orderID == nil && !vm.isWantedOn
-                return (wasStarted ? [.change(uuid: uuid, .power(isOn: true), by: "")] : [], false)
-            }
-            if domain == nil {
-                guard isLate, !isElsewhere, seen.reports.values.allSatisfy({ $0.guest(of: vm) == nil }) else {
-                    return ([], true)
-                }
-                if undefined[uuid] != nil, seen.isOff || !vm.isWantedOn {
-                    return ([.change(uuid: uuid, .release, by: "somebody who undefined it")], true)
-                }
-            }
+            if domain == nil, let chores = missing(vm, seen) { return chores }
             book.tokens[uuid] = HomeBook.spoiled
         }
-        undefined[uuid] = nil
-        if let guest {
-            let isLeaving =
-                isElsewhere
-                && vm.startOrders.contains { $0.arrival?.of == guest.orderID && $0.host != seen.own }
-            let isSteady = !isLeaving && (guest.state == .running || guest.state == .paused)
-            return (isSteady ? [.define(uuid: uuid, token: token)] : [], false)
-        }
         // A start takes the recorded definition, and must not inherit from an old one.
-        if isStarting { return (domain == nil ? [] : [.undefine(uuid: uuid)], false) }
-        return (isElsewhere ? [] : [.define(uuid: uuid, token: token)], false)
+        if guest == nil, isStarting { return domain == nil ? [] : [.undefine(uuid: uuid)] }
+        return isSteady ? [.define(uuid: uuid, token: token)] : []
+    }
+
+    /// Deals with one of this host's VMs that the hypervisor no longer has; nil to define it again.
+    private mutating func missing(_ vm: VMEntry, _ seen: Scene) -> [Chore]? {
+        let since = missingSince[vm.id] ?? seen.now
+        missingSince[vm.id] = since
+        guard seen.now - since >= HomeDecider.grace, !vm.hasLeft, book.claims[vm.id] == nil,
+            seen.ownership(vm)?.isUnused(besides: seen.own) == true
+        else { return [] }
+        guard undefined.contains(vm.id), seen.isOff || !vm.isWantedOn else { return nil }
+        // It may be half of a move, as long as any host may have a copy.
+        let isDeleted =
+            seen.haveAllListed(since + HomeDecider.grace)
+            && seen.reports.values.allSatisfy { $0.copy(of: vm) == nil }
+        return isDeleted ? [.release(uuid: vm.id)] : []
     }
 
     /// Deals with what the hypervisor has of a VM whose home is another host.
-    private mutating func stray(_ vm: VMEntry, _ guest: RunningGuest?, _ seen: Scene, mustGo: Bool)
-        -> (chores: [Chore], isOdd: Bool)
-    {
+    private mutating func stray(_ vm: VMEntry, _ seen: Scene, isStarting: Bool) -> [Chore] {
         guard let domain = seen.domains[vm.id] else {
-            book.tokens[vm.id] = nil
-            return ([], false)
+            book.forget(vm.id)
+            return []
         }
-        if let home = vm.home {
-            let report = seen.reports[home.host]
-            let hasArrived =
-                domain.isRunning
-                ? (seen.isOff || !seen.isMember && vm.startOrders.isEmpty) && guest?.state == .running
-                    && report?.guest(of: vm) == nil
-                : (seen.isOff || vm.startOrders.isEmpty) && report?.homes?.missing.contains(vm.id) == true
-            if hasArrived, let text = seen.record.definition(of: vm) {
-                let definition = NewDefinition(
-                    text: text,
-                    basedOn: seen.claimed.vm(vm.name)?.definitionHash,
-                    needs: vm.needs
-                )
-                return ([.change(uuid: vm.id, .arrival(from: home, definition), by: "")], false)
-            }
+        // Whoever has put the VM into the pool has chosen among the copies that there were.
+        if book.known?.contains(vm.id) == true {
+            (book.tokens[vm.id], book.recorded[vm.id]) = (
+                book.tokens[vm.id] ?? HomeBook.spoiled, domain.digest
+            )
         }
-        // Until the VM has a home or a start, this copy may be the one that the master chooses.
-        let isChosen = vm.home != nil || vm.startOrders.contains { $0.host == seen.own }
-        guard !domain.isRunning, isChosen, !mutation.staleCopyKept else { return ([], false) }
-        return (mustGo ? [.undefine(uuid: vm.id)] : [], true)
+        guard !domain.isRunning, !mutation.staleCopyKept else { return [] }
+        // The VM needs the place, and the copy is saved first.
+        if isStarting { return [.undefine(uuid: vm.id)] }
+        // Until the VM has a home, this copy may be the one that the master chooses.
+        guard let home = vm.home?.host, let ownership = seen.ownership(vm),
+            var copy = isRecorded(domain) ? .recorded : seen.comparison(vm)
+        else { return [] }
+        if copy == .recorded {
+            book.recorded[vm.id] = domain.digest
+            if book.tokens[vm.id] != nil { copy = .leftBehind }
+        }
+        let isLast =
+            seen.reports[home]?.homes?.missing.contains(vm.id) == true
+            && seen.reports.values.allSatisfy { $0.copy(of: vm) == nil }
+        return switch ownership.fate(of: copy, on: seen.own, isLast: isLast) {
+        case .keep: []
+        case .remove: [.undefine(uuid: vm.id)]
+        case .adopt(let keepsCopy): [.adopt(uuid: vm.id, keepsCopy: keepsCopy)]
+        }
     }
+
+    private func isRecorded(_ domain: KnownDomain) -> Bool { book.recorded[domain.uuid] == domain.digest }
 
     /// Deals with a definition that is not, or no longer, one of the pool's.
     private mutating func departed(_ uuid: String, _ seen: Scene) -> [Chore] {
@@ -169,7 +186,7 @@ struct HomeDecider {
             if book.tokens[uuid] != HomeBook.spoiled { book.tokens[uuid] = HomeBook.orphaned }
             return []
         }
-        if release.host != seen.own, !domain.isRunning { return [.undefine(uuid: uuid)] }
+        if release.host != seen.own, !domain.isRunning, isRecorded(domain) { return [.undefine(uuid: uuid)] }
         let owesAutostart =
             release.host == seen.own && release.autostarts && domain.isDefined && !domain.autostarts
         return [owesAutostart ? .setAutostart(uuid: uuid, true) : .letGo(uuid: uuid)]

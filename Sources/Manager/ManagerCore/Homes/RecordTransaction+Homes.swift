@@ -27,16 +27,28 @@ extension RecordTransaction {
                     && vm?.startOrders.contains { $0.host != host && $0.permitEpoch == input.liveset.epoch }
                         == true
                 isAccepted = vm?.home?.host == host && !isStarting
-            case .arrival(let home, let definition):
-                // A host that reports it late must not bring back an old definition.
+            case .arrival: isAccepted = vm.map { accepts(arrival: change, of: $0, on: host) } ?? false
+            case .departure(let wasArriving):
+                let ownership = vm.map { Ownership($0, mutation: input.mutation) }
                 isAccepted =
-                    vm?.home == home
-                    && [definition.basedOn, ContentHash.of(definition.text)].contains(vm?.definitionHash)
+                    ownership?.acceptsDeparture(from: host, number: change.number, wasArriving: wasArriving)
+                    == true
             case .power: isAccepted = vm?.home?.host == host
             case .autostart, .lostCheckpoints: break
             }
             add(.homeChange(host: host, change, isAccepted: isAccepted))
         }
+    }
+
+    private func accepts(arrival change: HomeChange, of vm: VMEntry, on host: Int) -> Bool {
+        guard case .arrival(let home, let definition, let sources) = change.kind,
+            Ownership(vm, mutation: input.mutation).acceptsArrival(number: change.number)
+        else { return false }
+        if sources?.boot == input.reports[host]?.boot { return true }
+        // The claim has ended with its boot, so the arrival counts only if nothing has happened since.
+        return vm.home == home
+            && [definition.basedOn, ContentHash.of(definition.text)].contains(vm.definitionHash)
+            && !vm.startOrders.contains { $0.cause != .found && $0.issued > sources?.seen ?? $0.issued }
     }
 
     /// Takes over what operators have changed on a VM's home.
@@ -88,19 +100,33 @@ extension RecordTransaction {
     mutating func followHomes() {
         guard input.reports.values.contains(where: { $0.homes != nil }) else { return }
         for vm in record.vms where vm.uuid != nil {
+            forgetHandovers(of: vm)
             guard let order = vm.startOrders.first else {
                 if needsHome(vm) { findHome(for: vm) }
                 continue
             }
-            guard vm.home?.host != order.host, evidence.guest(of: vm)?.isExecuting == true else { continue }
+            guard vm.home?.host != order.host, !vm.hasMovedOn(from: order.host),
+                evidence.guest(of: vm)?.isExecuting == true
+            else { continue }
             amend(vm.name) { ($0.home, $0.homeHost) = (Home(order), nil) }
+        }
+    }
+
+    /// A former host has nothing more to report once it no longer lists the VM.
+    private mutating func forgetHandovers(of vm: VMEntry) {
+        for host in (vm.handovers?.beats ?? [:]).keys.sorted() {
+            guard let report = input.reports[host], !vm.outdates(report), report.guest(of: vm) == nil,
+                report.homes?.entries(for: vm.id).isEmpty == true,
+                !vm.startOrders.contains(where: { $0.host == host })
+            else { continue }
+            amend(vm.name) { $0.handovers?.beats[host] = nil }
         }
     }
 
     /// A VM that waits for the operator needs a host on which it can be edited.
     private func needsHome(_ vm: VMEntry) -> Bool {
         guard let home = vm.home, input.liveset.hasHost(home.host) else { return true }
-        return vm.isWantedOn && !vm.holds.isEmpty && vm.unreportedOrder == nil
+        return vm.isWantedOn && !vm.holds.isEmpty && !vm.hasLeft && vm.unreportedOrder == nil
             && !input.liveset.liveset.contains(home.host)
     }
 
@@ -128,13 +154,6 @@ extension RecordTransaction {
         }
         // Otherwise its start gives it one.
         guard !vm.isWantedOn || vm.failures > 0 || !vm.holds.isEmpty else { return }
-        // Saved memory on any other host than its last one is older than its disks.
-        let last = (vm.release?.host ?? hostWithSavedMemory(of: vm)).flatMap {
-            input.reports[$0]?.copy(of: vm) == nil ? nil : $0
-        }
-        if vm.home == nil, vm.search != .everyHost, let last {
-            return amend(vm.name) { $0.home = Home(host: last, token: Home.converted) }
-        }
         let preferred = [vm.homeHost, vm.release?.host].compactMap(\.self)
         guard
             let host = (preferred + rows).first(where: {
@@ -149,6 +168,9 @@ extension RecordTransaction {
     func refusal(toMove vm: VMEntry, to host: Int?) -> String? {
         guard let host else { return "'\(vm.name)' does not run; name its new home with --host" }
         guard host != vm.home?.host else { return "\(name(host)) is the home of '\(vm.name)' already" }
+        if let use = evidence.ownership(of: vm, in: record).uses.first {
+            return "'\(vm.name)' \(use.words(name))"
+        }
         if let saver = hostWithSavedMemory(of: vm) {
             return
                 "'\(vm.name)' has a managed save image on \(name(saver)), which cannot move; resume it first"
@@ -162,24 +184,4 @@ extension RecordTransaction {
 extension Home {
     /// The home that a VM gets when it runs by this order.
     init(_ order: StartOrder) { self.init(host: order.host, token: "\(order.orderID)") }
-}
-
-extension Evidence {
-    /// Another host that may be alive, and on which somebody has started the VM by hand or is doing so.
-    func handStart(of vm: VMEntry, besides own: Int) -> (host: Int, runs: Bool)? {
-        for host in liveset.liveset.sorted() where host != own {
-            guard let report = reports[host], let homes = report.homes else { continue }
-            let guest = report.guest(of: vm)
-            // Such a guest outlives the end of an incarnation, if high availability was off.
-            if guest != nil, guest?.orderID == nil { return (host, true) }
-            guard report.number >= liveset.members[host] ?? 0,
-                liveset.certificate(for: host, number: report.number) == nil
-            else { continue }
-            if guest != nil, vm.startOrders.contains(where: { $0.host == host && $0.cause == .found }) {
-                return (host, true)
-            }
-            if homes.handStarts.values.contains(vm.id) { return (host, false) }
-        }
-        return nil
-    }
 }

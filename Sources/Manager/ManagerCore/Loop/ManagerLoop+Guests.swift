@@ -8,6 +8,7 @@ extension ManagerLoop {
         for end in earlyEnds {
             log.notice("'\(end.name)' \(end.text)", metadata: ["vm": end.name, "reason": "ended"])
             guard let orderID = end.orderID.flatMap({ StartOrderID($0) }) else { continue }
+            noteEnd(end, of: orderID)
             let kill = supervisor.states[orderID]?.kill
             core?.ended(
                 end.name,
@@ -23,6 +24,9 @@ extension ManagerLoop {
         }
         earlyEnds = []
         for failure in driver.failedMigrations() {
+            if homes.decider.book.claims[failure.name]?.stage == .sent {
+                homes.decider.book.claims[failure.name]?.stage = .running
+            }
             log.warning(
                 "'\(label(failure.name))' failed to migrate and keeps running here: \(failure.text)",
                 metadata: ["vm": label(failure.name), "reason": "move-failed"]
@@ -33,7 +37,10 @@ extension ManagerLoop {
     }
 
     /// Whether a process may be in the guests' cgroup, or appear there.
-    var mayRunGuests: Bool { !driver.guests().isEmpty || !homes.handStarts.isEmpty || trials.current != nil }
+    var mayRunGuests: Bool {
+        !driver.guests().isEmpty || !homes.handStarts.isEmpty || homes.report.claims != nil
+            || trials.current != nil
+    }
 
     func listed(_ guests: [Guest]) -> [ListedGuest] {
         guests.map { guest in
@@ -141,12 +148,6 @@ extension ManagerLoop {
         spec.formerClients.deadHostIP = order.unrecordedCephIP(of: spec.id) { core?.payloads[$0]?.report }
         carryOut(spec, order, "is started here") { () throws(HypervisorError) in
             if !hasBegun, let obstacle = obstacle(to: order, spec) { throw obstacle }
-            // The definition can have changed since the order was given.
-            if !hasBegun, let vm = homes.followed?.vms[spec.id],
-                let reason = vm.diskTrail?.holds(booting: vm.needs).reason
-            {
-                throw .failed(name: spec.name, reason: reason)
-            }
             try driver.start(spec) { () throws(StartRefusal) in try permit(order) }
         }
     }
@@ -220,11 +221,14 @@ extension ManagerLoop {
                 if let doubt = entry.holds.reason { core?.notMigrated(vm, doubt) }
                 return
             }
-            homes.decider.book.tokens[vm] = HomeBook.spoiled
-            keepCopy()
+            homes.decider.book.lacksHistory.insert(vm)
         }
         do throws(HypervisorError) {
             try driver.migrateOut(vm, to: address)
+            if homes.decider.book.claims[vm]?.stage == .running {
+                homes.decider.book.claims[vm]?.stage = .sent
+            }
+            keepCopy()
             log.notice("'\(label(vm))' is migrating to \(name(host))", metadata: ["vm": label(vm)])
         } catch {
             core?.notMigrated(vm, error.description)

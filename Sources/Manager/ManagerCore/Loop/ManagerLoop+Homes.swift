@@ -13,6 +13,10 @@ struct HomeState {
     /// The requests to protect or release that this host works on, by id.
     var tasks: [String: HomeTask] = [:]
     var handStarts: [HandStart] = []
+    /// By UUID: the claims for stopped VMs that move here.
+    var moves: [String: PendingClaim] = [:]
+    /// By UUID: only a list from after this instant says what has become of a claim.
+    var listsAfter: [String: MonotonicInstant] = [:]
     /// The VMs that this host has yet to start after its boot.
     var autostarts: Set<String> = []
     /// By order: the reading after which this host would know of a start by hand.
@@ -62,37 +66,42 @@ extension ManagerLoop {
         guard let definitions else { return }
         followRecord()
         definitions.takeNews().forEach(take)
-        defer { hypervisor.homes = homes.report }
+        let guests = driver.guests().map { RunningGuest($0) }
+        followClaims(guests, now)
+        followRecord()
+        let moves = Swift.exchange(&homes.moves, with: [:])
+        defer { reportClaims() }
         guard let followed = homes.followed, let own = core?.agent.host else { return }
         let leaving = homes.decider.book.tokens.filter {
             followed.vms[$0.key] == nil && $0.value != HomeBook.orphaned
         }
-        definitions.guardStarts(of: Set(followed.vms.keys).union(leaving.keys))
+        definitions.guardStarts(of: Set(followed.vms.keys).union(leaving.keys), disks: followed.writtenDisks)
         guard let domains = definitions.domains else { return }
-        let guests = driver.guests().map { RunningGuest($0) }
         let scene = HomeDecider.Scene(
             own: own,
             record: followed.record,
             vms: followed.vms,
-            claimed: followed.claimed,
             ownVMs: followed.ownVMs,
             domains: domains,
             guests: guests,
             reports: workingReports,
             isOff: isOff,
-            isMember: view.liveset?.isMember == true,
-            now: now
+            now: now,
+            ownership: { self.ownership(of: $0) },
+            comparison: { self.comparison(of: $0, followed) },
+            haveAllListed: { self.unlistedHosts(since: $0).isEmpty }
         )
         var decider = homes.decider
         let chores = decider.step(scene, isRecorded: isRecorded)
         homes.decider = decider
         let errors = homes.report.errors
         homes.report.errors = [:]
-        for chore in chores { carryOut(chore, followed, definitions, formerErrors: errors) }
+        for chore in chores { carryOut(chore, followed, definitions, formerErrors: errors, moves) }
         homes.report.others = domains.values.filter { domain in
             domain.uuid != StartHook.probeUUID && followed.vms[domain.uuid]?.home?.host != own
         }.sorted { $0.uuid < $1.uuid }.map { domain in
             var domain = domain
+            domain.digest = nil
             domain.wasHome = homes.decider.book.tokens[domain.uuid] == HomeBook.orphaned ? true : nil
             return domain
         }
@@ -104,6 +113,28 @@ extension ManagerLoop {
         protectNewVMs(followed, domains)
         workOnTasks(now)
         followRecord()
+    }
+
+    /// The other hosts that have not said since `instant` which domains they have.
+    func unlistedHosts(since instant: MonotonicInstant) -> [Int] {
+        (view.liveset?.rows ?? []).filter { row in
+            guard row != core?.agent.host else { return false }
+            guard let report = core?.payloads[row]?.report, report.homes?.others != nil else { return true }
+            return report.hypervisor?.isDown == true || core?.lastSign(of: row) ?? .distantPast < instant
+        }
+    }
+
+    private func comparison(of vm: VMEntry, _ followed: FollowedRecord) -> Ownership.Copy? {
+        guard let recorded = followed.record.definitions[vm.definitionHash] else { return nil }
+        var query = DefinitionQuery(uuid: vm.id, former: recorded, isHome: true, isWantedOn: true)
+        query.keepsHistory = true
+        guard let copy = definitions?.definition(query) else { return nil }
+        // A definition with a disk that the guest has left is older than the recorded one.
+        if copy.text == recorded || vm.diskTrail?.holds(booting: copy.needs).isEmpty == false {
+            return .recorded
+        }
+        let written = [copy.needs, vm.needs].map { $0?.disks?.filter { $0.value != .read } }
+        return .unknown(hasSameDisks: written[0] == written[1])
     }
 
     /// Whether this host's stored definition of the VM is the current one.
@@ -123,7 +154,10 @@ extension ManagerLoop {
     /// Notes a change of one of this host's VMs.
     @discardableResult
     func make(_ kind: HomeChange.Kind, of uuid: String, by: String) -> HomeChange {
-        let highest = max(homes.followed?.newestNumber ?? 0, homes.decider.book.changes.last?.number ?? 0)
+        let highest = max(
+            homes.followed?.newestNumber ?? newestKnownRecord?.takenChanges?.values.max() ?? 0,
+            homes.decider.book.changes.last?.number ?? 0
+        )
         let change = HomeChange(
             number: max(highest + 1, UInt64(max(host.wallSeconds, 0))),
             uuid: uuid,
@@ -143,7 +177,16 @@ extension ManagerLoop {
         switch news {
         case .notice(let text): log.notice(text)
         case .warning(let text): log.warning(text)
-        case .undefined(let uuid): homes.decider.undefined[uuid] = host.now()
+        case .undefined(let uuid): homes.decider.undefined.insert(uuid)
+        case .defined(let uuid):
+            homes.decider.undefined.remove(uuid)
+            // Somebody wants this copy, so it is no longer one that the VM has left behind.
+            if let vm = homes.followed?.vms[uuid], let own = core?.agent.host, vm.home?.host != own,
+                vm.hasMovedOn(from: own) || !vm.startOrders.contains(where: { $0.host == own })
+            {
+                homes.decider.book.tokens[uuid] = nil
+                homes.decider.book.known?.remove(uuid)
+            }
         case .stopped(let uuid, let isByOperator):
             guard isOff, let vm = homes.followed?.vms[uuid], vm.isWantedOn,
                 isByOperator || vm.spec.onGuestShutdown == .stayOff
@@ -157,18 +200,40 @@ extension ManagerLoop {
         _ chore: HomeDecider.Chore,
         _ followed: FollowedRecord,
         _ definitions: any DefinitionStore,
-        formerErrors: [String: String]
+        formerErrors: [String: String],
+        _ formerMoves: [String: PendingClaim]
     ) {
+        func tracked(_ uuid: String) -> TrackedVM? {
+            followed.vms[uuid].flatMap { TrackedVM($0, in: followed.record, on: settings.host) }
+        }
         switch chore {
-        case .define(let uuid, let token):
-            guard let vm = followed.vms[uuid],
-                let tracked = TrackedVM(vm, in: followed.record, on: settings.host)
-            else {
-                return
+        case .restoreHistory(let uuid):
+            if let vm = tracked(uuid),
+                (try? definitions.define(vm, token: "history", onlyHistory: true)) != nil
+            {
+                homes.decider.book.lacksHistory.remove(uuid)
             }
+        case .adopt(let uuid, let keepsCopy):
+            guard let core, let vm = followed.vms[uuid] else { return }
+            var claim = newClaim(.arrival, uuid, named: "")
+            claim.id = "\(host.now().nanoseconds)"
+            var move = formerMoves[uuid] ?? PendingClaim(claim)
+            let isAdmitted = ownership(of: vm).map {
+                $0.refusal(of: .arrival, on: core.agent.host, isRecorded: move.isRecorded(core)) == nil
+            }
+            if isAdmitted != true || !arrive(vm, keepsCopy: keepsCopy, followed) { homes.moves[uuid] = move }
+        case .release(let uuid):
+            guard homes.decider.book.changes.last(where: { $0.uuid == uuid })?.kind != .release,
+                tracked(uuid).map(definitions.save) == true
+            else { return }
+            make(.release, of: uuid, by: "somebody who undefined it")
+        case .define(let uuid, let token):
+            guard let vm = tracked(uuid) else { return }
             do throws(HypervisorError) {
-                try definitions.define(tracked, token: token, keepsHistory: token == Home.converted)
+                try definitions.define(vm, token: token, onlyHistory: false)
                 homes.decider.book.tokens[uuid] = token
+                homes.decider.book.recorded[uuid] = definitions.domains?[uuid]?.digest
+                homes.decider.book.lacksHistory.remove(uuid)
                 log.info("'\(vm.name)' is defined here, on its home", metadata: ["vm": vm.name])
             } catch {
                 homes.report.errors[uuid] =
@@ -180,7 +245,7 @@ extension ManagerLoop {
         case .setAutostart(let uuid, let isOn): definitions.setAutostart(uuid, isOn)
         case .letGo(let uuid):
             definitions.disown(uuid)
-            homes.decider.book.tokens[uuid] = nil
+            homes.decider.book.forget(uuid)
             homes.decider.book.known?.insert(uuid)
         case .change(let uuid, let kind, let by):
             // It has had no effect, and would have none again.
@@ -206,14 +271,21 @@ extension ManagerLoop {
     /// What the hypervisor has of a VM now; its text is that of `former` if nothing has changed.
     func presentDefinition(of vm: VMEntry, recorded: String, former: NewDefinition?) -> LiveDefinition? {
         let text = former?.basedOn == vm.definitionHash ? former?.text : nil
-        var live = definitions?.definition(
-            DefinitionQuery(
-                uuid: vm.id,
-                former: text ?? recorded,
-                isHome: isSettled(vm),
-                isWantedOn: vm.isWantedOn
-            )
+        var query = DefinitionQuery(
+            uuid: vm.id,
+            former: text ?? recorded,
+            isHome: isSettled(vm),
+            isWantedOn: vm.isWantedOn
         )
+        query.keepsHistory = homes.decider.book.lacksHistory.contains(vm.id)
+        var live = definitions?.definition(query)
+        if query.isHome, let digest = definitions?.domains?[vm.id]?.digest,
+            homes.decider.book.recorded[vm.id] != digest,
+            let followed = homes.followed, let hash = followed.vms[vm.id]?.definitionHash,
+            live?.text == followed.record.definitions[hash]
+        {
+            homes.decider.book.recorded[vm.id] = digest
+        }
         if settings.mutation.leftDiskBoots { live?.openDisks = nil }
         return live
     }

@@ -29,11 +29,7 @@ extension ManagerLoop {
         hypervisor.edits = report.hypervisor?.edits ?? []
         let newest = homes.decider.book.changes.last?.number ?? 0
         homes.decider.book.changes += (report.homes?.changes ?? []).filter { $0.number > newest }
-        // A start that it has admitted may still be under way.
-        for (id, uuid) in report.boot == settings.boot ? report.homes?.handStarts ?? [:] : [:] {
-            let request = HostRequest(id: id, by: "", kind: .task(.handStart(uuid: uuid)))
-            homes.handStarts.append(HandStart(request: request, uuid: uuid, stage: .admitted(at: host.now())))
-        }
+        recallClaims(report)
     }
 
     /// The adopted record, or this host's copy if that is newer, as it is on a restored statefile.

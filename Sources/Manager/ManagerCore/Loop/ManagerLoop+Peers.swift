@@ -22,6 +22,9 @@ extension ManagerLoop {
             let guest = PeerGuest(address: address, uuid: uuid, reportedAt: reportedAt)
             return tracker.liveDefinition(of: guest, recorded: recorded).map { live in
                 var drift = HypervisorReport.Drift(live, of: vm, order, recorded: recorded)
+                if live.hasLeft, vm.startOrders.count == 1 {
+                    drift.holds.add(.mayRunAnywhere(from: name(order.host)))
+                }
                 drift.ownersBeat = core.payloads[order.host]?.report.beat
                 return drift
             }

@@ -20,7 +20,9 @@ extension ManagerLoop {
             var task = homes.tasks[request.id] ?? HomeTask(seenAt: now)
             if task.changed == nil, definitions?.hasListed(since: task.seenAt) == true {
                 (task.changed, task.refusals) =
-                    asked.spec.map { protect(asked.uuids, $0, by: request.by) }
+                    asked.spec.map {
+                        protect(asked.uuids, $0, isChosen: asked.isChosen == true, by: request.by)
+                    }
                     ?? release(asked.uuids, by: request.by)
             } else if task.answer == nil, let changed = task.changed {
                 task.answer = answer(to: request.id, changed, task.refusals, isRelease: asked.spec == nil)
@@ -43,10 +45,12 @@ extension ManagerLoop {
         guard !new.isEmpty else { return }
         var spec = VMSpec()
         spec.priority = .restart
-        for text in protect(new.sorted(), spec, by: "protect-new-vms").refusals { log.warning(text) }
+        for text in protect(new.sorted(), spec, isChosen: true, by: "protect-new-vms").refusals {
+            log.warning(text)
+        }
     }
 
-    private func protect(_ uuids: [String], _ spec: VMSpec, by: String) -> (
+    private func protect(_ uuids: [String], _ spec: VMSpec, isChosen: Bool, by: String) -> (
         changed: [(uuid: String, name: String)], refusals: [String]
     ) {
         guard let followed = homes.followed, let own = core?.agent.host else { return ([], []) }
@@ -60,6 +64,10 @@ extension ManagerLoop {
                     "'\(domain?.name ?? uuid)' is not protected:"
                         + " libvirt on \(settings.host) does not describe it; try again"
                 )
+                continue
+            }
+            if let doubt = doubt(aboutCopy: domain, isChosen: isChosen) {
+                refusals.append("'\(domain.name)' is not protected: \(doubt)")
                 continue
             }
             var registration = Registration(name: domain.name, spec: spec, definition: live.text)
@@ -78,13 +86,28 @@ extension ManagerLoop {
         return (changed, refusals)
     }
 
+    /// Why this host's definition may not be the VM's newest; nil if it runs here, or no other host has one.
+    private func doubt(aboutCopy domain: KnownDomain, isChosen: Bool) -> String? {
+        guard !domain.isRunning else { return nil }
+        let copies = workingReports.compactMapValues { $0.homes?.others?.first { $0.uuid == domain.uuid } }
+        if let row = copies.filter(\.value.isRunning).keys.min() {
+            return "it runs on \(name(row)); protect it there"
+        }
+        let unknown = unlistedHosts(since: host.now() - AreaWatch.lateness)
+        guard !isChosen, let row = unknown.first ?? copies.keys.min() else { return nil }
+        return
+            "\(name(row)) \(unknown.isEmpty ? "has it too" : "has not listed its VMs"), and may have a newer"
+            + " definition; if \(settings.host) has the newest one, say so with --host \(settings.host)"
+    }
+
     private func release(_ uuids: [String], by: String) -> (
         changed: [(uuid: String, name: String)], refusals: [String]
     ) {
         var (changed, refusals) = ([(uuid: String, name: String)](), [String]())
         for vm in uuids.compactMap({ homes.followed?.vms[$0] }) {
             guard isSettled(vm), vm.home?.host == core?.agent.host,
-                isOff || vm.startOrders.allSatisfy(\.isRunning)
+                isOff || vm.startOrders.allSatisfy(\.isRunning),
+                vm.home.flatMap({ ownership(of: vm)?.isUnused(besides: $0.host) }) == true
             else {
                 refusals.append(
                     "'\(vm.name)' is not released, because it is being started or moved; try again"

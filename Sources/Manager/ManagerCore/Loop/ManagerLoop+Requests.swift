@@ -7,8 +7,10 @@ extension ManagerLoop {
     func takeRequests(_ now: MonotonicInstant) {
         guard let waiting = core?.changes.count else { return }
         for request in operators.takeInbox(most: ManagerState.requestLimit - waiting) {
-            if case .task(.handStart(let uuid)) = request.kind {
-                homes.handStarts.append(HandStart(request: request, uuid: uuid))
+            if case .task(.handStart(let attempt)) = request.kind {
+                homes.handStarts.append(
+                    HandStart(request: request, attempt: attempt, needs: driver.needs(of: attempt.definition))
+                )
                 continue
             }
             let checked: HostRequest

@@ -151,7 +151,8 @@ package final class ManagerLoop {
             errors: errors
         )
         let isSettled =
-            digest.isSettled && !hadActions && homes.handStarts.isEmpty && homes.tasks.isEmpty
+            digest.isSettled && !hadActions && homes.handStarts.isEmpty && homes.moves.isEmpty
+            && homes.listsAfter.isEmpty && homes.tasks.isEmpty
             && core?.hasDecided == true
             && core?.requests.isEmpty == true && trials.tasks.isEmpty && trials.current == nil
         view.isIdle = rest.isIdle(

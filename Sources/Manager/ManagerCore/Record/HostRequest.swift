@@ -149,5 +149,5 @@ package enum HostTask: Codable, Hashable, Sendable {
     /// Start a stand-in for a VM, on one host or on all.
     case standIn(uuid: String, host: String?)
     /// Say whether its hypervisor may start a VM. This request never leaves the host.
-    case handStart(uuid: String)
+    case handStart(StartAttempt)
 }

@@ -147,6 +147,7 @@ extension PoolRecord {
         case .begin(let startOrder):
             precondition(startOrders.count == 1, "a VM is moved from one host to one other")
             update(vm) { $0.startOrders.append(startOrder) }
+            update(vm) { $0.handovers?.beats[startOrder.host] = nil }
             let from = startOrders.first.map { name($0.host) } ?? "?"
             let text = "is to move from \(from) to \(name(startOrder.host))"
             log(.moving, startOrder.host, startOrder.orderID, text)

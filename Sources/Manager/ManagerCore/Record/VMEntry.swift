@@ -57,6 +57,7 @@ package struct VMEntry: Hashable, Sendable {
     package var cephClients: [String]?
     /// Nil for a driver whose hypervisor stores no definitions, and until the master has chosen one.
     package var home: Home?
+    package var handovers: Handovers?
     /// Its hypervisor started it at boot until it joined the pool.
     package var autostarts: Bool?
     /// The media without which it runs, because its host cannot read them.

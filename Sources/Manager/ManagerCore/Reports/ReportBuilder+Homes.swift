@@ -50,7 +50,9 @@ extension ReportBuilder {
         }
         for vm in record.vms {
             guard let home = vm.home?.host else { continue }
-            let host = ([home] + rows).first { reports[$0]?.guest(of: vm) != nil }
+            let host = ([home] + rows).first {
+                reports[$0].map { $0.guest(of: vm) != nil && !vm.outdates($0) } == true
+            }
             let order = host.map { host in
                 var order = StartOrder(
                     host: host,

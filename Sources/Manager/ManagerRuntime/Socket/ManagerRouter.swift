@@ -140,7 +140,7 @@ package enum ManagerRouter {
             guard command.uuid != StartHook.probeUUID else {
                 throw AdminFailure(.refusedByMaster, StartHook.probeRefusal)
             }
-            return try ask(.task(.handStart(uuid: command.uuid)), nil, peer, shared)
+            return try ask(.task(.handStart(command.attempt)), nil, peer, shared)
         }
     }
 

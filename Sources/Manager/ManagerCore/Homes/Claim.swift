@@ -1,0 +1,83 @@
+/// A host's word that an emulator may begin, may run or may have left there ([OWN-2]).
+///
+/// A host keeps it from before the emulator begins until it knows how that has ended. Its report has the
+/// claim whenever the list of guests does not say as much.
+package struct Claim: Codable, Hashable, Sendable {
+    enum Stage: String, Codable, Sendable {
+        /// No list has shown the emulator yet.
+        case admitted
+        case running
+        /// The pool migrates the guest, so the destination's order says where it is.
+        case sent
+        /// Its departure is noted, but the hypervisor's list is not that new yet.
+        case left
+    }
+
+    /// The UUID of the domain, and the name that the hypervisor knows it by.
+    var uuid: String
+    var name: String
+    /// `rival` if the domain is not in the pool.
+    var entry: Ownership.Entry
+    var stage: Stage
+    var boot: String
+    /// What the hypervisor has logged before this time is about another run; in seconds since 1970.
+    var since: Int64
+    /// The request or move for which it was made.
+    var id = ""
+    /// The UUIDs of the pool's other VMs whose disks the domain uses.
+    var sharesWith: [String] = []
+    /// The digest of the definition that this host had stored before.
+    var formerCopy: String?
+
+    /// A list or a report can show a guest this long after its end, in seconds.
+    static let listAgeSeconds: Int64 = 15
+
+    var isArriving: Bool { entry == .arrival && stage == .admitted }
+}
+
+/// What the pool record keeps of a VM's moves by hand, so that late reports do no harm ([OWN-1]).
+package struct Handovers: Codable, Hashable, Sendable {
+    /// The `HomeChange.number` of its newest arrival.
+    var number: UInt64 = 0
+    /// By the row of each host that it has moved on from: that host's last `AgentReport.beat` before.
+    var beats: [Int: UInt64] = [:]
+}
+
+extension VMEntry {
+    func hasMovedOn(from host: Int) -> Bool { handovers?.beats[host] != nil }
+
+    /// Whether the report was written before the VM was known to have left that host.
+    func outdates(_ report: AgentReport) -> Bool {
+        handovers?.beats[report.host].map { report.beat <= $0 } ?? false
+    }
+
+    /// Notes hosts that the VM has left; the order of the host that has it comes first.
+    mutating func moveOn(from beats: [Int: UInt64]) {
+        var known = handovers ?? Handovers()
+        known.beats.merge(beats, uniquingKeysWith: max)
+        handovers = known
+        sortOrders()
+    }
+
+    mutating func sortOrders() {
+        startOrders =
+            startOrders.filter { !hasMovedOn(from: $0.host) }
+            + startOrders.filter { hasMovedOn(from: $0.host) }
+    }
+}
+
+extension HomeReport {
+    /// How its claims concern the VM with this UUID.
+    func entries(for uuid: String) -> [Ownership.Entry] {
+        guard let claims else { return handStarts.values.contains(uuid) ? [.start] : [] }
+        return claims.compactMap { claim in
+            guard claim.uuid == uuid else { return claim.sharesWith.contains(uuid) ? .rival : nil }
+            return claim.isArriving ? .arrival : .start
+        }
+    }
+
+    mutating func set(_ new: [Claim]) {
+        claims = new.isEmpty ? nil : new
+        handStarts = Dictionary(new.flatMap { [$0.uuid] + $0.sharesWith }.map { ($0, $0) }) { $1 }
+    }
+}

@@ -1,0 +1,104 @@
+import ManagerAPI
+import PoolModel
+
+extension Ownership {
+    /// What the pool record alone says, without the uses.
+    init(_ vm: VMEntry, mutation: Mutation) {
+        self.init(owner: vm.home?.host ?? vm.startOrders.first?.host, mutation: mutation)
+        hasLeft = vm.hasLeft
+        isHeld = !vm.holds.isEmpty
+        isWantedOn = vm.isWantedOn
+        arrivalNumber = vm.handovers?.number ?? 0
+        formerHosts = Set((vm.handovers?.beats ?? [:]).keys)
+    }
+}
+
+extension VMEntry {
+    /// It has left a host without a known end, and may run anywhere ([OWN-3]).
+    var hasLeft: Bool { holds.contains { if case .mayRunAnywhere = $0 { true } else { false } } }
+}
+
+extension Evidence {
+    /// What the record and the reports say of a VM, apart from the order `asking`.
+    ///
+    /// A silent host's last report counts like any other.
+    func ownership(of vm: VMEntry, in record: PoolRecord, asking: StartOrderID? = nil) -> Ownership {
+        var ownership = Ownership(vm, mutation: mutation)
+        for order in vm.startOrders where order.orderID != asking && mayRun(vm, by: order) {
+            ownership.uses.append(Ownership.Use(.order, on: order.host))
+        }
+        for host in liveset.rows {
+            guard let report = reports[host], let homes = report.homes, counts(report, for: vm, in: record)
+            else { continue }
+            var kinds = homes.entries(for: vm.id).map(Ownership.Use.Kind.claim)
+            // While a master acts, the order stands for its guest.
+            if let guest = index.guest(of: vm, in: report), guest.orderID == nil || homes.mode == .off {
+                kinds.append(.guest)
+            }
+            if vm.outdates(report) { kinds.removeAll { $0 == .guest || $0 == .claim(.start) } }
+            ownership.uses += kinds.map { Ownership.Use($0, on: host) }
+        }
+        return ownership
+    }
+
+    private func mayRun(_ vm: VMEntry, by order: StartOrder) -> Bool {
+        guard let report = reports[order.host] else { return true }
+        if index.guest(of: vm, in: report) != nil { return !vm.outdates(report) }
+        return report.result(of: order.orderID) == nil && report.homes?.mode != .off
+    }
+
+    /// A certificate ends only what a watchdog has guarded, so it says nothing of a host that was no member.
+    private func counts(_ report: AgentReport, for vm: VMEntry, in record: PoolRecord) -> Bool {
+        if liveset.liveset.contains(report.host)
+            || liveset.poolState == .disabled && report.homes?.mode != nil
+        {
+            return true
+        }
+        return report.homes?.mode == .outside && vm.overrides?.trustsRecord != true
+            && record.maintenance(of: report.host)?.isConfirmedOff != true
+    }
+}
+
+extension Ownership.Refusal {
+    /// Whether the next reports may well end it, as they do right after a migration or a stop.
+    var mayPass: Bool {
+        switch self {
+        case .notRecorded, .inUse, .wantedOn: true
+        case .notOwner, .mayRunAnywhere, .held: false
+        }
+    }
+
+    func sentence(about vm: VMEntry, on own: String, _ name: (Int) -> String) -> String {
+        switch self {
+        case .notOwner:
+            guard let home = vm.home?.host ?? vm.startOrders.first?.host else {
+                return
+                    "the pool has not chosen a home for '\(vm.name)' yet; start it with 'holdfast vm start'"
+            }
+            return "the home of '\(vm.name)' is \(name(home)), and this host's definition may be out of date;"
+                + " start it on \(name(home)), or with 'holdfast vm start --host \(own)'"
+        case .mayRunAnywhere, .held:
+            return "'\(vm.name)' needs the operator: \(vm.holds.reason ?? ""); see 'holdfast why \(vm.name)'"
+        case .inUse(let use):
+            return "'\(vm.name)' \(use.words(name)); see 'holdfast why \(vm.name)'"
+        case .wantedOn: return "the pool is to start '\(vm.name)'; stop it first with 'holdfast vm stop'"
+        case .notRecorded:
+            return
+                "\(own) cannot record on the statefile that it takes '\(vm.name)', so another host could start"
+                + " a second copy; see 'holdfast status'. For an emergency, see 'holdfast vm allow-start --help'"
+        }
+    }
+}
+
+extension Ownership.Use {
+    /// Continues a sentence about the VM.
+    func words(_ name: (Int) -> String) -> String {
+        switch kind {
+        case .order, .claim(.order): "is being started or run by the pool on \(name(host))"
+        case .guest: "runs on \(name(host)), outside the pool's orders"
+        case .claim(.start): "is being started by hand on \(name(host))"
+        case .claim(.arrival): "is being moved by hand to \(name(host))"
+        case .claim(.rival): "shares a disk with another domain that runs on \(name(host))"
+        }
+    }
+}

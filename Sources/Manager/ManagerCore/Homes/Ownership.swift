@@ -1,0 +1,129 @@
+package import PoolModel
+
+/// Who owns one VM, and who may be using its disks ([OWN-1] to [OWN-4]).
+///
+/// This is the decider for every start, every change of the owner and every removal of a definition. It knows
+/// no time. Hosts are rows of the host table. `holdfast-sim exhaust --only ownership` searches it completely.
+package struct Ownership: Sendable {
+    /// Evidence that a host may have an emulator on the VM's disks.
+    package struct Use: Hashable, Sendable {
+        package var host: Int
+        package var kind: Kind
+
+        package enum Kind: Hashable, Sendable {
+            /// The host has a start order that is not known to be over.
+            case order
+            /// It reports a guest.
+            case guest
+            /// It has announced or admitted an emulator, and has not reported the outcome.
+            case claim(Entry)
+        }
+
+        package init(_ kind: Kind, on host: Int) { (self.kind, self.host) = (kind, host) }
+    }
+
+    /// A way in which an emulator begins.
+    package enum Entry: String, Codable, Hashable, Sendable {
+        /// The pool starts the VM.
+        case order
+        /// Somebody starts, creates or restores it, or its host does so at boot.
+        case start
+        /// It migrates to the host.
+        case arrival
+        /// Another domain starts on one of its disks.
+        case rival
+    }
+
+    package enum Refusal: Hashable, Sendable {
+        case notOwner
+        case mayRunAnywhere
+        case held
+        case inUse(Use)
+        /// The pool is to start the VM, so no other domain gets its disks.
+        case wantedOn
+        /// The claim is not on the statefile, or no reading has followed it.
+        case notRecorded
+    }
+
+    /// What is proved about a definition on a host that is not the owner.
+    package enum Copy: Hashable, Sendable {
+        /// The VM has moved on from it, and the pool record has had all that it says.
+        case leftBehind
+        /// Somebody has made it, and it says nothing that the pool record has not had.
+        case recorded
+        /// It may have an edit.
+        case unknown(hasSameDisks: Bool)
+    }
+
+    package enum Fate: Hashable, Sendable {
+        case keep, remove
+        /// Its host claims the VM, with this definition or with the recorded one.
+        case adopt(keepsCopy: Bool)
+    }
+
+    /// The VM's home; nil until the master has chosen one.
+    package var owner: Int?
+    /// It has left a host without a known end, and has not been found.
+    package var hasLeft = false
+    /// Its disks are in doubt.
+    package var isHeld = false
+    package var isWantedOn = false
+    /// The number of the newest arrival that was taken.
+    package var arrivalNumber: UInt64 = 0
+    /// The hosts from which it is known to have moved on, and which may report that late.
+    package var formerHosts: Set<Int> = []
+    package var uses: [Use] = []
+    private let mutation: Mutation
+
+    package init(owner: Int?, mutation: Mutation) { (self.owner, self.mutation) = (owner, mutation) }
+
+    /// Why no emulator may begin on `host` in this way; nil admits it ([OWN-2]).
+    ///
+    /// `isRecorded` says that the order or claim is on the statefile, and that this value comes from a reading
+    /// that began later. So of two hosts that ask at once, at least one sees the other.
+    package func refusal(of entry: Entry, on host: Int, isRecorded: Bool) -> Refusal? {
+        if entry == .rival, mutation.rivalAdmitted { return nil }
+        if entry != .arrival, hasLeft { return .mayRunAnywhere }
+        if entry == .start, owner != host { return .notOwner }
+        if entry == .start || entry == .order, isHeld { return .held }
+        if let use = uses.first(where: { excludes($0, entry, on: host) }) { return .inUse(use) }
+        if entry == .rival, isWantedOn { return .wantedOn }
+        return isRecorded || mutation.claimNotWritten ? nil : .notRecorded
+    }
+
+    private func excludes(_ use: Use, _ entry: Entry, on host: Int) -> Bool {
+        if use.kind == .claim(.rival) { return entry != .rival }
+        // One hypervisor never runs a domain twice, so a host's own uses exclude only rivals.
+        switch entry {
+        case .rival: return true
+        case .start: return use.host != host
+        case .order: return use.host != host || use.kind == .claim(.arrival)
+        // The owner is the source. Arrivals take turns, so that their numbers show their order.
+        case .arrival: return use.host != host && (use.host != owner || use.kind == .claim(.arrival))
+        }
+    }
+
+    /// Whether an arrival makes its host the owner ([OWN-1]).
+    package func acceptsArrival(number: UInt64) -> Bool { number > arrivalNumber }
+
+    /// Whether a departure is news; it is not if the VM has been found since ([OWN-3]).
+    ///
+    /// `wasArriving` says that the host still had its claim for an arrival, so no later arrival was admitted.
+    package func acceptsDeparture(from host: Int, number: UInt64, wasArriving: Bool) -> Bool {
+        !mutation.departureForgotten && number > arrivalNumber && (wasArriving || !formerHosts.contains(host))
+    }
+
+    /// Whether no host but this one may be using the VM.
+    package func isUnused(besides host: Int) -> Bool { uses.allSatisfy { $0.host == host } }
+
+    /// What becomes of a definition on `host`, which is not the owner ([OWN-4]).
+    ///
+    /// `isLast` says that the owner reports its own definition as gone, and no third host reports one.
+    package func fate(of copy: Copy, on host: Int, isLast: Bool) -> Fate {
+        if copy == .leftBehind || mutation.unknownCopyRemoved { return .remove }
+        guard isLast, !hasLeft, isUnused(besides: host), copy != .unknown(hasSameDisks: false) else {
+            return .keep
+        }
+        return .adopt(keepsCopy: copy != .recorded && !mutation.arrivalTakesRecorded)
+    }
+}
