@@ -232,7 +232,7 @@ let package = Package(
         ),
 
         cLibrary("Proof/CAllocationCount"),
-        library("Proof/Explorer", ["LivesetEngine", "NodeRuntime", "PoolModel"]),
+        library("Proof/Explorer", ["LivesetEngine", "ManagerCore", "NodeRuntime", "PoolModel"]),
         library(
             "Proof/FlightReplay",
             ["Control", "DaemonAPI", "FlightFormat", "LivesetEngine", "PoolModel"]

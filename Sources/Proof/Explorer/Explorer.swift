@@ -7,6 +7,8 @@ package enum SearchPlan: Hashable, Sendable {
     case core(CorePlan)
     /// Whole engines.
     case pool(PoolPlan)
+    /// The owner of one VM, with at most so many actions and faults.
+    case ownership(actions: Int)
 }
 
 /// One search, and what is expected of it.
@@ -28,12 +30,19 @@ package struct ExplorerCase: Hashable, Sendable {
         (self.plan, expected) = (.pool(plan), .exhausted)
     }
 
+    /// A search of the ownership decider.
+    package init(ownershipActions actions: Int) {
+        name = "ownership of a VM, 3 hosts and 1 outside"
+        (plan, expected) = (.ownership(actions: actions), .exhausted)
+    }
+
     /// The bounds of the search: `G 2  W 2  D 4`, or `2 deviations`.
     package var bounds: String {
         switch plan {
         case .core(let plan):
             "G \(plan.grace)  W \(plan.watchdog)  D \(plan.bound)"
                 + (plan.majorityLease > 0 ? "  Tm \(plan.majorityLease)" : "")
+        case .ownership(let actions): "\(actions) actions"
         case .pool(let plan): plan.deviations == 1 ? "1 deviation" : "\(plan.deviations) deviations"
         }
     }
@@ -100,6 +109,8 @@ package enum Explorer {
         switch plan {
         case .core(let plan):
             return CoreSearch.run(plan, memoryLimit: memoryLimit, isOver: isOver)
+        case .ownership(let actions):
+            return OwnershipSearch.run(actions: actions, mutation, memoryLimit: memoryLimit, isOver: isOver)
         case .pool(let plan):
             var search = PoolSearch(plan, mutation: mutation)
             return search.run(memoryLimit: memoryLimit, isOver: isOver)

@@ -15,6 +15,10 @@ package enum Feature: String, CaseIterable, Sendable {
     case change
     case rehearsal
     case recovery
+    /// An operator works with libvirt.
+    case byHand = "hand"
+    /// A change was lost with its only witness, which the product does not promise to survive.
+    case unseen
 }
 
 /// Two features that were at work at the same instant; a feature that was at work at all meets itself.
@@ -59,7 +63,7 @@ extension World {
         case .disabled: hosts.contains { $0.phase == .disabled }
         case .fenceAgent: !recovery.switchedOff.isEmpty && isAtWork(.failover)
         // Each take-over is marked.
-        case .lockRelease: false
+        case .lockRelease, .byHand, .unseen: false
         case .array: hosts.allSatisfy { $0.path != .healthy }
         case .portal: hosts.contains { $0.isUp && $0.portals.dead != 0 }
         case .change: isChanging

@@ -116,7 +116,7 @@ final class SimulatedHost {
     var serviceFiles: [String: ServiceFile] = [:]
     let localCopy = SimulatedCopyFile()
     /// What its hypervisor keeps on the host's disk, by VM.
-    var storedDefinitions: [String: String] = [:]
+    var libvirt = LibvirtFiles()
 
     /// Counts the runs of the manager, so that the events of an earlier run are dropped.
     var managerRun: UInt32 = 0

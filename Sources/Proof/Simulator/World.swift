@@ -49,8 +49,7 @@ package final class World {
     var recovery = RecoveryDevices()
     /// How often each VM has begun to run.
     var vmRuns: [Int]
-    /// By VM: the version of the definition that it last ran with.
-    var lastVersions: [Int: Int] = [:]
+    var truth = VMTruths()
     var explainedOrders: Set<LedgerKey> = []
     var finishedOrders: Set<StartOrderID> = []
     /// Nil if the pool has a fixed host table.

@@ -91,8 +91,11 @@ struct Exhaust: ParsableCommand {
     #endif
 
     private var cases: [ExplorerCase] {
-        let small = CoreCases.quick + PoolCases.quick
-        let all = quick ? small : small + PoolCases.long + CoreCases.long
+        let small = CoreCases.quick + PoolCases.quick + [ExplorerCase(ownershipActions: 3)]
+        let all =
+            quick
+            ? small
+            : small + [4, 5].map(ExplorerCase.init(ownershipActions:)) + PoolCases.long + CoreCases.long
         guard let only else { return all }
         return all.filter { "\($0.name), \($0.bounds)".contains(only) }
     }

@@ -1,3 +1,4 @@
+import Foundation
 import ManagerAPI
 import PoolModel
 import Testing
@@ -79,6 +80,47 @@ struct HomeTests {
         report(.arrival(from: home, definition("first")), from: 2)
         pool.decide(&decider)
         #expect(text == "edited" && pool.record.vm("db")?.home == home)
+    }
+
+    @Test("a VM that has left gets no order until the operator confirms it", arguments: [false, true])
+    mutating func departure(isForced: Bool) {
+        report(.departure(wasArriving: false), from: 1)
+        pool.decide(&decider)
+        pool.ask(
+            .start(name: "db", host: 2, overrides: StartOverrides(trustsRecord: isForced)),
+            with: &decider
+        )
+        let version = pool.record.version
+        for host in 0..<3 { pool.reports[host]?.hypervisor?.checked = version }
+        pool.decide(&decider)
+        #expect(pool.place("db") == (isForced ? 2 : nil))
+    }
+
+    @Test("an arrival ends a departure, whichever is reported first", arguments: [false, true])
+    mutating func found(isSourceLate: Bool) throws {
+        let sources = HomeChange.Sources(
+            boot: try #require(pool.reports[2]).boot,
+            seen: pool.record.version,
+            beats: [1: 100]
+        )
+        if !isSourceLate { report(.departure(wasArriving: false), from: 1) }
+        report(
+            .arrival(from: try #require(pool.record.vm("db")?.home), definition("moved"), sources: sources),
+            from: 2
+        )
+        pool.decide(&decider)
+        if isSourceLate { report(.departure(wasArriving: false), from: 1) }
+        pool.decide(&decider)
+        #expect(pool.record.vm("db")?.holds == [] && pool.record.vm("db")?.home?.host == 2 && text == "moved")
+    }
+
+    @Test("version 1.0.0 reads a departure as a stop")
+    func formerReader() throws {
+        struct FormerChange: Decodable { var kind: HomeChange.Kind }
+        let change = HomeChange(number: 1, uuid: "u1", kind: .departure(wasArriving: true), by: "")
+        let data = try JSONEncoder().encode(change)
+        #expect(try JSONDecoder().decode(FormerChange.self, from: data).kind == .power(isOn: false))
+        #expect(try JSONDecoder().decode(HomeChange.self, from: data) == change)
     }
 
     @Test("no order is given while the home admits a start by hand")

@@ -1,7 +1,7 @@
 import ManagerAPI
 import PoolModel
 
-/// The pool record as the next master would make it from the hosts' reports ([HOME-3]).
+/// The pool record as the next master would make it from the hosts' reports ([OWN-1]).
 struct FollowedRecord {
     /// With the hosts' `HomeChange`s.
     ///

@@ -1,6 +1,6 @@
 package import ManagerAPI
 
-/// The one host whose hypervisor keeps a VM's definition ([HOME-1]).
+/// The one host whose hypervisor keeps a VM's definition ([OWN-1]).
 package struct Home: Codable, Hashable, Sendable {
     /// The host's row.
     package var host: Int
@@ -13,7 +13,7 @@ package struct Home: Codable, Hashable, Sendable {
     static let found = "found"
 }
 
-/// What a host has decided about one of its own VMs ([HOME-3]).
+/// What a host has decided about one of its own VMs ([OWN-1]).
 ///
 /// It stands in the host's report until a master has taken it. Every host counts it before that, so it needs
 /// no master to have its effect.

@@ -1,7 +1,7 @@
 import ManagerAPI
 import PoolModel
 
-/// Decides which definitions this host's hypervisor keeps ([HOME-1]).
+/// Decides which definitions this host's hypervisor keeps ([OWN-4]).
 struct HomeDecider {
     /// What is known at one moment.
     struct Scene {

@@ -2,7 +2,7 @@ import DaemonAPI
 import ManagerAPI
 import PoolModel
 
-/// Which host is a VM's home ([HOME-1]).
+/// Which host is a VM's home ([OWN-1]).
 extension RecordTransaction {
     /// Takes the changes that hosts have made about their VMs, in the order in which they were made.
     mutating func takeHomeChanges() {

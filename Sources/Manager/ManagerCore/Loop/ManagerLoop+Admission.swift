@@ -14,7 +14,11 @@ struct PendingClaim {
         if reading == nil, core.payloads[core.agent.host]?.report.homes?.claims?.contains(claim) == true {
             reading = core.readings + 1
         }
-        return reading.map { core.lastReading >= $0 } ?? false
+        // An area that is damaged, or still blank after `pool recover`, may lack a claim.
+        let isComplete = core.liveset?.liveset.allSatisfy {
+            core.damaged[$0] == nil && (core.payloads[$0] != nil || !core.isRecovering)
+        }
+        return isComplete == true && reading.map { core.lastReading >= $0 } == true
     }
 }
 
@@ -93,6 +97,9 @@ extension ManagerLoop {
         let expected: Guest.State = start.attempt.isIncoming ? .incoming : .starting
         if driver.guests().contains(where: { $0.uuid == uuid && $0.orderID != nil && $0.state == expected }) {
             return .admit
+        }
+        if let risk = driver.guests().first(where: { $0.uuid == uuid })?.lateWrites {
+            return .wait("its former run \(GuestSupervisor.unsentWrites): \(risk); wait, or reboot this host")
         }
         // The hook's question proves that the domain's last emulator here is gone, whatever the list says.
         noteDeparture(of: uuid)

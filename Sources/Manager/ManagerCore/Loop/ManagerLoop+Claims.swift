@@ -196,5 +196,7 @@ extension RunningGuest {
 
 extension LivesetSnapshot {
     /// No view that this host knows counts on its present life, so no certificate will cover its guests.
-    fileprivate var isOutside: Bool { phase == "left" || phase == "joining" && members[own] != ownNumber }
+    fileprivate var isOutside: Bool {
+        phase == "left" || phase == "held-out" || phase == "joining" && members[own] != ownNumber
+    }
 }

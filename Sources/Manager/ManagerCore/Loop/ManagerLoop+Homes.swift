@@ -23,7 +23,7 @@ struct HomeState {
     var lookouts: [StartOrderID: UInt64] = [:]
 }
 
-/// This host as the home of VMs ([HOME-1], [HOME-3]).
+/// This host as the home of VMs ([OWN-1]).
 extension ManagerLoop {
     /// High availability is off, and no host is known to think otherwise.
     var isOff: Bool {

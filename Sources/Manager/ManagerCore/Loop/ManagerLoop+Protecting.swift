@@ -10,7 +10,7 @@ struct HomeTask {
     var answer: HostAnswer?
 }
 
-/// `vm protect` and `vm release`, which a VM's own host carries out ([HOME-3]).
+/// `vm protect` and `vm release`, which a VM's own host carries out ([OWN-1]).
 extension ManagerLoop {
     func workOnTasks(_ now: MonotonicInstant) {
         let requests = view.tasks.filter { $0.isMeant(for: settings.host) }

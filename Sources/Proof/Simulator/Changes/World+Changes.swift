@@ -163,7 +163,7 @@ extension World {
     /// Puts a new machine in the place of whatever had this row.
     private func install(_ configuration: PoolConfiguration, on host: SimulatedHost, _ pool: CreatedPool) {
         losePower(host)
-        host.localCopy.inherited = nil
+        (host.localCopy.inherited, host.libvirt) = (nil, LibvirtFiles())
         (host.file, host.isFileSpoilt, host.selfFencesInRow, host.savedRehearsal) = (nil, false, 0, nil)
         host.changes = SimulatedChangePort(of: host, configuration, pool, in: self)
         givePower(host)

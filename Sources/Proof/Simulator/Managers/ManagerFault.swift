@@ -29,6 +29,8 @@ package enum ManagerFault: String, CaseIterable, Sendable {
     case endMaintenance = "end maintenance of"
     /// All copies in the area become unreadable. Skipped unless another area holds the record.
     case spoilRecord = "spoil record area of"
+    case fillDisk = "fill root disk of"
+    case freeDisk = "free root disk of"
     case hangAgent = "hang fence agent of"
     case slowAgent = "slow fence agent of"
     case breakAgent = "break fence agent of"
@@ -38,6 +40,7 @@ package enum ManagerFault: String, CaseIterable, Sendable {
 
     package static let repairs: [ManagerFault] = [
         .continueManager, .startHypervisor, .endMaintenance, .repairAgent, .removeRules, .completeWrites,
+        .freeDisk,
     ]
 }
 
@@ -52,6 +55,7 @@ extension World {
         case .stopManager, .continueManager: host.manager?.isStopped = fault == .stopManager
         case .stopHypervisor, .startHypervisor: host.hypervisor?.isDown = fault == .stopHypervisor
         case .failStart: host.hypervisor?.failsNextStart = true
+        case .fillDisk, .freeDisk: host.localCopy.isFull = fault == .fillDisk
         case .crashVM: host.hypervisor?.crashOne()
         case .hangWrite: hangGuestWrite(on: host)
         case .crashInWrite: if let name = hangGuestWrite(on: host) { host.hypervisor?.crash(name) }
@@ -61,7 +65,7 @@ extension World {
             requests.requests += names.map { .stop(name: $0, isForced: managerRandom.oneIn(2)) }
         case .cycleByHand:
             requests.stopped.formUnion(names)
-            for name in names {
+            for name in names where !truth[name].isReleased {
                 host.hypervisor?.destroy(name)
                 host.hypervisor?.edit(name)
             }
@@ -81,6 +85,7 @@ extension World {
             if hosts.indices.contains(where: { $0 != row && record(in: $0)?.vms.count == vmNames.count }) {
                 disk.areas[row] = .damaged("simulated damage")
                 disk.pages.spoil(row)
+                loseReports()
             }
         }
         wakeManagers()
@@ -90,10 +95,10 @@ extension World {
     package func cycleWhileDisabled(on row: Int, pause: TimeSpan) {
         for name in vmNames { hosts[row].hypervisor?.destroy(name) }
         run(for: pause)
-        requests.startsWhileDisabled = true
+
         strike(.startByHand, on: row)
         run(for: .seconds(10))
-        requests.startsWhileDisabled = false
+
     }
 
     func restartManager(_ host: SimulatedHost) {
@@ -107,5 +112,6 @@ extension World {
         for row in hosts.indices {
             for repair in ManagerFault.repairs { strike(repair, on: row) }
         }
+        endWorkByHand()
     }
 }

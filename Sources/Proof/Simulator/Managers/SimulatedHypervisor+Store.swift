@@ -3,16 +3,15 @@ import PoolModel
 
 /// Stored definitions, which outlive a boot and go stale when their VM moves.
 extension SimulatedHypervisor: DefinitionStore {
-    static func version(of definition: String) -> Int {
-        definition.split(separator: "#").dropFirst().first.flatMap { Int($0) } ?? 0
-    }
-
     var domains: [String: KnownDomain]? {
         guard !isDown else { return nil }
         var known: [String: KnownDomain] = [:]
-        for name in Array(host.storedDefinitions.keys) + running.map(\.guest.name) {
+        for name in Array(host.libvirt.definitions.keys) + running.map(\.guest.name) where known[name] == nil
+        {
             var domain = KnownDomain(name: name, uuid: name, memoryMiB: SimulatedOperator.memoryMiB)
-            (domain.isRunning, domain.isDefined) = (runs(name), host.storedDefinitions[name] != nil)
+            domain.digest = host.libvirt.definitions[name]?.text
+            (domain.isRunning, domain.isDefined) = (index(of: name) != nil, domain.digest != nil)
+            domain.autostarts = domain.isDefined && host.libvirt.autostarts.contains(name)
             known[name] = domain
         }
         return known
@@ -21,32 +20,63 @@ extension SimulatedHypervisor: DefinitionStore {
     func hasListed(since instant: MonotonicInstant) -> Bool { !isDown }
 
     func definition(_ query: DefinitionQuery) -> LiveDefinition? {
-        let stored = query.isHome ? host.storedDefinitions[query.uuid] : nil
-        guard !isDown, let text = stored ?? (runs(query.uuid) ? query.former : nil) else { return nil }
-        return LiveDefinition(text: text, needs: needs(of: text))
+        let stored = query.isHome ? host.libvirt.definitions[query.uuid] : nil
+        let domain = running.first { $0.guest.name == query.uuid && $0.guest.state != .incoming }
+        guard !isDown,
+            var next = stored
+                ?? domain.map({ query.former.isEmpty ? $0.definition : SimulatedDefinition(query.former) })
+        else { return nil }
+        next.disk = domain?.definition.disk ?? next.disk
+        var live = LiveDefinition(text: next.text, needs: next.needs)
+        live.openDisks = domain?.definition.needs.writtenDisks
+        if let target = domain?.mirror {
+            live.holds = [.blockJob(from: next.diskName(next.disk), to: next.diskName(target))]
+        }
+        return live
     }
 
-    func define(_ vm: TrackedVM, token: String, keepsHistory: Bool) {
-        host.storedDefinitions[vm.uuid] = vm.definition
+    func define(_ vm: TrackedVM, token: String, onlyHistory: Bool) throws(HypervisorError) {
+        // Simulated VMs have no snapshots.
+        guard !onlyHistory else { return }
+        guard !host.localCopy.isFull else { throw .failed(name: vm.name, reason: "the disk is full") }
+        var definition = SimulatedDefinition(vm.definition)
+        if let index = index(of: vm.uuid) { definition.disk = running[index].definition.disk }
+        host.libvirt.definitions[vm.uuid] = definition
     }
 
-    func undefine(_ uuid: String) { host.storedDefinitions[uuid] = nil }
-
-    // Simulated VMs have no autostart and never leave the pool, and the simulated operator asks the hook.
-    func setAutostart(_ uuid: String, _ isOn: Bool) {}
-    func startByHand(_ uuid: String) -> Bool { true }
-    func disown(_ uuid: String) {}
-    func guardStarts(of uuids: Set<String>) {}
-    func takeNews() -> [StoreNews] { [] }
-
-    /// An operator changes a definition, unless it is stale: a new version would hide that from the oracle.
-    func edit(_ name: String) {
-        guard !isDown, let text = host.storedDefinitions[name], let vm = world.vmNames.firstIndex(of: name),
-            SimulatedHypervisor.version(of: text) >= world.lastVersions[vm] ?? 0
-        else { return }
-        world.requests.editCount += 1
-        host.storedDefinitions[name] = "\(name)#\(world.requests.editCount)"
+    func undefine(_ uuid: String) {
+        guard !host.localCopy.isFull, let copy = host.libvirt.definitions.removeValue(forKey: uuid) else {
+            return
+        }
+        host.libvirt.autostarts.remove(uuid)
+        world.checkRemoval(of: copy, on: host)
     }
 
-    private func runs(_ name: String) -> Bool { running.contains { $0.guest.name == name } }
+    func mayHaveLeft(_ uuid: String, named name: String, since: Int64, isThisBoot: Bool) -> Bool {
+        host.libvirt.migrations[uuid].map { $0 >= since } == true
+            || isThisBoot && unloggedMigrations.contains(uuid)
+    }
+
+    func save(_ vm: TrackedVM) -> Bool {
+        world.checkDeletion(of: vm.uuid)
+        return !host.localCopy.isFull
+    }
+
+    func setAutostart(_ uuid: String, _ isOn: Bool) {
+        if isOn { host.libvirt.autostarts.insert(uuid) } else { host.libvirt.autostarts.remove(uuid) }
+    }
+
+    func startByHand(_ uuid: String) -> Bool {
+        hookCalls.append(HookCall(name: uuid))
+        return true
+    }
+
+    func disown(_ uuid: String) {
+        guard let index = index(of: uuid) else { return }
+        (running[index].guest.orderID, running[index].guest.incarnation) = (nil, .none)
+    }
+
+    func guardStarts(of uuids: Set<String>, disks: Set<String>) { host.libvirt.guarded = uuids.union(disks) }
+
+    func takeNews() -> [StoreNews] { exchange(&news, with: []) }
 }

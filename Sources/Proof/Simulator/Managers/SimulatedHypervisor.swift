@@ -13,18 +13,26 @@ final class SimulatedHypervisor: HypervisorDriver {
         /// When the present step (stop or transfer) ends, in nanoseconds of the world.
         var dueAt: Int64
         /// For a leaving guest: the machine and the start order that wait for it.
-        var destination: (place: UInt8, orderID: String)?
+        var destination: (place: UInt8, orderID: String?)?
         /// For an incoming guest: the run of the VM that its memory comes from; nil until all has arrived.
         var memoryOfRun: Int?
-        /// The version of the definition that it runs with.
-        var version = 0
+        var definition: SimulatedDefinition
+        /// The generation of the disk that a block job copies to.
+        var mirror: Int?
         /// Nil unless its disk is an RBD image.
         var cephClient: String?
     }
 
     unowned let world: World
     unowned let host: SimulatedHost
-    private(set) var running: [Domain] = []
+    var running: [Domain] = []
+    var hookCalls: [HookCall] = []
+    var news: [StoreNews] = []
+    /// The migrations that a full disk has kept out of the log.
+    var unloggedMigrations: Set<String> = []
+    /// The VMs that the operator is about to release, and those that this host's manager has an order for.
+    var releases: Set<String> = []
+    var ordered: Set<String> = []
     private var ends: [GuestEnd] = []
     private var failures: [FailedMigration] = []
     /// libvirtd is down: guests run on, but nothing can be started, stopped or migrated.
@@ -38,52 +46,27 @@ final class SimulatedHypervisor: HypervisorDriver {
     let capabilities = HostCapabilities()
     var error: String? { isDown ? "the hypervisor does not answer" : nil }
 
-    init(of host: SimulatedHost, in world: World) { (self.host, self.world) = (host, world) }
+    init(of host: SimulatedHost, in world: World) {
+        (self.host, self.world) = (host, world)
+        hookCalls = host.libvirt.autostarts.sorted().map { HookCall(name: $0) }
+    }
 
-    // Simulated VMs have no devices and no autostart.
-    func needs(of definition: String) -> GuestNeeds {
-        var needs = GuestNeeds()
-        let name = String(definition.prefix { $0 != "#" })
-        needs.uuid = name
-        return needs
-    }
-    /// A simulated VM's name is also its UUID, and its first definition.
-    ///
-    /// Later ones are `NAME#VERSION`.
-    func accept(_ definition: String, named name: String) -> String {
-        name
-    }
+    func needs(of definition: String) -> GuestNeeds { SimulatedDefinition(definition).needs }
+    func accept(_ definition: String, named name: String) -> String { name }
     func recoverGuests() -> [String] { [] }
     func adopt(_ order: GuestSpec) {
         guard let index = index(of: order.name) else { return }
         (running[index].guest.orderID, running[index].guest.incarnation) = (order.orderID, order.incarnation)
     }
 
-    /// The hook has admitted a start from the stored definition.
-    func boot(_ name: String) {
-        guard !isDown, index(of: name) == nil, let text = host.storedDefinitions[name] else { return }
-        let spec = GuestSpec(
-            name: name,
-            memoryMiB: SimulatedOperator.memoryMiB,
-            definition: text,
-            orderID: "",
-            incarnation: .none
-        )
-        guard !world.isLocked(spec) else { return }
-        _ = create(spec, .running)
-        running[running.count - 1].guest.orderID = nil
-        world.guestRuns(running[running.count - 1], on: host)
-        world.wakeManagers()
+    /// Like the libvirt driver, it leaves out what is still arriving by hand.
+    func guests() -> [Guest] {
+        running.map(\.guest).filter { $0.state != .incoming || $0.orderID != nil } + hung.guests
     }
 
-    /// An operator ends a guest through the hypervisor.
-    func destroy(_ name: String) {
-        if !isDown, let index = index(of: name), running[index].guest.state == .running {
-            end(index, .destroyed)
-        }
+    func hasHungWrite(_ name: String) -> Bool {
+        world.vmNames.firstIndex(of: name).flatMap { hung.places[$0] } != nil
     }
-
-    func guests() -> [Guest] { running.map(\.guest) + hung.guests }
 
     func ended() -> [GuestEnd] {
         defer { ends = [] }
@@ -109,7 +92,7 @@ final class SimulatedHypervisor: HypervisorDriver {
         guard !world.isLocked(order) else {
             throw .locked(name: order.name, reason: "another copy has its disk")
         }
-        world.guestRuns(create(order, .running), on: host)
+        world.guestRuns(create(order, .running), on: host, isBoot: true)
     }
 
     func stop(_ name: String, grace: TimeSpan) throws(HypervisorError) {
@@ -134,8 +117,10 @@ final class SimulatedHypervisor: HypervisorDriver {
     func migrateOut(_ name: String, to address: String) throws(HypervisorError) {
         try requireService(name)
         let parts = address.split(separator: "/")
-        guard let index = index(of: name), let place = UInt8(parts[0]) else {
-            throw .failed(name: name, reason: "it does not run here")
+        guard let index = index(of: name), let place = UInt8(parts[0]), running[index].destination == nil,
+            running[index].mirror == nil
+        else {
+            throw .failed(name: name, reason: "it does not run here, or has a job")
         }
         running[index].destination = (place, String(parts[1]))
         begin(.leaving, index, within: .seconds(8))
@@ -147,7 +132,7 @@ final class SimulatedHypervisor: HypervisorDriver {
         guard let index = index(of: name) else { throw .failed(name: name, reason: "it is gone") }
         world.checkMemory(of: running[index], on: host)
         (running[index].guest.state, running[index].guest.address) = (.running, nil)
-        world.guestRuns(running[index], on: host)
+        world.guestRuns(running[index], on: host, isBoot: false)
     }
 
     // MARK: Events of the world
@@ -157,8 +142,10 @@ final class SimulatedHypervisor: HypervisorDriver {
         for index in running.indices.reversed() where running[index].dueAt <= world.time {
             if running[index].guest.state == .stopping {
                 end(index, .stopped)
-            } else if running[index].guest.state == .leaving {
+            } else if running[index].destination != nil {
                 finishTransfer(index)
+            } else if running[index].guest.state == .incoming, running[index].guest.orderID == nil {
+                end(index, .crashed)
             }
         }
     }
@@ -178,57 +165,75 @@ final class SimulatedHypervisor: HypervisorDriver {
         if let (place, orderID) = domain.destination, let other = world.machine(place).hypervisor, !isDown,
             !other.isDown,
             !world.fabric.isCut(0, from: host.index, to: other.host.index),
-            let target = other.running.firstIndex(where: { $0.guest.orderID == orderID }),
+            let target = other.running.firstIndex(where: {
+                $0.guest.orderID == orderID && $0.vm == domain.vm && $0.guest.state == .incoming
+            }),
             other.running[target].memoryOfRun == nil
         {
             other.running[target].memoryOfRun = world.vmRuns[domain.vm]
-            other.running[target].version = domain.version
-            return end(index, .migratedOut)
+            other.running[target].definition = domain.definition
+            return orderID == nil ? handOver(index, to: other, target) : end(index, .migratedOut)
         }
-        running[index].guest.state = .running
+        (running[index].guest.state, running[index].destination) = (.running, nil)
+        guard domain.guest.state == .leaving else { return }
         failures.append(FailedMigration(name: domain.guest.name, text: "the transfer broke off"))
         world.wakeManagers()
     }
 
-    private func index(of name: String) -> Int? { running.firstIndex { $0.guest.name == name } }
+    func index(of name: String) -> Int? { running.firstIndex { $0.guest.name == name } }
 
     private func requireService(_ name: String) throws(HypervisorError) {
         if let error { throw .preparing(name: name, reason: error) }
     }
 
-    private func create(_ spec: GuestSpec, _ state: Guest.State) -> Domain {
-        guard let vm = world.vmNames.firstIndex(of: spec.name) else {
+    func create(_ spec: GuestSpec, _ state: Guest.State) -> Domain {
+        let definition = SimulatedDefinition(spec.definition)
+        host.libvirt.migrations[spec.name] = nil
+        unloggedMigrations.remove(spec.name)
+        guard let vm = world.vmNames.firstIndex(of: definition.original) else {
             preconditionFailure("only the simulated operator registers VMs")
         }
         var guest = Guest(
             name: spec.name,
             state: state,
             memoryMiB: spec.memoryMiB,
-            orderID: spec.orderID,
+            orderID: spec.orderID.isEmpty ? nil : spec.orderID,
             incarnation: spec.incarnation,
             detail: "simulated"
         )
         guest.uuid = spec.name
-        var domain = Domain(vm: vm, guest: guest, createdAt: world.time, dueAt: world.time)
-        domain.version = SimulatedHypervisor.version(of: spec.definition)
+        var domain = Domain(
+            vm: vm,
+            guest: guest,
+            createdAt: world.time,
+            dueAt: world.time,
+            definition: definition
+        )
         world.connectToCeph(&domain, on: host)
         running.append(domain)
         return domain
     }
 
-    private func begin(_ state: Guest.State, _ index: Int, within longest: TimeSpan) {
+    func begin(_ state: Guest.State, _ index: Int, within longest: TimeSpan) {
         running[index].guest.state = state
         running[index].dueAt = world.time + world.managerRandom.span(.zero, longest).nanoseconds
         world.queue.schedule(.hypervisorAdvances, at: running[index].dueAt, host: host.place)
     }
 
-    private func end(_ index: Int, _ cause: GuestEnd.Cause) {
+    func end(_ index: Int, _ cause: GuestEnd.Cause) {
         let domain = running.remove(at: index)
         if cause == .crashed { world.leaveWatcher(of: domain) }
         let (guest, ran) = (domain.guest, TimeSpan(nanoseconds: world.time - domain.createdAt))
         let end = GuestEnd(name: guest.name, orderID: guest.orderID, cause: cause, ran: ran, text: "ended")
         if !hung.holds(end, of: domain, host.settings.mutation) { ends.append(end) }
-        host.guests &= ~(1 << UInt64(domain.vm))
+        if cause == .saved || cause == .migratedOut {
+            if host.localCopy.isFull {
+                unloggedMigrations.insert(guest.name)
+            } else {
+                host.libvirt.migrations[guest.name] = world.time / 1_000_000_000
+            }
+        }
+        if guest.state != .incoming { host.guests &= ~(1 << UInt64(domain.vm)) }
         // A disarmed host starts no guest, so it is harmless once its last one has ended.
         if host.guests == 0, !host.watchdog.isArmed { host.dangerous = nil }
         world.wakeManagers()

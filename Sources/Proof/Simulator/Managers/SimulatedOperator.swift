@@ -18,8 +18,10 @@ struct OperatorIntents {
     var stopped: Set<String> = []
     /// The hosts on which the operator starts every stored definition.
     var handStarts = HostSet()
-    var editCount = 0
-    var startsWhileDisabled = false
+    /// The operator has worked by hand since the last repair.
+    var isAtWork = false
+    /// A forced start that its host has not reported yet.
+    var override: (host: SimulatedHost, name: String)?
     var requestCount = 0
     var isRegistered = false
     /// Otherwise the operator removes every rule.
@@ -35,10 +37,13 @@ final class SimulatedOperator: OperatorPort {
     private unowned let host: SimulatedHost
     private var unanswered = 0
     /// The VMs that wait for the hook, by request.
-    private var hooked: [String: String] = [:]
+    private var hooked: [String: (call: HookCall, definition: SimulatedDefinition)] = [:]
+    /// The requests to protect or release.
+    private var protections: Set<String> = []
+    private var nextProtection = MonotonicInstant.distantPast
     /// The operator waits for this before the first start, so that the VMs spread over all hosts.
     private var haveAllReported = false
-    private var isArmed = false
+
     private var checkedVersion = RecordVersion.zero
     private var nextLook = MonotonicInstant.distantPast
     /// The record that this host's manager acts on.
@@ -54,30 +59,85 @@ final class SimulatedOperator: OperatorPort {
     func takeWakeUp() -> Set<Int>? { host.wakeUp.take() }
 
     func settle(_ answer: HostAnswer) {
-        guard let name = hooked.removeValue(forKey: answer.id) else { return unanswered -= 1 }
-        // Nothing fences a host that is not armed, so random faults would break the oracles for such a guest.
-        if answer.isAccepted,
-            isArmed || world.requests.startsWhileDisabled || host.settings.mutation.hookAdmitsAll
-        {
-            host.hypervisor?.boot(name)
+        if let (call, definition) = hooked.removeValue(forKey: answer.id) {
+            if answer.isAccepted { host.hypervisor?.begin(call, definition) }
+        } else if protections.remove(answer.id) == nil {
+            unanswered -= 1
         }
     }
 
+    private func request(_ kind: HostRequest.Kind) -> HostRequest {
+        world.requests.requestCount += 1
+        return HostRequest(
+            id: "\(world.requests.requestCount)",
+            by: "operator",
+            kind: kind,
+            askedAt: host.now
+        )
+    }
+
     private func handStarts() -> [HostRequest] {
-        guard world.requests.handStarts.contains(host.index) else { return [] }
-        world.requests.handStarts = world.requests.handStarts.without(host.index)
-        return (host.hypervisor?.domains ?? [:]).values.filter { !$0.isRunning }.map(\.uuid).sorted().map {
-            name in
-            world.requests.requestCount += 1
-            let id = "\(world.requests.requestCount)"
-            hooked[id] = name
-            return HostRequest(id: id, by: "operator", kind: .task(.handStart(uuid: name)), askedAt: host.now)
+        guard let hypervisor = host.hypervisor else { return [] }
+        if world.requests.handStarts.contains(host.index) {
+            world.requests.handStarts = world.requests.handStarts.without(host.index)
+            hypervisor.hookCalls += host.libvirt.definitions.keys.sorted().map { HookCall(name: $0) }
+        }
+        return exchange(&hypervisor.hookCalls, with: []).compactMap { call in
+            // libvirt runs one job at a time for a domain.
+            guard let definition = hypervisor.definition(for: call),
+                !hooked.values.contains(where: { $0.definition.name == definition.name })
+            else { return nil }
+            let isIncoming = call.kind != .start && call.kind != .clone
+            let asked = request(
+                .task(
+                    .handStart(
+                        StartAttempt(definition: definition.text, isIncoming: isIncoming, isAllowed: false)
+                    )
+                )
+            )
+            hooked[asked.id] = (call, definition)
+            return asked
         }
     }
+
+    /// Releases VMs, and after the repair protects each where it runs, or else defines it on the master.
+    private func protection() -> [HostRequest] {
+        guard let hypervisor = host.hypervisor, protections.isEmpty else { return [] }
+        var change = ProtectionRequest(
+            host: world.hostNames[host.index.row],
+            uuids: exchange(&hypervisor.releases, with: []).sorted(),
+            spec: nil
+        )
+        for name in change.uuids { world.truth[name].isReleased = true }
+        if !world.requests.isAtWork, host.now >= nextProtection, let record, host.phase == .member {
+            nextProtection = host.now + .seconds(5)
+            (change.spec, change.isChosen) = (VMSpec(), true)
+            change.spec?.priority = .restart
+            change.uuids = world.vmNames.filter { name in
+                guard world.truth[name].isReleased, record.vm(name) == nil,
+                    world.newestRecord?.vm(name) == nil
+                else { return false }
+                world.truth[name].outside = nil
+                var definition = SimulatedDefinition(name)
+                (definition.version, definition.disk) = (
+                    world.truth[name].newestVersion, world.truth[name].disk
+                )
+                return (hypervisor.index(of: name) != nil || host.isActing && world.runsNowhere(name))
+                    && hypervisor.store(definition, as: name)
+            }
+        }
+        guard !change.uuids.isEmpty else { return [] }
+        let asked = request(.task(.protection(change)))
+        protections.insert(asked.id)
+        return [asked]
+    }
+
     func publish(_ view: ManagerView) {
         record = view.core?.agent.record
         servicePorts?.managerView = view
-        isArmed = view.liveset?.poolState == .active
+        host.hypervisor?.ordered = Set(
+            record?.vms.filter { $0.startOrders.contains { $0.host == host.index.row } }.map(\.name) ?? []
+        )
         if host.isActing { world.checkRules(view, checked: &checkedVersion) }
         guard !world.requests.isRegistered, let core = view.core, let liveset = view.liveset else { return }
         haveAllReported =
@@ -85,7 +145,7 @@ final class SimulatedOperator: OperatorPort {
             && liveset.members.keys.allSatisfy { core.payloads[$0]?.report.epoch == liveset.epoch }
     }
 
-    func takeInbox(most count: Int) -> [HostRequest] { handStarts() + requests(most: count) }
+    func takeInbox(most count: Int) -> [HostRequest] { handStarts() + protection() + requests(most: count) }
 
     private func requests(most count: Int) -> [HostRequest] {
         guard host.isActing, unanswered == 0, let record else { return [] }
@@ -95,16 +155,8 @@ final class SimulatedOperator: OperatorPort {
             nextLook = host.now + .seconds(5)
             kinds += corrections(record)
         }
-        return kinds.prefix(count).map { kind in
-            unanswered += 1
-            world.requests.requestCount += 1
-            return HostRequest(
-                id: "\(world.requests.requestCount)",
-                by: "operator",
-                kind: kind,
-                askedAt: host.now
-            )
-        }
+        unanswered += min(count, kinds.count)
+        return kinds.prefix(count).map(request)
     }
 
     private func corrections(_ record: PoolRecord) -> [HostRequest.Kind] {
@@ -119,16 +171,10 @@ final class SimulatedOperator: OperatorPort {
         for vm in record.vms where !vm.isWantedOn && world.requests.stopped.contains(vm.name) {
             kinds.append(.start(name: vm.name, host: nil))
         }
-        // A host that was removed never says with which disks its VMs ran last ([REC-3]).
-        for vm in record.vms {
-            guard let row = vm.unreportedOrder?.host, let pool = world.pool,
-                pool.newest.host(inRow: row) == nil
-            else { continue }
-            kinds.append(.start(name: vm.name, host: nil, overrides: StartOverrides(trustsRecord: true)))
-        }
-        for vm in record.vms
-        where vm.startOrders.isEmpty && vm.holds.contains(.definitionUnknown(cause: .stateLost)) {
-            kinds.append(.start(name: vm.name, host: nil, overrides: StartOverrides(trustsRecord: true)))
+        for vm in record.vms where world.attend(to: vm, in: record) {
+            var overrides = StartOverrides(trustsRecord: true)
+            if world.truth[vm.name].isTouched { overrides.oldDisks = vm.needs?.storages }
+            kinds.append(.start(name: vm.name, host: nil, overrides: overrides))
         }
         if !world.requests.hasRules { kinds += world.removals(from: record) }
         for host in world.poolHosts {

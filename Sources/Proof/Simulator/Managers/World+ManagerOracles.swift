@@ -18,15 +18,15 @@ extension World {
     var newestRecord: PoolRecord? { hosts.indices.compactMap(record).max { $0.version < $1.version } }
 
     /// A guest begins to run, and so to write its disk.
-    func guestRuns(_ domain: SimulatedHypervisor.Domain, on host: SimulatedHost) {
+    func guestRuns(_ domain: SimulatedHypervisor.Domain, on host: SimulatedHost, isBoot: Bool) {
         let (bit, what) = (UInt64(1) << UInt64(domain.vm), "\(domain.guest.name) starts on \(host.index)")
         checkCopies(of: domain, on: host)
         checkHungWrites(before: domain, on: host)
-        if domain.version < lastVersions[domain.vm] ?? 0 {
-            broken("OUTDATED", "\(what) from an older definition than the one that it last ran with")
-        }
-        lastVersions[domain.vm] = domain.version
-        let isUnarmed = domain.guest.orderID == nil && requests.startsWhileDisabled
+        checkDisk(of: domain.definition, on: host, isBoot: isBoot, what)
+        // Only a boot of a pool's VM in an active pool needs a lease at that instant; `checkCopies` judges the rest.
+        let isUnarmed =
+            domain.guest.orderID == nil
+            && (!isBoot || requests.override != nil || host.manager?.loop.liveset?.poolState == .disabled)
 
         if !isUnarmed, oracle.certifiedUpTo[host.index.row] >= host.number,
             !oracle.claimedDead[host.index.row]
@@ -86,6 +86,7 @@ extension World {
         if !host.hasHadNumber {
             broken("REC-1", "a machine that never was \(host.index) writes its record area")
         }
+        noteReported(payload, by: host)
         for result in payload.report.results where result.outcome != .notMigrated {
             // An order can also be reported as failed while its guest is still there.
             if !payload.report.runs(result.vm) { finishedOrders.insert(result.orderID) }

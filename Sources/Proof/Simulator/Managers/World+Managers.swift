@@ -81,8 +81,11 @@ final class ManagerRun {
 /// A manager's file in its state directory; a write takes no time.
 final class SimulatedCopyFile: LocalCopyPort {
     var inherited: LocalCopy?
-    let error: String? = nil
-    func save(_ copy: LocalCopy) { inherited = copy }
+    /// The root file system takes no write, also none of libvirt.
+    var isFull = false { didSet { if !isFull, let unsaved = unsaved.take() { inherited = unsaved } } }
+    var unsaved: LocalCopy?
+    var error: String? { unsaved == nil ? nil : "the disk is full" }
+    func save(_ copy: LocalCopy) { if isFull { unsaved = copy } else { inherited = copy } }
 }
 
 /// The managers of a world that has VMs.
@@ -96,6 +99,8 @@ extension World {
 
     func startManager(_ host: SimulatedHost) {
         guard let hypervisor = host.hypervisor, host.manager == nil, isInstalled(host) else { return }
+        if isOverriding, requests.override?.host !== host { return restartManager(host) }
+        hypervisor.news = []
         host.manager = ManagerRun(of: host, hypervisor, in: self)
         scheduleManager(host, at: time)
         if hasServices { queue.schedule(.serviceTurn, at: time, host: host.place, run: host.managerRun) }
@@ -108,6 +113,7 @@ extension World {
 
     func endManager(_ host: SimulatedHost) {
         host.manager.take()?.store.abandon()
+        host.localCopy.unsaved = nil
         host.managerRun &+= 1
     }
 

@@ -7,6 +7,8 @@
         case swarm(hosts: Int, seed: UInt64)
         /// A swarm of three hosts with managers, and mostly their faults.
         case managers(seed: UInt64)
+        /// A swarm of three hosts whose operator works by hand during faults.
+        case byHand(seed: UInt64)
         /// No run, because the mutant is equivalent; docs/MUTANTS.md proves this under the mutant's name.
         case equivalent
 
@@ -16,6 +18,7 @@
             case .template(let name, let seed): "`\(name)` \(seed)"
             case .swarm(let hosts, let seed): "swarm of \(hosts), seed \(seed)"
             case .managers(let seed): "swarm with managers, seed \(seed)"
+            case .byHand(let seed): "swarm by hand, seed \(seed)"
             case .equivalent: "equivalent, see below"
             }
         }

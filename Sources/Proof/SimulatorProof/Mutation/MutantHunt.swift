@@ -1,5 +1,6 @@
 #if HOLDFAST_MUTANTS
     package import PoolModel
+    import SimulatorScenarios
 
     /// Looks for a run in which a mutant breaks a promise.
     package enum MutantHunt {
@@ -56,6 +57,7 @@
             case .template(let name, _): (1...otherSeeds).map { .template(name, seed: $0) }
             case .swarm(let hosts, _): (1...otherSeeds).map { .swarm(hosts: hosts, seed: $0) }
             case .managers: (1...otherSeeds * 5).map { .managers(seed: $0) }
+            case .byHand: (1...otherSeeds * 5).map { .byHand(seed: $0) }
             case .equivalent: []
             }
         }
@@ -94,6 +96,8 @@
                 Template.named(name)?.run(seed: seed, mutation: mutation).failure
             case .swarm(let hosts, let seed): SwarmRun(hosts: hosts, seed: seed, mutation: mutation).failure
             case .managers(let seed): SwarmRun(managersWithSeed: seed, mutation: mutation).failure
+            case .byHand(let seed):
+                SwarmRun(managersWithSeed: seed, faults: [.byHand, .power], mutation: mutation).failure
             case .equivalent: nil
             }
         }

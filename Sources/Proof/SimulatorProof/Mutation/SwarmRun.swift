@@ -1,6 +1,6 @@
 import LivesetEngine
 package import PoolModel
-import SimulatorScenarios
+package import SimulatorScenarios
 
 /// One swarm seed with a mutation.
 package struct SwarmRun: Sendable {
@@ -13,11 +13,15 @@ package struct SwarmRun: Sendable {
         failure = scenario.play(mutation: mutation).failures.first?.reason
     }
 
-    package init(managersWithSeed seed: UInt64, mutation: Mutation = Mutation()) {
+    package init(
+        managersWithSeed seed: UInt64,
+        faults: [SwarmFault] = SwarmFault.ofManagers + [.freeze, .storage, .network, .clone],
+        mutation: Mutation = Mutation()
+    ) {
         var plan = Swarm.Plan(seed: seed, hosts: 3)
         plan.hasManagers = true
         plan.without = Set(SwarmFault.allCases).subtracting(
-            SwarmFault.ofManagers + [.freeze, .storage, .network, .clone]
+            faults
         )
         failure = Swarm.scenario(of: plan).play(mutation: mutation).failures.first?.reason
     }

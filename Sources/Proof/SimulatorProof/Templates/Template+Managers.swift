@@ -82,6 +82,46 @@ extension Template {
             world.strike(.crashManager, on: 2)
             world.run(for: .seconds(10))
         },
+        withVMs("migration-without-a-record", "VMs are migrated by hand between hosts without the statefile")
+        { world in
+            for host in 1...2 { world.failStorage(of: host) }
+            world.work(.migrate, on: 1)
+            world.run(for: .seconds(10))
+            world.powerOff(1)
+            world.run(for: .seconds(40))
+        },
+        withVMs("disk-added-to-a-held-vm", "a host dies as its VMs switch disks; then they get one more disk")
+        { world in
+            world.work(.beginCopy, on: 2)
+            world.run(for: .seconds(5))
+            world.work(.copyDisk, on: 2)
+            world.powerOff(2)
+            world.run(for: .seconds(30))
+            for host in 0..<2 { world.work(.addDisk, on: host) }
+            world.run(for: .seconds(10))
+        },
+        Template("cold-move", "a stopped VM is defined and edited on another host, and undefined much later")
+        { stage in
+            guard let world = stage.pool(hosts: 2, .fast, { $0.hosts.guests = 1 }) else { return }
+            world.run(for: .seconds(10))
+            let home = world.hasRunningVMs(0) ? 0 : 1
+            world.request(.disable, of: 0)
+            for (action, host) in [
+                (HandAction.destroy, home), (.migrateOffline, home), (.edit, 1 - home), (.undefine, home),
+            ] {
+                world.run(for: .seconds(15))
+                world.work(action, on: host)
+            }
+            world.run(for: .seconds(15))
+            world.strike(.startByHand, on: 1 - home)
+            world.run(for: .seconds(10))
+            stage.keeps(world)
+            stage.expect(
+                world.hasRunningVMs(1 - home) && world.haveVMsBootedEdited,
+                "it runs there, with the edit",
+                in: world
+            )
+        },
         withVMs("vm-crashes", "a VM crashes on a healthy host") { $0.strike(.crashVM, on: 2) },
     ]
 

@@ -43,6 +43,35 @@ extension FaultSource {
         act(.manager(.completeWrites, host), after: back)
     }
 
+    /// A few commands in a row, which do not wait for the pool.
+    mutating func byHand(_ host: HostSet) {
+        let victim = chance.oneIn(2) ? host : anyHost()
+        switch chance.below(8) {
+        case 0: strike(victim, .failStorage, thenMend: .plugStorage)
+        case 1: manager(victim, .stopManager, then: .continueManager)
+        case 2: manager(victim, .fillDisk, then: .freeDisk)
+        case 3:
+            act(.ask(victim, .disable))
+            act(.enableDisabled, after: .seconds(20) + length())
+        default: break
+        }
+        let common: [HandAction] = [
+            .migrate, .migrate, .migrateBack, .migrateOffline, .undefine, .destroy, .edit, .copyDisk,
+        ]
+        let actions = HandAction.allCases + common + common
+        var delay = TimeSpan.zero
+        for _ in 0..<2 + chance.below(5) {
+            delay = delay + span(.zero, chance.oneIn(2) ? .milliseconds(300) : .seconds(6))
+            let place = chance.oneIn(2) ? host : anyHost()
+            act(
+                chance.oneIn(6)
+                    ? .manager(.startByHand, place) : .byHand(actions[chance.below(actions.count)], place),
+                after: delay
+            )
+        }
+        disturb(host, within: delay + .seconds(5))
+    }
+
     mutating func migration(_ host: HostSet) {
         act(.manager(.migrateVMs, host))
         disturb(anyHost(), within: .seconds(6))

@@ -130,6 +130,7 @@ struct FaultSource {
         case .vm: vmFault(host)
         case .migration: migration(host)
         case .maintenance: manager(host, .beginMaintenance, then: .endMaintenance)
+        case .byHand: byHand(host)
         case .rules: rules(host)
         case .hungWrite: hungWrite(host)
         case .recordArea: act(.manager(.spoilRecord, host))

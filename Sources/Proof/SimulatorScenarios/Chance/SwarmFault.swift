@@ -96,6 +96,8 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case rules
     /// A write of a VM hangs in its host's kernel, and often the VM or the host ends meanwhile.
     case hungWrite
+    /// An operator migrates, edits, copies, clones, releases and overrides, often during another fault.
+    case byHand
 
     package static let ofManagers: [SwarmFault] = [
         .manager, .hypervisor, .vm, .migration, .maintenance, .recordArea,
@@ -106,5 +108,6 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     /// A run that leaves them all out draws what it always drew, so the seeds that catch mutants stay valid.
     package static let ofMixedWorlds: [SwarmFault] = [
         .wholeArray, .fenceAgent, .nfsLocks, .change, .portal, .rehearsal, .recovery, .rules, .hungWrite,
+        .byHand,
     ]
 }

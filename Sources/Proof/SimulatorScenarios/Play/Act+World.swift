@@ -8,6 +8,7 @@ extension Act {
         case .each(let fault, let hosts): world.each(hosts) { fault.strike($0, in: world) }
         case .stallingDeath(let hosts, let length, let spread):
             world.powerOff(hosts, stallingStorageFor: length, spread: spread)
+        case .byHand(let action, let hosts): world.each(hosts) { world.work(action, on: $0) }
         case .manager(let fault, let hosts): world.each(hosts) { world.strike(fault, on: $0) }
         case .link(let fault, let one, let other):
             world.pairs(one, other) { fault.strike($0, $1, in: world) }

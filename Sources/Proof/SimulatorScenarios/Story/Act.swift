@@ -10,6 +10,7 @@ package enum Act: Equatable, Sendable {
     case stallingDeath(HostSet, length: TimeSpan, spread: TimeSpan)
     /// A fault or request for the managers of these hosts.
     case manager(ManagerFault, HostSet)
+    case byHand(HandAction, HostSet)
     /// Applies the fault to each pair of different hosts from the two sets.
     case link(LinkFault, HostSet, HostSet)
     /// Applies the fault to one network, numbered from 1, of each of these hosts.
@@ -84,7 +85,7 @@ package enum Act: Equatable, Sendable {
         case .copyStatefile, .uniteStatefile, .changePool, .lookAfter: true
         case .statefile(let fault): fault == .find || fault == .recover
         case .corrupt, .forge, .replay, .change, .freeze, .sleep, .clockRuns, .spoilSlots, .interrupt,
-            .restoreStatefile, .divideStatefile, .stallingDeath:
+            .restoreStatefile, .divideStatefile, .stallingDeath, .byHand:
             false
         }
     }

@@ -6,7 +6,7 @@ import Simulator
 enum ActSentences {
     static let all = Sentences<Act>(
         HostFault.allCases.map(each) + standstills + DeviceSentences.all + NetworkSentences.all + changes
-            + configurations + interruptions + requests + mendings + managers + PoolSentences.all
+            + configurations + interruptions + requests + mendings + managers + byHand + PoolSentences.all
     )
 
     private static func each(_ fault: HostFault) -> Sentence<Act> {
@@ -22,6 +22,14 @@ enum ActSentences {
             "\(fault.rawValue) {hosts}",
             read: { .manager(fault, $0.hosts(0)) },
             write: { if case .manager(fault, let hosts) = $0 { [.hosts(hosts)] } else { nil } }
+        )
+    }
+
+    private static let byHand: [Sentence<Act>] = HandAction.allCases.map { action in
+        Sentence(
+            "\(action.rawValue) {hosts}",
+            read: { .byHand(action, $0.hosts(0)) },
+            write: { if case .byHand(action, let hosts) = $0 { [.hosts(hosts)] } else { nil } }
         )
     }
 

@@ -1,0 +1,139 @@
+import ManagerAPI
+import ManagerCore
+import PoolModel
+
+/// What is true of one VM, and how much of it has reached the statefile.
+struct VMTruth {
+    /// The generation of the disk with its newest data, and the highest one that was made.
+    var disk = 0
+    var diskCount = 0
+    var newestVersion = 0
+    /// The version of the definition that it last booted with.
+    var bootedVersion = 0
+    /// Set while it runs outside the pool.
+    var outside: SimulatedDefinition?
+    /// When it left the pool, in nanoseconds of the world.
+    var leftAt: Int64 = 0
+    /// It was released, so the operator leaves it alone from then on.
+    var isReleased = false
+
+    /// An operator has worked on it by hand.
+    var isTouched = false
+    /// The hypervisor that ran it last; nil once that boot is over.
+    weak var witness: SimulatedHypervisor?
+    var isDepartureReported = false
+    /// The disks that a report has shown while the guest had them open.
+    var seenDisks: Set<Int> = [0]
+    var reportedVersions: Set<Int> = [0]
+}
+
+struct VMTruths {
+    var byName: [String: VMTruth] = [:]
+
+    subscript(name: String) -> VMTruth {
+        get { byName[name] ?? VMTruth() }
+        set { byName[name] = newValue }
+    }
+}
+
+/// The checks for a second writer outside the pool, an old disk and a lost definition.
+///
+/// They pass over one thing, which docs/reference/assumptions.md states: a change of which every trace is
+/// lost before a manager could report it. The swarm counts those seeds as `unseen`.
+extension World {
+    func checkDisk(of definition: SimulatedDefinition, on host: SimulatedHost, isBoot: Bool, _ what: String) {
+        var known = truth[definition.original]
+        defer { truth[definition.original] = known }
+        let witness = known.witness.flatMap {
+            $0.host.hypervisor === $0 && !isCertified($0.host) ? $0.host : nil
+        }
+        if known.outside.take() != nil {
+            if known.isDepartureReported || witness != nil {
+                broken("TWICE", "\(what), and runs outside the pool")
+            }
+            mark(.unseen)
+        }
+        guard !definition.isClone else { return }
+        if definition.disk != known.disk {
+            let isStored = witness?.libvirt.definitions[definition.name]?.disk == known.disk
+            if known.seenDisks.isSuperset(of: [known.disk, definition.disk]) || isStored && witness === host {
+                broken(
+                    "OLD-DISK",
+                    "\(what) from disk \(definition.disk), and its data is on disk \(known.disk)"
+                )
+            }
+            mark(.unseen)
+        }
+        if isBoot, definition.version < known.bootedVersion {
+            broken("OUTDATED", "\(what) from an older definition than the one that it last ran with")
+        }
+        if isBoot, requests.override == nil { known.bootedVersion = definition.version }
+        (known.disk, known.witness) = (definition.disk, host.hypervisor)
+    }
+
+    private func isCertified(_ host: SimulatedHost) -> Bool {
+        host.run?.isFencing == true || !isInstalled(host) || oracle.claimedDead[host.index.row]
+    }
+
+    /// Notes what a write has told the pool.
+    func noteReported(_ payload: RecordPayload, by host: SimulatedHost) {
+        guard let report = payload.report.hypervisor, truth.byName.values.contains(where: \.isTouched) else {
+            return
+        }
+        let changes = report.homes?.changes ?? []
+        var texts = (report.edits + report.drifts.compactMap(\.definition)).map(\.text)
+        for case .arrival(_, let definition, _) in changes.map(\.kind) { texts.append(definition.text) }
+        let definitions = texts.map(SimulatedDefinition.init)
+        for definition in definitions { truth[definition.name].reportedVersions.insert(definition.version) }
+        guard !isCertified(host) else { return }
+        if let forced = requests.override, forced.host === host, payload.report.runs(forced.name) {
+            requests.override = nil
+        }
+        let candidates = report.drifts.flatMap(\.holds).flatMap(\.candidates)
+        for domain in host.hypervisor?.running ?? [] {
+            let (name, disk) = (domain.guest.name, domain.definition.disk)
+            if definitions.contains(where: { $0.name == name && $0.disk == disk }) {
+                truth[name].seenDisks.insert(disk)
+            }
+            if let target = domain.mirror, candidates.contains(domain.definition.diskName(target)) {
+                truth[name].seenDisks.insert(target)
+            }
+        }
+        for (name, known) in truth.byName where known.outside != nil && known.witness === host.hypervisor {
+            let isLater = payload.report.beatWallSeconds ?? 0 > known.leftAt / 1_000_000_000
+            if isLater, host.hypervisor != nil, report.homes?.claims == nil {
+                truth[name].isDepartureReported = true
+            }
+        }
+    }
+
+    /// Reports are destroyed, so the pool may know nothing of the last changes.
+    func loseReports() {
+        for (name, known) in truth.byName where known.isTouched {
+            (truth[name].seenDisks, truth[name].isDepartureReported, truth[name].bootedVersion) = (
+                [], false, 0
+            )
+        }
+    }
+
+    /// A manager has removed a definition; it may do so to make room for the VM itself.
+    func checkRemoval(of copy: SimulatedDefinition, on host: SimulatedHost) {
+        let known = truth[copy.name]
+        guard known.isTouched, !known.isReleased, copy.version == known.newestVersion,
+            copy.disk == known.disk,
+            !known.reportedVersions.contains(copy.version),
+            host.hypervisor?.ordered.contains(copy.name) != true,
+            newestRecord?.vm(copy.name)?.startOrders.contains(where: { $0.host == host.index.row }) != true,
+            !hosts.contains(where: { $0.libvirt.definitions[copy.name] == copy })
+        else { return }
+        broken("LOST", "\(host.index) removes the newest definition of \(copy.name), which nobody else has")
+    }
+
+    /// A manager takes a VM for deleted, and releases it.
+    func checkDeletion(of name: String) {
+        if let host = hosts.first(where: { isInstalled($0) && $0.libvirt.definitions[name] != nil }) {
+            broken("LOST", "\(name) is released as deleted, although it has moved to \(host.index)")
+        }
+        truth[name].isReleased = true
+    }
+}

@@ -1,0 +1,48 @@
+import Testing
+
+@testable import Hypervisors
+
+@Suite("What libvirt's files say while no manager watches")
+struct DomainLogTests {
+    private static let begun = "starting up libvirt version: 9.0.0"
+    private static let sent = ["initiating migration", "shutting down, reason=migrated"]
+
+    /// One line a second, from the second 0 on.
+    private func log(_ lines: [String], since: Int64 = 0) -> DomainLog {
+        DomainLog(
+            text: lines.enumerated().map { "1970-01-01 00:00:0\($0).500+0000: \($1)\n" }.joined(),
+            since: since
+        )
+    }
+
+    @Test("a start that the hook has refused does not hide a migration")
+    func refusedStart() {
+        #expect(log([Self.begun] + Self.sent + ["shutting down, reason=failed"]) == .migrated)
+    }
+
+    @Test("the migration of an earlier run does not count, also if the next start's line is lost")
+    func earlierRun() {
+        #expect(log(Self.sent + [Self.begun]) == .silent)
+        #expect(log(Self.sent, since: 2) == .silent)
+    }
+
+    @Test("a migration is open until the log has an end")
+    func outcome() {
+        #expect(log([Self.begun, "initiating migration"]) == .migrating)
+        #expect(log([Self.begun, "initiating migration", "shutting down, reason=crashed"]) == .ended)
+    }
+
+    @Test(
+        "the hook finds each kind of disk in domain XML",
+        arguments: [
+            "<source file='/srv/a.img'/>", "<source pool='lvm' volume='a'/>",
+            "<source protocol='rbd' name='rbd/a'><host name='mon' port='6789'/></source>",
+            "<source protocol='iscsi' name='iqn.2026-01.org.example:array/1'><host name='san'/></source>",
+            "<source protocol='nbd'><host transport='unix' socket='/run/a.sock'/></source>",
+        ]
+    )
+    func patterns(source: String) throws {
+        let disk = try #require(DomainDisk(try XMLTree(parsing: "<disk>\(source)</disk>")).identity)
+        #expect(source.contains(try #require(LibvirtFolders.pattern(of: disk))))
+    }
+}
