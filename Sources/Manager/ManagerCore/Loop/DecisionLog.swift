@@ -59,6 +59,7 @@ extension ManagerLoop {
                 case .protect(let registration): "protects '\(registration.name)'"
                 case .release: "releases"
                 case .arrival: "has received"
+                case .departure: "has seen the departure of"
                 case .power(let isOn): isOn ? "has started" : "has stopped"
                 case .autostart: "has switched off the autostart of"
                 case .lostCheckpoints: "has dropped checkpoints of"

@@ -1,4 +1,5 @@
 import DaemonAPI
+import ManagerAPI
 package import PoolModel
 
 /// The fence agents of one host that run together and must all confirm *off*, such as two power supplies.

@@ -99,7 +99,7 @@ extension SimulatedHypervisor {
             let index = source.index(of: call.name)
         {
             _ = create(spec, .incoming)
-            source.running[index].destination = (host.place, nil)
+            source.running[index].destination = (UInt8(host.place), nil)
             source.begin(.running, index, within: .seconds(2))
             // Without its source, the incoming emulator ends by itself.
             running[running.count - 1].dueAt = source.running[index].dueAt + 1

@@ -44,7 +44,7 @@ extension World {
         let peer = peers.isEmpty ? nil : peers[managerRandom.below(peers.count)]
         let stored = host.libvirt.definitions[name]
         switch action {
-        case .migrate: peer?.hookCalls.append(HookCall(name: name, kind: .migration(from: host.place)))
+        case .migrate: peer?.hookCalls.append(HookCall(name: name, kind: .migration(from: UInt8(host.place))))
         case .migrateBack: hypervisor.hookCalls.append(HookCall(name: name, kind: .migration(from: nil)))
         case .clone: hypervisor.hookCalls.append(HookCall(name: name, kind: .clone))
         case .migrateOut:
