@@ -42,7 +42,8 @@ extension Scenario {
             .spoilSlots(let hosts, _),
             .watchdogTakes(let hosts, _), .watchdogResets(let hosts, _), .clockRuns(let hosts, _),
             .interrupt(let hosts, _), .forge(_, let hosts, _), .replay(_, let hosts, _),
-            .divideStatefile(let hosts), .portal(_, _, let hosts), .manager(_, let hosts):
+            .divideStatefile(let hosts), .portal(_, _, let hosts), .manager(_, let hosts),
+            .byHand(_, let hosts):
             return hosts.intersection(everybody).count == 1 ? .single : .several
         case .link(_, let one, let other), .corrupt(_, let one, let other),
             .linkOnNetwork(_, _, let one, let other):
