@@ -12,7 +12,7 @@ case ${1:-} in
     libvirt) groups=(servers tools page) kernels=(--short) ;;
     ceph) groups=(servers ceph) kernels=() ;;
     xapi) groups=(servers xapi) kernels=(--xen) ;;
-    ci) groups=(docs servers ceph xapi recovery monitoring page packages package-tests) kernels=(--short) ;;
+    ci) groups=(docs servers ceph xapi recovery monitoring page packages package-tests tools) kernels=(--short) ;;
     *) groups=(servers ceph xapi recovery monitoring page packages package-tests gluster tools) kernels=("" --xen) ;;
 esac
 for group in "${groups[@]}"; do scripts/install-deps.sh "--$group"; done

@@ -2,7 +2,7 @@
 #
 # Add steps with `step`, then call `finish`. A failed step does not stop the later ones, so one run shows every failure.
 # All output of a step goes to a file in SCRATCH-logs.
-# HOLDFAST_TEST_UNTIL (seconds since 1970) is when the run must end. A step that does not fit is skipped.
+# HOLDFAST_TEST_UNTIL (seconds since 1970) is when the run must end. A step that has not ended by then fails.
 # HOLDFAST_TEST_ONLY (a regular expression) selects steps by name.
 
 steps_names=() steps_minutes=() steps_commands=() steps_places=() steps_stage=0 steps_lane=0
@@ -24,6 +24,9 @@ meanwhile() { steps_lane=1; }
 
 # afterwards: the following steps wait for all earlier ones.
 afterwards() { steps_stage=$((steps_stage + 1)) steps_lane=0; }
+
+# in_spare_time: the next step, which is the last one, begins only if ten minutes are left.
+in_spare_time() { afterwards; steps_spare=${#steps_names[@]}; }
 
 # skip NAME REASON: records that a step does not run, and why.
 skip() { echo "skipped  $1: $2" >>"$steps_logs/summary"; }
@@ -59,7 +62,8 @@ steps_run() {
     local name=${steps_names[$1]} limit=$((steps_minutes[$1] * 60)) began=$SECONDS status=0 pid log left
     log=$steps_logs/$(($1 + 1))-$(printf %s "$name" | tr -cs 'A-Za-z0-9' -).log
     left=$((${HOLDFAST_TEST_UNTIL:-9999999999} - $(date +%s)))
-    [ "$left" -ge 60 ] || { skip "$name" "this run has no time left; run it by hand"; return; }
+    if [ "$1" = "${steps_spare:-}" ] && [ "$left" -lt 600 ]; then skip "$name" "this run has no time left for any of it"; return; fi
+    [ "$left" -gt 0 ] || { echo "FAILED   $name: this run has no time left" >>"$steps_logs/summary"; return; }
     steps_say "step $(($1 + 1)) of ${#steps_names[@]}: $name"
     timeout --kill-after=40 $((left < limit ? left : limit)) bash -c "${steps_commands[$1]}" </dev/null >"$log" 2>&1 &
     pid=$!
@@ -70,14 +74,12 @@ steps_run() {
         echo "skipped  $name: no case can run on this machine"
     elif [ "$status" -eq 0 ]; then
         echo "passed   $name ($((SECONDS - began)) s)"
-    elif [ "$left" -lt "$limit" ] && [ $((SECONDS - began)) -ge "$left" ] && ! grep -qaE '✘|FAILED|ERROR' "$log"; then
-        echo "skipped  $name: this run's time ended after $left s of it; run it by hand"
     else
         echo "FAILED   $name (exit status $status after $((SECONDS - began)) s); see $log"
         { steps_say "FAILED: $name"; steps_excerpt "$log"; } >&2
     fi >>"$steps_logs/summary"
-    # What pytest has skipped or repeated, and its totals.
-    grep -aE '^(SKIPPED \[|REPEATED |=+ .* in [0-9.]+s)' "$log" | cut -c1-300 | sed 's/^/           /' >>"$steps_logs/summary"
+    # What pytest has skipped or left out, and its totals.
+    grep -aE '^(SKIPPED \[|SHARE |=+ .* in [0-9.]+s)' "$log" | cut -c1-300 | sed 's/^/           /' >>"$steps_logs/summary"
 }
 
 steps_run_lane() {

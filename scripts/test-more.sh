@@ -2,17 +2,19 @@
 # The tests that `make test-all` runs after those of `make test`. The lab and the simulator use the release build.
 #
 # usage: scripts/test-more.sh      (after make test; scripts/steps.sh explains how to select steps)
+#   PROGRAMS   a folder with programs to test instead; there is no release build then
+#   SHARE      the date whose share of the other cases runs after the required part; default today (UTC)
 # Exit status: 0 nothing failed (skipped steps are named, with the reason); 1 something failed.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 . scripts/steps.sh
 . scripts/suites.sh
 scratch=${SCRATCH:-.build}
-programs=$(realpath -ms "$scratch/release")
+programs=$(realpath -ms "${PROGRAMS:-$scratch/release}")
 swarm=("$programs/holdfast-sim" swarm --hosts 1..5 --found "$scratch")
 suite=(Tests/Integration --programs="$programs" --bundle="$scratch/xcp")
 
-step 35 "release build" make build HOLDFAST_SKIP_DEPS=1
+[ -n "${PROGRAMS:-}" ] || step 35 "release build" make build HOLDFAST_SKIP_DEPS=1
 meanwhile
 step 20 "what the integration cases need" scripts/prepare-cases.sh ci
 step 25 "long unit tests" scripts/quick.sh test --skip-build --filter "$long_suites"
@@ -41,19 +43,20 @@ step 7 "complete search within small bounds" "$programs/holdfast-sim" exhaust --
 steps_yield=
 
 meanwhile
+# Labs mostly wait, and the profile `default` keeps its deadlines with several of them. The guests' data comes first.
+cases 35 "cases with libvirt" "${suite[@]}" -n 3 -m "ci and libvirt and not (ceph or kernel)"
+cases 20 "lab cases" "${suite[@]}" -n 4 -m "ci and not (libvirt or ceph or xapi or kernel)"
+cases 10 "cases on Ceph" "${suite[@]}" -m "ci and ceph"
 step 4 "the XCP-ng bundle" packaging/xcp/build.sh "$programs" "$scratch/xcp"
-# Labs with the process driver mostly wait, and the profile `default` keeps its deadlines with four of them.
-cases 25 "lab cases" "${suite[@]}" -n 4 -m "ci and not (libvirt or ceph or xapi or kernel or packages or page)"
-cases 20 "cases below a stand-in for XAPI" "${suite[@]}" -n 2 -m "ci and xapi and not kernel"
-cases 20 "cases with libvirt" "${suite[@]}" -m "ci and libvirt and not (ceph or kernel)"
-cases 15 "a pool on Ceph" "${suite[@]}" -m "ci and ceph"
-cases 10 "the Cockpit page and the support bundle" "${suite[@]}" -m "ci and page"
-cases 20 "packages and units in containers" "${suite[@]}" -m "ci and packages"
+cases 15 "cases below a stand-in for XAPI" "${suite[@]}" -n 2 -m "ci and xapi and not kernel"
 
 afterwards
 # These have deadlines that need a quiet machine.
+step 15 "the driver on a real libvirtd" scripts/quick.sh test --skip-build --no-parallel --filter "$libvirt_suites"
 step 8 "statefile on a real tgt and nfs-ganesha" scripts/quick.sh test --skip-build --filter "$server_suites"
 cases 17 "fencing on real kernels" "${suite[@]}" -m "ci and kernel"
 
-skip "the integration cases without the marker ci" "they take hours; run 'make integration'"
+in_spare_time
+cases 90 "the day's share of the other cases" "${suite[@]}" --share="${SHARE:-$(date -u +%F)}" \
+    ${HOLDFAST_TEST_UNTIL:+--until="$HOLDFAST_TEST_UNTIL"}
 finish

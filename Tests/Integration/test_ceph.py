@@ -55,7 +55,6 @@ def lose_power(pool, victim):
     return stall, took
 
 
-@pytest.mark.ci
 def test_vms_survive_a_host_with_its_osd_and_monitor(pool):
     lose_power(pool, pool.primary(STATEFILE))
 

@@ -24,7 +24,6 @@ def firewall(pool, host, rule=None):
     run(*pool.on_network(host), "nft", "-f", "-", input=rules + "\n")
 
 
-@pytest.mark.ci
 @pytest.mark.pool(hosts=5)
 def test_wrong_joins_are_refused_and_a_fourth_host_joins(pool):
     """Every wrong join is refused before anything is written; the fourth host joins and nothing restarts."""

@@ -22,7 +22,6 @@ def fill(pool):
     within(60, "the pool knows that", pool.all_vms_run)
 
 
-@pytest.mark.ci
 def test_a_pool_at_rest_is_quiet(pool):
     fill(pool)
     assert "has room for about" in pool.holdfast("pool", "status").stdout
@@ -41,7 +40,7 @@ def test_a_pool_at_rest_is_quiet(pool):
     within(20, "every host has the change", lambda: all(pool.vm("vm7", host)["order"] == 5 for host in pool.hosts))
 
 
-@pytest.mark.parametrize("statefile", ["iscsi", pytest.param("nfs", marks=pytest.mark.ci)])
+@pytest.mark.parametrize("statefile", ["iscsi", "nfs"])
 def test_the_statefile_alone_has_the_record(new_pool, statefile):
     """After a new key and a power failure in which every host has lost its own copy."""
     pool = new_pool(statefile=statefile)

@@ -47,7 +47,6 @@ def provide_disk_by_hook(pool):
     return guest
 
 
-@pytest.mark.ci
 def test_promises(pool):
     """Secrets, console ports, devices and a hook's disks: what-if says what the failure then shows."""
     orders = provide_disk_by_hook(pool)

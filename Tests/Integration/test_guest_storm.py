@@ -1,140 +1,204 @@
-"""Random faults on three libvirt hosts, with random actions of operators before each."""
+"""Hypothesis draws an operator's actions and faults for three libvirt hosts, and a fourth one outside the pool.
 
+Nothing waits for the pool between two steps. After each step no VM has a second writer, and none has written to a disk
+that it had left. After each round the lab is repaired: no definition is lost, and a VM that nobody has touched runs.
+The output lists every command. A seed repeats the draws, but not the timing, so a failure is neither replayed nor shrunk.
+"""
+
+import random
 import time
-from functools import partial
+from collections import Counter
 
 import pytest
 
-from lab import Broken, run, within
-from lab.guest import Guest
+from lab import happens, run, within
 from lab.libvirt import LibvirtPool
-from lab.storm import storm
+from lab.operated import OperatedGuest
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.slow, pytest.mark.pool(kind=LibvirtPool)]
+hypothesis = pytest.importorskip("hypothesis")
+from hypothesis import stateful, strategies
 
-
-def snapshot(guest, chance):
-    guest.snapshot()
-    guest.wait_until_recorded(guest.disk)
-
-
-def blockcopy(guest, chance):
-    guest.copy_disk()
-    guest.wait_until_recorded(guest.disk)
+ROUND_STEPS = 50
+# The faults that can cost a host its membership. Two at once may reset any host.
+HEAVY = ["power-off", "lose-statefile", "reset", "cut-network", "freeze", "hang-statefile", "lose-array", "kill-daemon"]
+FAULTS = [*HEAVY, "kill-manager", "kill-libvirtd", *["power-off", "lose-statefile"], *["stop-manager", "ha-off"] * 3]
 
 
-def stop_by_hand(guest, chance):
-    guest.virsh(chance.choice(["destroy", "shutdown"]))
-    guest.is_off()
+class StormPool(LibvirtPool):
+    defaults = {**LibvirtPool.defaults, "hosts": 4, "profile": "default"}
+
+    def after_boot(self):
+        super().after_boot()
+        self.make_outsider("lab4")
+        # The hosts on which nobody can type.
+        self.dark = set()
+
+    def lit(self):
+        return [host for host in self.machines if host not in self.dark]
+
+    def are_members(self):
+        return all(self.is_well(host) and self.virsh(host, "uri") for host in self.hosts) and self.vms()
+
+    def try_holdfast(self, *words):
+        """The operator interrupts a command that hangs."""
+        host = next(host for host in self.hosts if host not in self.away)
+        result = run("timeout", 8, *self.command(host, *words), check=False)
+        print(f"{time.strftime('%T')} {host}: holdfast", *words, f"-> {result.returncode} {result.stdout[:300].strip()}", flush=True)
+        return result
+
+    def signal(self, host, program, name):
+        """A host that boots does not have the program yet."""
+        happens(5, lambda: run("kill", f"-{name}", self.pid(host, program)))
+
+    def strike(self, fault, host):
+        """Returns the repair."""
+        match fault:
+            case "power-off" | "freeze":
+                self.fault(fault, host)
+                self.dark.add(host)
+                self.away.add(host)
+                return lambda: self.fault("thaw" if fault == "freeze" else "power-on", host)
+            case "lose-statefile" | "hang-statefile" | "lose-array":
+                hosts = "all" if fault == "lose-array" else host
+                self.fault("cut-storage", hosts, *["--error"] * (fault != "hang-statefile"))
+                return lambda: self.fault("restore-storage", hosts)
+            case "cut-network":
+                self.fault(fault, host)
+                return lambda: self.fault("restore-network", host)
+            case "stop-manager":
+                self.signal(host, "holdfast-manager", "STOP")
+                self.away.add(host)
+                return lambda: self.signal(host, "holdfast-manager", "CONT")
+            case "ha-off":
+                self.try_holdfast("pool", "ha-disable", "--yes")
+                return lambda: self.try_holdfast("pool", "ha-enable")
+            case "reset":
+                self.fault(fault, host)
+            case _:
+                self.signal(host, {"kill-daemon": "holdfastd", "kill-manager": "holdfast-manager"}.get(fault, "libvirtd"), "KILL")
+        return lambda: None
 
 
-def start_by_hand(guest):
-    """Only its home may start it."""
-    home = guest.settles()
-    for host in sorted(guest.pool.hosts, key=home.__eq__):
-        guest.pool.virsh(host, "start", guest.uuid, check=host == home)
-    guest.wait_until_running()
+class Round:
+    """Three new VMs for the operator, one that is left alone, and at most two faults at a time."""
+
+    def __init__(self, pool, number, tally):
+        self.pool, self.tally, self.steps, self.repairs, self.has_heavy_fault = pool, tally, 0, {}, False
+        self.guests = [OperatedGuest(pool, f"vm{number}{letter}", pool.hosts[(number + index) % 3]) for index, letter in enumerate("abcd")]
+        for guest in self.guests:
+            pool.virsh(guest.place, "start", guest.uuid)
+        pool.protect(*self.guests)
+        within(30, "every host knows the VMs", lambda: all(guest.is_known_everywhere() for guest in self.guests))
+
+    def disturb(self, fault, host, steps):
+        if host in self.repairs or len(self.repairs) == 2:
+            return
+        print(f"{time.strftime('%T')} FAULT {fault} {host}", flush=True)
+        if fault in ("cut-network", "freeze"):
+            self.pool.may_reset(host)
+        if fault in HEAVY:
+            # The pool may not have recovered from the earlier one, because nothing has waited for that.
+            self.pool.may_reset(*self.pool.hosts * self.has_heavy_fault)
+            self.has_heavy_fault = True
+        self.repairs[host] = self.steps + steps, self.pool.strike(fault, host)
+        self.tally[f"fault {fault}"] += 1
+
+    def repair(self, host):
+        print(f"{time.strftime('%T')} REPAIR {host}", flush=True)
+        self.repairs.pop(host)[1]()
+        self.pool.dark.discard(host)
+        self.pool.away.discard(host)
+
+    def operate(self, chance):
+        """Only an action that was really tried counts as a step."""
+        has_worked = None
+        while has_worked is None:
+            action = chance.choice(chance.choice(self.guests[:3]).actions())
+            has_worked = action(chance.choice(self.pool.lit()), chance.randrange(1200))
+        self.tally[f"{action.__name__} {'worked' if has_worked else 'failed'}"] += 1
+        self.steps += 1
+        # Now and then the operator thinks, so that a failover can begin in the middle of the work.
+        time.sleep(chance.choice([0] * 9 + [3]))
+        for host in [host for host, (due, _) in self.repairs.items() if due <= self.steps]:
+            self.repair(host)
+
+    def look(self):
+        return [guest.look() for guest in self.guests]
+
+    def end(self):
+        pool = self.pool
+        for host in list(self.repairs):
+            self.repair(host)
+        within(240, "the pool is whole", every=2,
+               condition=lambda: self.look() and pool.try_holdfast("pool", "ha-enable") and pool.are_members())
+        self.guests[3].counts_on(120)
+        for guest in self.guests:
+            if not guest.look():
+                guest.pool_start()
+        happens(6, lambda: all(self.look()))
+        time.sleep(1)
+        for guest in self.guests:
+            within(30, "its definition is kept", guest.check_definition, ignoring=[AssertionError])
+            self.tally["ran at the end" if guest.look() else "was off at the end"] += 1
+        pool.forbid_resets()
+        print(pool.holdfast("vm", "list", check=False).stdout)
+        within(90, "the VMs are gone", self.remove_guests)
+
+    def remove_guests(self):
+        pool = self.pool
+        pool.try_holdfast("vm", "release", "--all")
+        for host in pool.machines:
+            for uuid in pool.virsh(host, "list", "--all", "--uuid").split():
+                pool.virsh(host, f"destroy {uuid}; undefine {uuid} --managed-save --snapshots-metadata", check=False)
+        for vm in pool.vms():
+            pool.try_holdfast("vm", "remove", vm["name"], "--yes")
+        return not pool.vms()
 
 
-def rename(guest, chance):
-    stop_by_hand(guest, chance)
-    name = f"{guest.name} ä{chance.randrange(10**6)}"
-    guest.virsh("domrename", name)
-    within(20, "the name follows", lambda: guest.entry["name"] == name)
-    start_by_hand(guest)
+class Over(BaseException):
+    """Passes through Hypothesis, which would replay an ordinary exception. Its cause is the failure, if there is one."""
 
 
-def edit(guest, chance):
-    guest.title = f"title-{chance.randrange(10**6)}"
-    guest.virsh("desc", "--config", "--title", guest.title)
-    guest.wait_until_recorded(guest.title)
+@pytest.mark.libvirt
+@pytest.mark.pool(kind=StormPool)
+@pytest.mark.parametrize("steps", [pytest.param(50, marks=pytest.mark.ci), pytest.param(500, marks=pytest.mark.slow)])
+def test_storm(pool, pytestconfig, steps):
+    tally = Counter()
+    rounds = [Round(pool, 0, tally)]
+    numbers = strategies.integers(0, 2**32)
 
+    def step(number, *fault):
+        try:
+            if fault:
+                rounds[-1].disturb(*fault)
+            # Which actions are possible depends on the lab, and Hypothesis's draws must not. So it draws a number.
+            rounds[-1].operate(random.Random(f"{number} {tally.total()}"))
+            rounds[-1].look()
+            if rounds[-1].steps == ROUND_STEPS:
+                rounds[-1].end()
+                if len(rounds) * ROUND_STEPS >= steps:
+                    raise Over
+                rounds.append(Round(pool, len(rounds), tally))
+        except Exception as error:
+            raise Over from error
 
-def named_snapshot(guest, chance):
-    name, guest.disk = f"snap-{chance.randrange(10**6)}", guest.new_path()
-    guest.virsh("snapshot-create-as", name, "--disk-only", "--diskspec", f"vdb,file={guest.disk}")
-    guest.snapshots.add(name)
-    guest.wait_until_recorded(name)
+    @hypothesis.seed(pytestconfig.getoption("seed"))
+    class Storm(stateful.RuleBasedStateMachine):
+        """Each example goes on where the last one has left the lab."""
 
+        @stateful.rule(number=numbers)
+        def work(self, number):
+            step(number)
 
-def stop_and_start(guest, chance):
-    stop_by_hand(guest, chance)
-    start_by_hand(guest)
+        @stateful.rule(number=numbers, fault=strategies.sampled_from(FAULTS), host=strategies.sampled_from(pool.hosts),
+                       length=strategies.sampled_from([25, 5, 12, 40]))
+        def work_during_a_new_fault(self, number, fault, host, length):
+            step(number, fault, host, length)
 
-
-def destroy_and_start(guest, chance):
-    """The pool never sees it off."""
-    host = guest.host
-    guest.virsh("destroy")
-    guest.pool.virsh(host, "start", guest.uuid)
-
-
-def power_off_inside(guest, chance):
-    order = guest.entry["orderID"]
-    guest.power_off_inside()
-    within(120, "it is restarted", lambda: guest.entry.get("orderID", order) != order)
-
-
-def managed_save(guest, chance):
-    guest.virsh("managedsave")
-    guest.is_off()
-    start_by_hand(guest)
-
-
-def virsh_migrate(guest, chance):
-    if guest.snapshots:
-        return pool_migrate(guest, chance)
-    source = guest.host
-    target = guest.pool.migration_uri(chance.choice([host for host in guest.pool.hosts if host != source]))
-    guest.virsh("migrate", "--live", "--p2p", *chance.choice([(), ("--persistent", "--undefinesource")]), target)
-    guest.wait_until_running(besides=source)
-
-
-def pool_migrate(guest, chance):
-    """The next fault strikes while it is under way."""
-    guest.ask("migrate", "--no-wait")
-
-
-def check(pool, guests):
-    within(180, "every VM runs", lambda: all(vm["state"] == "running" and vm["note"] == f"runs on {vm['host']}" for vm in pool.vms()))
-    before = [guest.count() for guest in guests]
-    for guest, count in zip(guests, before):
-        within(120, f"{guest.name} counts on", lambda: guest.count() > count)
-        within(30, f"{guest.name} has one emulator", lambda: len(guest.emulators()) == 1)
-        within(30, f"{guest.name} shows its disks", lambda: guest.check_disk() or True)
-        guest.settles()
-        within(30, f"{guest.name} has its snapshots", lambda: set(guest.virsh("snapshot-list", "--name").split()) == guest.snapshots)
-        if guest.title not in guest.virsh("dumpxml", "--inactive"):
-            raise Broken(f"{guest.name} has lost an edit")
-    # All hosts share one kernel here, so QEMU's locks would stop a second writer. An attempt counts as one.
-    for log in pool.root.glob("lab?/state/libvirt/log/qemu/*.log"):
-        if "Is another process using the image" in log.read_text():
-            raise Broken(f"a second copy was started: {log.name}")
-
-
-def test_storm(pool, pytestconfig):
-    """After each fault every guest counts on, on the disk that it used last, and no number is written twice."""
-    guests = [Guest(pool, f"vm{number}").protect(pool.hosts[number % 3]) for number in range(12)]
-    for guest in guests:
-        guest.title, guest.snapshots = "", set()
-    actions = [snapshot, named_snapshot, blockcopy, rename, edit, stop_and_start, destroy_and_start, power_off_inside, managed_save,
-               virsh_migrate, pool_migrate]
-
-    def strike(fault, host, chance):
-        for guest in chance.sample(guests, 2):
-            action = chance.choice(actions)
-            print(f"  {action.__name__} {guest.name}")
-            action(guest, chance)
-        fault(host)
-        time.sleep(chance.uniform(1, 16))
-        return [host]
-
-    def heal_and_check():
-        pool.heal()
-        check(pool, guests)
-
-    faults = {name: partial(pool.fault, name)
-              for name in ("power-off", "reset", "cut-network", "freeze", "cut-storage", "kill-daemon", "kill-manager")}
-    faults |= {"stop-manager": pool.stop_manager, "restart-libvirtd": lambda host: run("kill", "-KILL", pool.pid(host, "libvirtd"))}
-    storm(pool, pytestconfig, 40, {name: partial(strike, fault) for name, fault in faults.items()}, heal_and_check)
-    print(f"{sum(len(guest.records) for guest in guests)} records checked: none went backwards or had two writers")
+    with pytest.raises(Over) as over:
+        stateful.run_state_machine_as_test(Storm, settings=hypothesis.settings(
+            max_examples=steps, stateful_step_count=12, deadline=None, database=None, phases=[hypothesis.Phase.generate],
+            suppress_health_check=list(hypothesis.HealthCheck)))
+    print(f"{sum(one.steps for one in rounds)} steps:", dict(sorted(tally.items())))
+    if over.value.__cause__:
+        raise over.value.__cause__

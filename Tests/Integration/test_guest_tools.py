@@ -73,7 +73,6 @@ def has_snapshots(guest, names):
     expect(not names or guest.virsh("snapshot-current", "--name").strip() == names[-1], "the newest is the current one")
 
 
-@pytest.mark.ci
 @pytest.mark.pool(profile="default")
 def test_internal_snapshots(pool):
     guest, names = qcow2_guest(pool, "db"), []

@@ -28,7 +28,6 @@ def trial(pool, name, host="lab2"):
     return pool.ask("vm", "test-failover", name, "--host", host, check=False)["hosts"][host]
 
 
-@pytest.mark.ci
 def test_stand_ins(pool):
     """A stand-in shares nothing with its VM, finds what no other check does, and never stays."""
     seen, mode = pool.work / "seen.xml", pool.work / "mode"
@@ -115,7 +114,6 @@ def test_stand_ins(pool):
     expect(pool.boot_ids() == before, "a host leaves in order during a trial")
 
 
-@pytest.mark.ci
 def test_seed_iso(pool):
     """A medium that lies on one host stays in the definition, is reported, and is put back."""
     def drive(policy=""):

@@ -33,7 +33,6 @@ def stays_out_until_cleared(pool, reason):
     wait_for_phase(pool, "member")
 
 
-@pytest.mark.ci
 def test_three_self_fences_keep_a_host_out(pool):
     for _ in range(3):
         boot = wait_until_well(pool)
@@ -44,7 +43,6 @@ def test_three_self_fences_keep_a_host_out(pool):
     stays_out_until_cleared(pool, "boot-loop")
 
 
-@pytest.mark.ci
 def test_three_power_losses_keep_a_host_out(pool):
     for _ in range(3):
         boot = wait_until_well(pool)

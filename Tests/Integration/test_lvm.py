@@ -15,8 +15,8 @@ pytestmark = [pytest.mark.kernel, pytest.mark.pool(kind=LVMBench)]
 class Host(Machine):
     def __init__(self, pool, name, number, is_locked):
         self.probe = pool.programs / "holdfast-storage-probe"
-        programs = ["/sbin/lvm", "/sbin/lvmlockd", "/usr/sbin/sanlock", "/usr/bin/qemu-img", self.probe]
-        initrd = pack(pool, "lvm", "virtio_blk dm-mod dm-mirror", programs,
+        programs = ["/sbin/lvm", "/sbin/lvmlockd", "/usr/sbin/sanlock", "/usr/sbin/wdmd", "/usr/bin/qemu-img", self.probe]
+        initrd = pack(pool, "lvm", "virtio_blk dm-mod dm-mirror softdog", programs,
                       "lvm2 lvm2-lockd sanlock libsanlock1 libsanlock-client1 libdevmapper-event1.02.1 libdlm3")
         drives = [word for disk in "ab" for word in
                   ("-drive", f"file={pool.work}/{disk}.img,format=raw,if=virtio,cache=none,file.locking=off")]
@@ -25,7 +25,8 @@ class Host(Machine):
                     f" global {{ use_lvmlockd={int(is_locked)} }} local {{ host_id={number} }}")
         self.shell(f"mkdir -p /etc/lvm /run/lvm /run/lock /run/sanlock /var/log; echo '{settings}' >/etc/lvm/lvm.conf; rm -f /etc/lvm/lvmlocal.conf")
         if is_locked:
-            self.shell("sanlock daemon -w 0 -U root -G root; sleep 2; lvmlockd -g sanlock -o 1; sleep 2")
+            self.shell("mkdir -p /dev/shm /run/wdmd; wdmd -G root; sleep 2")
+            self.shell("sanlock daemon -w 1 -U root -G root; sleep 2; lvmlockd -g sanlock -o 1; sleep 2")
 
     def refresh(self, path, kind="raw"):
         return self.shell(f"{self.probe} refresh {path} {kind}")
@@ -43,7 +44,6 @@ def two_hosts(pool, is_locked=False):
     return Host(pool, "a", 1, is_locked), Host(pool, "b", 2, is_locked)
 
 
-@pytest.mark.ci
 def test_stale_volumes(pool):
     """One host makes, grows and moves volumes. The other one sees each change only after a refresh."""
     a, b = two_hosts(pool)

@@ -24,7 +24,6 @@ MISTAKES = {
     "port": (r"\Z", WRONG_PORT, "this host has no such port; did you mean 'mgmt'"),
     "state-directory": ('lab1/state"', 'lab1/run"', "paths.state-directory"),
 }
-IN_CI = ("key-of-another-host", "key-path", "host-name")
 
 
 def warns(pool, code):
@@ -50,7 +49,7 @@ def edit(pool, pattern, replacement):
     return lambda: file.write_text(good)
 
 
-@pytest.mark.parametrize("mistake", [pytest.param(name, marks=[pytest.mark.ci] * (name in IN_CI)) for name in MISTAKES])
+@pytest.mark.parametrize("mistake", MISTAKES)
 def test_a_restart_waits_until_the_file_is_repaired(pool, mistake):
     pattern, replacement, phrase = MISTAKES[mistake]
     wait_until_well(pool)
@@ -73,7 +72,6 @@ def test_a_restart_waits_until_the_file_is_repaired(pool, mistake):
     assert pool.boot_id("lab1") == boot
 
 
-@pytest.mark.ci
 def test_a_slow_start_is_an_obstacle_to_a_restart(pool):
     """The shell's pause counts as the time that the program needs to load."""
     wait_until_well(pool)
@@ -115,7 +113,6 @@ def test_a_host_with_nothing_to_guard_does_not_start_without_its_port(pool):
     wait_until_well(pool, seconds=80)
 
 
-@pytest.mark.ci
 def test_a_clean_leave_raises_no_alarm(pool):
     wait_until_well(pool)
     pool.holdfast("host", "leave", "--stop-vms", "--wait", 60, "--by", "test")

@@ -56,13 +56,11 @@ def world(pool):
             servers.stop()
 
 
-@pytest.mark.ci
 def test_the_rules_pass_their_unit_tests():
     run("promtool", "check", "rules", FILES / "holdfast.rules.yml")
     run("promtool", "test", "rules", FILES / "holdfast.rules.test.yml")
 
 
-@pytest.mark.ci
 def test_the_metrics_have_the_right_formats(pool, world):
     pool.holdfast("metrics", "--output", world.folder / "textfiles/holdfast.prom")
     run("promtool", "check", "metrics", input=(world.folder / "textfiles/holdfast.prom").read_text())
@@ -75,7 +73,6 @@ def test_the_metrics_have_the_right_formats(pool, world):
     assert query("node_textfile_scrape_error == 0") and not query("ALERTS{alertstate='firing', alertname!='HoldfastLeaseLow'}")
 
 
-@pytest.mark.ci
 def test_each_receiver_gets_a_test_message(pool, world):
     for receiver in ("mail", "chat", "manager"):
         pool.holdfast("alerts", "test", receiver, on="lab3")
@@ -102,7 +99,6 @@ def check_one_incident(world):
     assert replies and all(reply["In-Reply-To"] == first["Message-ID"] for reply in replies)
 
 
-@pytest.mark.ci
 def test_the_death_of_the_master_is_one_incident(pool, world):
     master = pool.master()
     survivor = next(host for host in pool.hosts if host != master)

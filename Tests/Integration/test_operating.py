@@ -34,7 +34,6 @@ def count(pool, event):
     return len(pool.events(event, on="lab1"))
 
 
-@pytest.mark.ci
 def test_lists_and_a_saved_plan(pool):
     pool.holdfast("host", "list")
     pool.holdfast("vm", "list", on="lab3")
@@ -43,7 +42,6 @@ def test_lists_and_a_saved_plan(pool):
     run(pool.programs / "holdfast", "pool", "status", "--from", pool.work / "pool.json", "--failures", 1)
 
 
-@pytest.mark.ci
 def test_a_pool_reports_that_it_is_over_committed_and_recovers(pool):
     tolerate_one_failure(pool)
     broken, kept = count(pool, "over-committed"), count(pool, "plan-holds")
@@ -58,7 +56,6 @@ def test_a_pool_reports_that_it_is_over_committed_and_recovers(pool):
     pool.holdfast("pool", "set", "ha-host-failures-to-tolerate=none", "ha-allow-overcommit=false")
 
 
-@pytest.mark.ci
 def test_a_hook_runs_behind_one_that_hangs(pool):
     output = pool.root / "hook-output"
     output.touch()
@@ -78,7 +75,6 @@ def test_a_hook_runs_behind_one_that_hangs(pool):
     pool.wait_until_whole(180)
 
 
-@pytest.mark.ci
 def test_an_import_brings_a_removed_vm_back(pool):
     pool.holdfast("pool", "export", pool.work / "backup.json", on="lab2")
     pool.holdfast("vm", "stop", "vm-web", "--force")
@@ -88,7 +84,6 @@ def test_an_import_brings_a_removed_vm_back(pool):
     wait_for_vm(pool, "vm-web", "running", 60)
 
 
-@pytest.mark.ci
 def test_a_vm_that_shuts_down_restarts_or_stays_off(pool):
     former = pool.guests()["vm-web"]
     os.kill(former[1], signal.SIGTERM)
@@ -136,7 +131,6 @@ def test_a_pool_is_never_half_armed(pool):
     within(30, "all VMs run", pool.all_vms_run)
 
 
-@pytest.mark.ci
 def test_a_host_in_maintenance_counts_as_the_failure_and_may_reboot(pool):
     def history():
         kinds = [entry["kind"] for entry in pool.ask("vm", "ledger")["entries"]]

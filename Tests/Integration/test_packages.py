@@ -302,7 +302,6 @@ def test_lintian_and_rpmlint_find_nothing(built, pytestconfig):
     run(TREE / "packaging/lint.sh", *built.glob("deb/*.changes"), *built.glob("*rpm/*.rpm"), timeout=1200)
 
 
-@pytest.mark.ci
 def test_without_a_pool_nothing_runs_and_a_purge_leaves_no_file(boot):
     host, = boot(1).hosts
     assert "nothing runs yet" in apt(host, "install", "holdfast", "holdfast-lab").stdout

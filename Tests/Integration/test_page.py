@@ -262,7 +262,6 @@ def test_hung_manager(page, pool):
     wait(3, "the lease is still updated", lambda: page.text("#own dd") != before)
 
 
-@pytest.mark.ci
 def test_rehearsal(page, pool):
     """A disabled pool and a rehearsal both say that nothing is protected."""
     # In a disabled pool, a host without VMs has the phase "left" [LEAVE-2]. The page must show it like the others.

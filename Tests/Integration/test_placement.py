@@ -22,7 +22,6 @@ def wait_for_places(pool, seconds=90, **wanted):
     within(seconds, f"the VMs run as {wanted}", lambda: wanted.items() <= places(pool).items())
 
 
-@pytest.mark.ci
 def test_rules_hold_through_a_failure_and_are_mended(pool):
     for name, host in ("gateway", "lab1"), ("hidden", "lab1"), ("names1", "lab1"), ("names2", "lab1"):
         Guest(pool, name).protect(host)

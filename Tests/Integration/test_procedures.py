@@ -232,8 +232,7 @@ def follow_advice(pool):
 
 
 @pytest.mark.parametrize("loses_power", [False, True], ids=["plainly", "with-a-power-loss"])
-@pytest.mark.parametrize("section", [pytest.param(name, marks=[pytest.mark.ci] * ("portal" in name or "whole" in name))
-                                     for name in PLAYED], ids=lambda name: re.sub(r"\W+", "-", name))
+@pytest.mark.parametrize("section", PLAYED, ids=lambda name: re.sub(r"\W+", "-", name))
 def test_procedure(new_pool, section, loses_power):
     prepare, options = PLAYED[section]
     pool = new_pool(**{"kind": RecoveringPool, **options})

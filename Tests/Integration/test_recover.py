@@ -125,7 +125,6 @@ def test_two_commands_at_once(pool):
     pool.expect_untouched(before)
 
 
-@pytest.mark.ci
 @pytest.mark.pool(statefile="iscsi")
 def test_a_change_waits_for_a_dead_portal(pool):
     """Nothing restarts while a portal is down, so a failover still works. The change goes on once it is back."""

@@ -168,7 +168,6 @@ def test_neither_crashes_in_a_rehearsal_nor_its_end_count_against_a_host(pool):
     go_live(pool, "lab2")
 
 
-@pytest.mark.ci
 @pytest.mark.parametrize("fault", ["daemon", "power"])
 def test_a_drill_goes_as_predicted_and_ends_by_itself(pool, fault):
     wait_until_protected(pool)

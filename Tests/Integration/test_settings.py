@@ -51,7 +51,6 @@ def test_settings_change_whole_and_come_back_from_a_backup(pool):
     assert settings(pool) == saved and pool.vm("extra")["settings"] == spec and pool.ask("rule", "list") == rules
 
 
-@pytest.mark.ci
 @pytest.mark.needs("curl")
 def test_a_new_mail_address_restarts_nothing_and_outlasts_the_statefile(pool):
     pytest.importorskip("aiosmtpd")
@@ -86,7 +85,6 @@ def test_a_new_mail_address_restarts_nothing_and_outlasts_the_statefile(pool):
     pool.refuses("unknown", "pool", "get", "stop-grace", on="lab2")
 
 
-@pytest.mark.ci
 def test_an_export_without_the_daemon_saves_the_vms(pool):
     backup = pool.work / "backup.json"
     (pool.work / "manager.sock").symlink_to(pool.root / "lab1/run/manager.sock")

@@ -49,7 +49,6 @@ class GlusterPool(BarePool):
         return run(*self.command("lab1", "statefile", "check", "--config", self.root / "lab1/holdfast.toml"), check=False)
 
 
-@pytest.mark.ci
 @pytest.mark.parametrize("statefile", ["iscsi", "nfs"])
 def test_an_outage_of_the_server_stops_no_host(play, statefile):
     play("outages", "--statefile", statefile, "--profile", "default", "--kind", "stopped", "--seconds", 10, minutes=6)

@@ -13,7 +13,6 @@ from lab.xapi.shared import uuid_of
 pytestmark = [pytest.mark.xapi, pytest.mark.pool(kind=XAPIPool)]
 
 
-@pytest.mark.ci
 def test_wrong_stack(pool):
     """An upgrade from the installer has removed Holdfast's choice from the hosts. HA is then enabled with xhad."""
     pool.cli("lab2", "xapi", "status", "--alert")
@@ -32,7 +31,6 @@ def test_wrong_stack(pool):
     pool.cli("lab1", "xapi", "status", code=3, says="ALARM: HA runs on xhad")
 
 
-@pytest.mark.ci
 def test_restarts(pool):
     """Crashes, upgrades, SIGTERM, toolstack restarts and a rewritten configuration change no answer."""
     pool.enable(60)
