@@ -8,6 +8,7 @@ The output lists every command. A seed repeats the draws, but not the timing, so
 import random
 import time
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -18,7 +19,7 @@ from lab.operated import OperatedGuest
 hypothesis = pytest.importorskip("hypothesis")
 from hypothesis import stateful, strategies
 
-ROUND_STEPS = 50
+ROUND_STEPS = 63
 # The faults that can cost a host its membership. Two at once may reset any host.
 HEAVY = ["power-off", "lose-statefile", "reset", "cut-network", "freeze", "hang-statefile", "lose-array", "kill-daemon"]
 FAULTS = [*HEAVY, "kill-manager", "kill-libvirtd", *["power-off", "lose-statefile"], *["stop-manager", "ha-off"] * 3]
@@ -109,16 +110,23 @@ class Round:
         self.pool.dark.discard(host)
         self.pool.away.discard(host)
 
-    def operate(self, chance):
-        """Only an action that was really tried counts as a step."""
-        has_worked = None
-        while has_worked is None:
-            action = chance.choice(chance.choice(self.guests[:3]).actions())
-            has_worked = action(chance.choice(self.pool.lit()), chance.randrange(1200))
-        self.tally[f"{action.__name__} {'worked' if has_worked else 'failed'}"] += 1
-        self.steps += 1
+    def operate(self, seed):
+        """Takes one step with each of the three VMs, all at once. Only an action that was really tried counts."""
+        def act(guest):
+            chance, has_worked = random.Random(f"{seed} {guest.name}"), None
+            actions = guest.actions()
+            while has_worked is None:
+                action = chance.choice(actions)
+                has_worked = action(chance.choice(self.pool.lit()), chance.randrange(1200))
+            return f"{action.__name__} {'worked' if has_worked else 'failed'}"
+
+        with ThreadPoolExecutor() as threads:
+            outcomes = threads.map(act, self.guests[:3])
+            self.guests[3].look()
+            self.tally.update(outcomes)
+        self.steps += 3
         # Now and then the operator thinks, so that a failover can begin in the middle of the work.
-        time.sleep(chance.choice([0] * 9 + [3]))
+        time.sleep(random.Random(seed).choice([0] * 7 + [6]))
         for host in [host for host, (due, _) in self.repairs.items() if due <= self.steps]:
             self.repair(host)
 
@@ -161,7 +169,7 @@ class Over(BaseException):
 
 @pytest.mark.libvirt
 @pytest.mark.pool(kind=StormPool)
-@pytest.mark.parametrize("steps", [pytest.param(50, marks=pytest.mark.ci), pytest.param(500, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("steps", [pytest.param(60, marks=pytest.mark.ci), pytest.param(500, marks=pytest.mark.slow)])
 def test_storm(pool, pytestconfig, steps):
     tally = Counter()
     rounds = [Round(pool, 0, tally)]
@@ -172,9 +180,8 @@ def test_storm(pool, pytestconfig, steps):
             if fault:
                 rounds[-1].disturb(*fault)
             # Which actions are possible depends on the lab, and Hypothesis's draws must not. So it draws a number.
-            rounds[-1].operate(random.Random(f"{number} {tally.total()}"))
-            rounds[-1].look()
-            if rounds[-1].steps == ROUND_STEPS:
+            rounds[-1].operate(f"{number} {tally.total()}")
+            if rounds[-1].steps >= ROUND_STEPS:
                 rounds[-1].end()
                 if len(rounds) * ROUND_STEPS >= steps:
                     raise Over
@@ -191,7 +198,7 @@ def test_storm(pool, pytestconfig, steps):
             step(number)
 
         @stateful.rule(number=numbers, fault=strategies.sampled_from(FAULTS), host=strategies.sampled_from(pool.hosts),
-                       length=strategies.sampled_from([25, 5, 12, 40]))
+                       length=strategies.sampled_from([30, 6, 15, 45]))
         def work_during_a_new_fault(self, number, fault, host, length):
             step(number, fault, host, length)
 

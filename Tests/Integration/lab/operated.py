@@ -35,6 +35,11 @@ class OperatedGuest(Guest):
                 hosts += re.findall(r"^0::.*/(lab\d)\b", Path(f"/proc/{pid}/cgroup").read_text(), re.M)
         return hosts
 
+    def content(self):
+        """A raw disk is read directly, which is faster."""
+        content = self.disk.read_bytes()
+        return super().content() if content.startswith(b"QFI") else content
+
     def text(self, host, *options):
         return self.pool.virsh(host, "dumpxml", self.uuid, *options, check=False)
 
@@ -144,7 +149,7 @@ class OperatedGuest(Guest):
     def clone(self, host, _):
         """The clone shares the disk with which the VM was protected, or gets one of its own."""
         shares = self.disk == self.first_disk and self.is_guarded_on(host)
-        clone = Guest(self.pool, "clone", disk=self.disk if shares else None).without_locks()
+        clone = Guest(self.pool, f"clone-{uuid.uuid4().hex[:8]}", disk=self.disk if shares else None).without_locks()
         return self.intrude(host, clone.uuid, "create", "/dev/stdin", input=clone.xml, shares=shares)
 
     def intrude(self, host, domain, *words, shares=True, **options):
@@ -159,6 +164,9 @@ class OperatedGuest(Guest):
         # Without a pool behind it, a VM that is only transient would lose its definition.
         flags = [["--persistent"], ["--persistent", "--undefinesource"], []][number % (2 + self.is_guarded_on(target))]
         has_worked = self.migrate_by_hand(self.place, target, *flags)
+        if not has_worked:
+            # libvirt migrates no VM with snapshots.
+            self.pool.virsh(self.place, "snapshot-delete", self.uuid, "--current", "--metadata", check=False)
         self.may_be_released |= has_worked and target not in self.pool.hosts and "--undefinesource" in flags
         return has_worked
 
@@ -201,7 +209,8 @@ class OperatedGuest(Guest):
 
     def release(self, *_):
         result = self.pool.try_holdfast("vm", "release", self.uuid, "--wait", 4)
-        self.may_be_released, self.is_release_pending = True, result.returncode != 0
+        if "nothing was changed" not in result.stdout:
+            self.may_be_released, self.is_release_pending = True, result.returncode != 0
         return result.returncode == 0
 
     def protect_again(self, *_):
