@@ -57,7 +57,7 @@ def test_forced_shutdown_with_a_healthy_disk(pool):
     """The proof holds, so the tombstone counts and nothing is reset."""
     guest = Guest(pool, "healthy").at_work("lab3")
     force_shutdown(pool, guest)
-    expect("DEAD-2" in guest.ask("ledger"), "the tombstone is the certificate")
+    expect("[tombstone]" in guest.ask("ledger"), "the tombstone is the certificate")
 
 
 @contextlib.contextmanager

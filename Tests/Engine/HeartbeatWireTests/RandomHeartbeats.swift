@@ -34,6 +34,7 @@ struct RandomHeartbeats {
                     ? RemovalReason.allCases.randomElement(using: &random) : nil,
                 removedIn: Epoch(Bool.random(using: &random) ? number() : 0)
             )
+            view.entries[HostIndex(row)].isUnguarded = Bool.random(using: &random)
         }
         return view
     }
@@ -56,6 +57,7 @@ struct RandomHeartbeats {
         heartbeat.netOK = Bool.random(using: &random)
         heartbeat.hold = Bool.random(using: &random)
         heartbeat.isGoing = Bool.random(using: &random)
+        heartbeat.mayForgetUnguarded = Bool.random(using: &random)
         heartbeat.acknowledgedSlot = random.next()
         heartbeat.certainlyDead = TimeSpan(nanoseconds: Int64(random.next() >> 1))
         for row in 0..<hostCount {

@@ -74,6 +74,7 @@ struct RandomRecords {
                 reason: reason,
                 removedIn: epoch()
             )
+            view.entries[HostIndex(row)].isUnguarded = Bool.random(using: &random)
         }
         return view
     }

@@ -67,11 +67,12 @@ import Testing
     func givesBackTheRecord(mark: IncarnationMark) throws {
         let file = IncarnationFile(directory: directory.path)
         #expect(try file.read() == nil)
-        let record = PersistedIncarnation(
+        var record = PersistedIncarnation(
             boot: BootID(.max - 5),
             number: IncarnationNumber(4_000_000_000),
             mark: mark
         )
+        record.unguarded[HostIndex(63)] = IncarnationNumber(7)
         try file.write(record)
         #expect(try file.read() == record)
     }

@@ -21,12 +21,17 @@ struct DeviceIdentity {
         "\(sysfs)/dev/block/\(device.major):\(device.minor)"
     }
 
+    private func loopInode(_ folder: String) -> UInt64? {
+        guard let name = Folder.target(ofLink: folder)?.split(separator: "/").last else { return nil }
+        return try? Descriptor.open("/dev/\(name)", [.read, .nonblocking]).loopInode()
+    }
+
     private func whole(_ folder: String) -> String? {
         if let uuid = line(folder + "/dm/uuid") { return mapped(uuid[...]) }
         if let path = SmallFile.firstLine(of: folder + "/loop/backing_file") {
-            return (try? FileStatus.of(path)).map {
-                "inode \($0.inode) at \(line(folder + "/loop/offset") ?? "0")"
-            }
+            // The path leads nowhere if the file was deleted, or lies in another mount namespace.
+            let inode = (try? FileStatus.of(path))?.inode ?? loopInode(folder)
+            return inode.map { "inode \($0) at \(line(folder + "/loop/offset") ?? "0")" }
         }
         if let image = line(folder + "/device/image_id") {
             let place = ["cluster_fsid", "pool_id"].compactMap { line(folder + "/device/" + $0) }
