@@ -41,6 +41,8 @@ def test_another_lun_under_the_same_name_is_not_written(pool, attach):
     pool.power_off("lab1")
     assert not happens(50, lambda: other.read_bytes() != content), "the VM has overwritten another LUN"
     assert is_foreseen and trial.returncode, f"the pool has promised a failover: {trial.stdout}"
+    pool.refuses("has another disk", "vm", "start", "san", "--force")
+    assert other.read_bytes() == content, "--force has overwritten another LUN"
 
 
 @pytest.mark.pool(hosts=2)

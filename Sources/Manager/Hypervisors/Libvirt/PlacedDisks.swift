@@ -48,7 +48,9 @@ struct PlacedDisks {
     }
 
     /// Says, as a sentence about the host, which path does not lead to the disk of the VM's last run.
-    func mismatch(_ knowledge: DiskKnowledge) -> String? {
+    ///
+    /// `--force` confirms a file, but no device: it may be meant for a hold, and the device may be anybody's.
+    func mismatch(_ knowledge: DiskKnowledge, isForced: Bool = false) -> String? {
         guard let vm = knowledge.vms[uuid], let homes = vm.homes else { return nil }
         for (name, found) in found.sorted(by: { $0.key < $1.key }) {
             guard let recorded = homes.files[name], !recorded.admits(found, isHome: vm.isHome) else {
@@ -57,8 +59,9 @@ struct PlacedDisks {
             guard recorded.device == nil, found.device == nil else {
                 return
                     "has another disk at \(name) (\(found.words)) than the VM's (\(recorded.words)); use a path in"
-                    + " /dev/disk/by-id, or confirm this disk with 'holdfast vm start --force'"
+                    + " /dev/disk/by-id, or release and protect the VM if you have replaced its disk"
             }
+            if isForced { continue }
             return "has another file at \(name) than the one that the VM wrote last; mount the shared"
                 + " storage there, or confirm this file with 'holdfast vm start --force'"
         }

@@ -61,6 +61,8 @@ struct StartChecks {
                 throw .failed(name: order.name, reason: "this host \(wrong)")
             }
             if let hold = hold(knowledge) { throw .held(name: order.name, hold) }
+        } else if let mismatch = placed.mismatch(knowledge, isForced: true) {
+            throw .failed(name: order.name, reason: "this host \(mismatch)")
         }
         if let firmwareRival { throw .failed(name: order.name, reason: "this host \(firmwareRival)") }
         for file in firmware {
