@@ -74,6 +74,13 @@ struct HoldTests {
         #expect(vm.holds == others)
     }
 
+    @Test mutating func theTargetOfABlockJobHoldsNoOtherVM() {
+        vm.holds = [.blockJob(from: "a", to: "b")]
+        var record = PoolRecord(version: .zero, master: 0, masterNumber: 0)
+        record.add(vm, definition: "a")
+        #expect(PoolDisks(record, reports: [AgentReport]()).foreign == ["b"])
+    }
+
     @Test mutating func bothVersionsReadEachOthersHolds() throws {
         vm.holds = [.boundHostRemoved]
         vm.spec.policy = VMPolicy()

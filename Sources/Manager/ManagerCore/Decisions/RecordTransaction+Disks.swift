@@ -116,5 +116,7 @@ extension PoolDisks {
         }
         let guests = reports.flatMap { $0.hypervisor?.inspection.unmanaged ?? [] }
         foreign = Set(guests.filter { record.vm(uuid: $0.uuid) == nil }.flatMap(\.disks.keys))
+        // The target of one VM's block job is no copy of another VM's disk.
+        for case .blockJob(_, let target) in record.vms.flatMap(\.holds) { foreign.insert(target) }
     }
 }
