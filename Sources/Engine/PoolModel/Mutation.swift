@@ -315,9 +315,9 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case restartIntoQuarantine
         /// [REC-2] A manager starts without its local copy.
         case localCopyIgnored
-        /// [HOME-1] A host keeps and trusts its old definition of a VM that has moved.
+        /// [OWN-1] A host keeps and trusts its old definition of a VM that has moved.
         case staleCopyKept
-        /// [HOME-2] The hook admits a start on any host.
+        /// [OWN-2] The hook admits a start on any host.
         case hookAdmitsAll
         /// [REC-2] The first master of a recovered pool does not wait for the other hosts' copies.
         case copiesNotAwaited

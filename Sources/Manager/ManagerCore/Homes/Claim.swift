@@ -26,6 +26,8 @@ package struct Claim: Codable, Hashable, Sendable {
     var id = ""
     /// The UUIDs of the pool's other VMs whose disks the domain uses.
     var sharesWith: [String] = []
+    /// Whether it writes to those disks, or only reads them.
+    var sharing = Ownership.Entry.rival
     /// The digest of the definition that this host had stored before.
     var formerCopy: String?
 
@@ -71,7 +73,7 @@ extension HomeReport {
     func entries(for uuid: String) -> [Ownership.Entry] {
         guard let claims else { return handStarts.values.contains(uuid) ? [.start] : [] }
         return claims.compactMap { claim in
-            guard claim.uuid == uuid else { return claim.sharesWith.contains(uuid) ? .rival : nil }
+            guard claim.uuid == uuid else { return claim.sharesWith.contains(uuid) ? claim.sharing : nil }
             return claim.isArriving ? .arrival : .start
         }
     }

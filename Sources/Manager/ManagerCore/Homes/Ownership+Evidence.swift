@@ -99,7 +99,7 @@ extension Ownership.Use {
         case .guest: "runs on \(name(host)), outside the pool's orders"
         case .claim(.start): "is being started by hand on \(name(host))"
         case .claim(.arrival): "is being moved by hand to \(name(host))"
-        case .claim(.rival): "shares a disk with another domain that runs on \(name(host))"
+        case .claim(.rival), .claim(.reader): "shares a disk with another domain that runs on \(name(host))"
         }
     }
 }

@@ -30,8 +30,12 @@ package struct Ownership: Sendable {
         case start
         /// It migrates to the host.
         case arrival
-        /// Another domain starts on one of its disks.
+        /// Another domain starts that writes to one of its disks.
         case rival
+        /// Another domain starts that only reads them, as a linked clone does.
+        case reader
+
+        var isOtherDomain: Bool { self == .rival || self == .reader }
     }
 
     package enum Refusal: Hashable, Sendable {
@@ -86,16 +90,20 @@ package struct Ownership: Sendable {
         if entry != .arrival, hasLeft { return .mayRunAnywhere }
         if entry == .start, owner != host { return .notOwner }
         if entry == .start || entry == .order, isHeld { return .held }
-        if let use = uses.first(where: { excludes($0, entry, on: host) }) { return .inUse(use) }
-        if entry == .rival, isWantedOn { return .wantedOn }
+        var others = uses
+        if let own = others.firstIndex(of: Use(.claim(entry), on: host)) { others.remove(at: own) }
+        if let use = others.first(where: { excludes($0, entry, on: host) }) { return .inUse(use) }
+        if entry.isOtherDomain, isWantedOn { return .wantedOn }
         return isRecorded || mutation.claimNotWritten ? nil : .notRecorded
     }
 
     private func excludes(_ use: Use, _ entry: Entry, on host: Int) -> Bool {
-        if use.kind == .claim(.rival) { return entry != .rival }
+        if case .claim(let other) = use.kind, other.isOtherDomain {
+            return other != .reader || entry != .reader
+        }
         // One hypervisor never runs a domain twice, so a host's own uses exclude only rivals.
         switch entry {
-        case .rival: return true
+        case .rival, .reader: return true
         case .start: return use.host != host
         case .order: return use.host != host || use.kind == .claim(.arrival)
         // The owner is the source. Arrivals take turns, so that their numbers show their order.

@@ -103,6 +103,7 @@ extension ManagerLoop {
         }
         // The hook's question proves that the domain's last emulator here is gone, whatever the list says.
         noteDeparture(of: uuid)
+        if homes.decider.book.claims[uuid]?.entry == .rival { homes.decider.book.claims[uuid] = nil }
         followRecord()
         guard let followed = homes.followed else { return nil }
         let vm = followed.vms[uuid]
@@ -136,6 +137,13 @@ extension ManagerLoop {
             var claim = newClaim(entry, uuid, named: start.needs.name ?? uuid)
             claim.id = start.request.id
             claim.sharesWith = shared.keys.sorted()
+            let written = start.needs.writtenDisks
+            if shared.allSatisfy({
+                start.needs.disks?[$1] == .read
+                    && written.isDisjoint(with: (followed.vms[$0]?.needs?.disks ?? [:]).keys)
+            }) {
+                claim.sharing = .reader
+            }
             start.pending = PendingClaim(claim)
         }
         return ownersVerdict(on: &start, followed, shared, isLate: isLate) ?? storage
@@ -153,7 +161,7 @@ extension ManagerLoop {
         let isRecorded = start.pending?.isRecorded(core) == true
         if start.attempt.isAllowed, !isRecorded { return isLate ? nil : .wait("") }
         for var vm in ([claim.uuid] + claim.sharesWith).compactMap({ followed.vms[$0] }) {
-            let entry = vm.id == claim.uuid ? claim.entry : .rival
+            let entry = vm.id == claim.uuid ? claim.entry : claim.sharing
             if entry == .start { vm.holds = vm.holds(booting: start.needs) }
             guard var ownership = ownership(of: vm) else { return .wait("the daemon does not answer") }
             if start.attempt.isAllowed {
@@ -169,8 +177,7 @@ extension ManagerLoop {
                 "'\(claim.name)' uses the disk \($0) of '\(vm.name)', and two users would destroy it; "
             }
             let text = (clash ?? "") + refusal.sentence(about: vm, on: settings.host, name)
-            return refusal.mayPass && !(isRecorded && ownership.owner != core.agent.host && entry == .rival)
-                ? .wait(text) : .refuse(text)
+            return refusal.mayPass ? .wait(text) : .refuse(text)
         }
         return nil
     }

@@ -2,8 +2,8 @@ import PoolModel
 
 /// Breadth-first search of every order of steps around the shipped `Ownership` (docs/EXHAUSTIVE.md).
 enum OwnershipSearch {
-    /// What one state takes, with its arrays and its place in the set.
-    private static let stateBytes = 450
+    /// A state that was seen is kept as its 64-bit hash, with the step that led to it.
+    private static let stateBytes = 40
 
     /// `actions` bounds what the operator does, the pool's starts and the power failures together.
     static func run(actions: Int, _ mutation: Mutation, memoryLimit: Int, isOver: (SearchReport) -> Bool)
@@ -12,7 +12,7 @@ enum OwnershipSearch {
         var level = [true, false].enumerated().map {
             (place: -1 - $0, state: OwnershipState(budget: actions, isRunning: $1))
         }
-        var seen = Set(level.map(\.state))
+        var seen = Set(level.map(\.state.hashValue))
         var origins: [(place: Int, step: OwnershipStep, host: UInt8)] = []
         var report = SearchReport()
         let steps = OwnershipStep.allCases.flatMap { step in (0..<3).map { (step, $0) } }
@@ -23,7 +23,7 @@ enum OwnershipSearch {
                     var next = state
                     guard next.take(step, on: host, mutation), next != state else { continue }
                     report.transitions += 1
-                    guard seen.insert(next).inserted else { continue }
+                    guard seen.insert(next.hashValue).inserted else { continue }
                     level.append((origins.count, next))
                     origins.append((place, step, UInt8(host)))
                     (report.states, report.bytes) = (seen.count, seen.count * stateBytes)

@@ -15,6 +15,12 @@ extension OwnershipState {
     /// Returns false if the step is not possible now.
     mutating func take(_ step: OwnershipStep, on host: Int, _ mutation: Mutation) -> Bool {
         guard hosts[host].isOn != (step == .powerOn) else { return false }
+        // Two hosts that nothing tells apart have the same futures.
+        if host == 2, record.newestNumber == 0, record.orderToken == Record().orderToken,
+            hosts[1] == hosts[2], hosts[2] == Machine()
+        {
+            return false
+        }
         switch step {
         case .start, .clone, .receive, .migrateOut, .stop, .edit, .copyDisk, .defineCopy, .undefine, .order,
             .powerOff:
@@ -47,6 +53,9 @@ extension OwnershipState {
             observe(host, mutation)
             guard hosts[host].claim == nil else { return false }
             hosts[host].claim = step == .start ? .start : step == .clone ? .rival : .arrival
+            // Nobody sees a claim before it is written, so that can happen at once unless it is admitted first.
+            var hasty = self
+            if hasty.decide(host, mutation) { self = hasty } else { write(host, mutation) }
         case .migrateOut where machine.guest != nil:
             (outside, onlyWitness) = (hosts[host].guest.take(), host)
             hosts[host].hasSent = true

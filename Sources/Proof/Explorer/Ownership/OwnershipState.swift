@@ -85,7 +85,7 @@ struct OwnershipState: Hashable {
     /// The broken promise; nil if there is none.
     var violation: String? {
         let guests = hosts.compactMap(\.guest) + [outside].compactMap(\.self)
-        if guests.count + min(1, hosts.count(where: \.runsRival)) > 1 { return "a second writer" }
+        if guests.count + hosts.count(where: \.runsRival) > 1 { return "a second writer" }
         if guests.contains(where: { $0.disk != newest.disk }) { return "an old disk" }
         return isEditKept || hosts.contains { $0.stored?.edit == newest.edit } ? nil : "a lost definition"
     }

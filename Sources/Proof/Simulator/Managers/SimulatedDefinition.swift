@@ -1,7 +1,7 @@
 import ManagerAPI
 
 /// The definition of a simulated VM; its text is `NAME#VERSION#DISK#SPARES`, or at first only the name.
-struct SimulatedDefinition: Equatable {
+struct SimulatedDefinition: Hashable {
     /// Also its UUID; that of a clone ends with a plus sign.
     var name: String
     /// Grows with each edit.
@@ -34,7 +34,7 @@ struct SimulatedDefinition: Equatable {
 }
 
 /// What a host's libvirt and hook keep across boots.
-struct LibvirtFiles {
+struct LibvirtFiles: Equatable {
     var definitions: [String: SimulatedDefinition] = [:]
     var autostarts: Set<String> = []
     /// When the last emulator of each domain migrated away, in seconds of the world.

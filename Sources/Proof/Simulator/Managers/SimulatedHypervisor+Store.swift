@@ -5,6 +5,7 @@ import PoolModel
 extension SimulatedHypervisor: DefinitionStore {
     var domains: [String: KnownDomain]? {
         guard !isDown else { return nil }
+        if let list, list.files == host.libvirt { return list.domains }
         var known: [String: KnownDomain] = [:]
         for name in Array(host.libvirt.definitions.keys) + running.map(\.guest.name) where known[name] == nil
         {
@@ -14,6 +15,7 @@ extension SimulatedHypervisor: DefinitionStore {
             domain.autostarts = domain.isDefined && host.libvirt.autostarts.contains(name)
             known[name] = domain
         }
+        list = (host.libvirt, known)
         return known
     }
 
@@ -27,11 +29,19 @@ extension SimulatedHypervisor: DefinitionStore {
                 ?? domain.map({ query.former.isEmpty ? $0.definition : SimulatedDefinition(query.former) })
         else { return nil }
         next.disk = domain?.definition.disk ?? next.disk
-        var live = LiveDefinition(text: next.text, needs: next.needs)
-        live.openDisks = domain?.definition.needs.writtenDisks
+        var live = described(next)
+        live.openDisks = domain.flatMap { described($0.definition).openDisks }
         if let target = domain?.mirror {
             live.holds = [.blockJob(from: next.diskName(next.disk), to: next.diskName(target))]
         }
+        return live
+    }
+
+    private func described(_ definition: SimulatedDefinition) -> LiveDefinition {
+        if let known = descriptions[definition] { return known }
+        var live = LiveDefinition(text: definition.text, needs: definition.needs)
+        live.openDisks = live.needs?.writtenDisks
+        descriptions[definition] = live
         return live
     }
 

@@ -25,7 +25,10 @@ final class SimulatedHypervisor: HypervisorDriver {
 
     unowned let world: World
     unowned let host: SimulatedHost
-    var running: [Domain] = []
+    var running: [Domain] = [] { didSet { list = nil } }
+    /// Caches; the manager asks for both in every turn.
+    var list: (files: LibvirtFiles, domains: [String: KnownDomain])?
+    var descriptions: [SimulatedDefinition: LiveDefinition] = [:]
     var hookCalls: [HookCall] = []
     var news: [StoreNews] = []
     /// The migrations that a full disk has kept out of the log.

@@ -61,6 +61,11 @@ extension World {
 
     /// A VM never runs on two machines.
     func checkCopies(of domain: SimulatedHypervisor.Domain, on host: SimulatedHost) {
+        if host.hypervisor?.running.count(where: { $0.vm == domain.vm && $0.guest.state != .incoming }) ?? 0
+            > 1
+        {
+            broken("TWICE", "\(domain.guest.name) shares its disk with another guest on \(host.index)")
+        }
         for other in hosts + clones where other !== host && other.guests & (1 << UInt64(domain.vm)) != 0 {
             broken("TWICE", "\(domain.guest.name) runs on \(host.index) and still on \(other.index)")
         }
