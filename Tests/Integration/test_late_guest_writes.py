@@ -37,6 +37,7 @@ def force_shutdown(pool, guest, before=lambda: None):
     guest.counts_on()
 
 
+@pytest.mark.ci
 def test_forced_shutdown_with_a_write_in_a_socket(pool):
     """A host has lost its guest's NBD server. It issues no tombstone, and resets [WRITE-3]."""
     guest, address = Guest(pool, "on-nbd"), pool.address("lab1")

@@ -27,7 +27,7 @@ package enum ManagerFault: String, CaseIterable, Sendable {
     case removeRules = "remove rules for vms of"
     case beginMaintenance = "begin maintenance of"
     case endMaintenance = "end maintenance of"
-    /// All copies in the area become unreadable. Skipped unless another area holds the record.
+    /// All copies in the area become unreadable. The last record is spared (docs/reference/assumptions.md).
     case spoilRecord = "spoil record area of"
     case fillDisk = "fill root disk of"
     case freeDisk = "free root disk of"

@@ -18,7 +18,7 @@ extension Template {
             for host in 0..<2 { world.failPersists(host) }
             world.request(.emergencyDisable, of: 2)
             world.run(for: world.settings.timing.certainlyDead * 2)
-            stage.expect(world.fenced.isEmpty, "the wait resets nobody", in: world)
+            stage.expect(world.isArmed(2) && world.fenced.isEmpty, "it stays armed, and lives", in: world)
         },
         unguarded("unguarded-in-view", "a host that was off knows only what the view says") { _, world in
             world.powerOff(0)

@@ -92,7 +92,7 @@ extension World {
     /// Whether this can truthfully be asked of a host now.
     ///
     /// A fence agent never confirms the death of a host that has power. An operator who forces a host to form
-    /// a pool guarantees that no other host is alive.
+    /// a pool guarantees that no other host is alive (docs/reference/assumptions.md).
     fileprivate func isTrue(_ request: OperatorRequest, of host: Int) -> Bool {
         switch request {
         case .confirmOff(let peer): !hasPower(peer.row)
