@@ -121,7 +121,7 @@ def test_a_returning_host(pool):
     configuration.rename(pool.work / "configuration")
     pool.power_on("lab3")
     within(60, "libvirt is back", lambda: guest.uuid in pool.virsh("lab3", "list", "--all", "--uuid"))
-    expect("touch /var/lib/libvirt/holdfast/" in refused(pool, "lab3", guest), "without a manager, the hook says how to override it")
+    expect("holdfast vm allow-start" in refused(pool, "lab3", guest), "without a manager, the hook says how to override it")
     pool.virsh("lab3", "start", spare.uuid)
     pool.virsh("lab3", "destroy", spare.uuid)
     (pool.work / "configuration").rename(configuration)

@@ -33,6 +33,15 @@ class StormPool(LibvirtPool):
         self.make_outsider("lab4")
         # The hosts on which nobody can type.
         self.dark = set()
+        # Each host's present fault, and when the last migration out of the pool must have been reported.
+        self.faults, self.reported_by = {}, 0
+
+    def can_report(self, host):
+        """Holdfast assumes that some host can report a migration out of the pool (docs/reference/assumptions.md)."""
+        faults = {name: fault for name, fault in self.faults.items() if fault != "ha-off"}
+        if host in faults:
+            return len(faults) == 1 and faults[host] in ("stop-manager", "kill-manager", "lose-statefile", "hang-statefile")
+        return "lose-array" not in faults.values()
 
     def lit(self):
         return [host for host in self.machines if host not in self.dark]
@@ -53,6 +62,8 @@ class StormPool(LibvirtPool):
 
     def strike(self, fault, host):
         """Returns the repair."""
+        time.sleep(max(0, self.reported_by - time.monotonic()))
+        self.faults[host] = fault
         match fault:
             case "power-off" | "freeze":
                 self.fault(fault, host)
@@ -107,6 +118,7 @@ class Round:
     def repair(self, host):
         print(f"{time.strftime('%T')} REPAIR {host}", flush=True)
         self.repairs.pop(host)[1]()
+        del self.pool.faults[host]
         self.pool.dark.discard(host)
         self.pool.away.discard(host)
 
@@ -198,7 +210,7 @@ def test_storm(pool, pytestconfig, steps):
             step(number)
 
         @stateful.rule(number=numbers, fault=strategies.sampled_from(FAULTS), host=strategies.sampled_from(pool.hosts),
-                       length=strategies.sampled_from([30, 6, 15, 45]))
+                       length=strategies.sampled_from([12, 6, 18, 30]))
         def work_during_a_new_fault(self, number, fault, host, length):
             step(number, fault, host, length)
 

@@ -1,10 +1,12 @@
 """An operator who works on one VM with virsh, never waits for the pool, and knows what must be true of that VM.
 
 The pool may refuse each action. The operator takes care only where no hook can: on the host outside the pool, and while the
-VM is released. Each action takes a drawn host and a drawn number, and returns whether it has worked.
+VM is released (docs/reference/assumptions.md).
+Each action takes a drawn host and a drawn number, and returns whether it has worked, or None if it was not tried.
 """
 
 import re
+import time
 import uuid
 from contextlib import suppress
 from pathlib import Path
@@ -161,9 +163,13 @@ class OperatedGuest(Guest):
 
     def migrate_live(self, host, number):
         target = self.other_than_its_place(host)
+        if target not in self.pool.hosts and not self.pool.can_report(self.place):
+            return None
         # Without a pool behind it, a VM that is only transient would lose its definition.
         flags = [["--persistent"], ["--persistent", "--undefinesource"], []][number % (2 + self.is_guarded_on(target))]
         has_worked = self.migrate_by_hand(self.place, target, *flags)
+        if target not in self.pool.hosts:
+            self.pool.reported_by = time.monotonic() + 3
         if not has_worked:
             # libvirt migrates no VM with snapshots.
             self.pool.virsh(self.place, "snapshot-delete", self.uuid, "--current", "--metadata", check=False)
