@@ -27,8 +27,14 @@ extension LibvirtDriver {
         let isAsked = run.killAt != nil && !run.isCondemned
         if !isAsked { Emulator.kill(run.record.process) }
         guard let connection = watch.connection else { return }
-        let (watch, uuid) = (watch, run.record.uuid)
+        let (watch, uuid, killed) = (watch, run.record.uuid, isAsked ? nil : run.record.process)
         queue.add {
+            // While libvirt waits for an emulator that cannot die, it lists and migrates no other domain.
+            let deadline = BootClock().now() + .seconds(1)
+            while killed?.isRunning == true {
+                guard BootClock().now() < deadline else { return }
+                BootClock().sleep(until: BootClock().now() + .milliseconds(10))
+            }
             // What fails is tried again, until the domain is gone.
             if isAsked { try? connection.shutDown(uuid) } else { try? connection.destroy(uuid) }
             watch.look()

@@ -54,8 +54,9 @@ extension LibvirtDriver {
     /// Whether the emulator's death proves the end of a domain, because libvirt cannot say so.
     func hasDiedInSilence(_ run: DomainRun, _ now: MonotonicInstant) -> Bool {
         // Only libvirt knows the outcome of a migration.
-        guard let silence = watch.error(now: now)?.span, run.step != .migratingOut,
-            run.wasStopped || run.isCondemned || run.step == .running && silence > LibvirtDriver.silenceLimit
+        guard let silence = watch.error(now: now)?.span, run.step != .migratingOut || run.hasMigratedOut,
+            run.wasStopped || run.isCondemned || run.hasMigratedOut
+                || run.step == .running && silence > LibvirtDriver.silenceLimit
         else { return false }
         return run.record.process?.isRunning == false && Emulator.processes(uuid: run.record.uuid).isEmpty
     }
