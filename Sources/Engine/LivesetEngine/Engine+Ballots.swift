@@ -24,8 +24,10 @@ extension Engine {
     /// The ballot record that the next round writes, if any.
     mutating func prepareBallot() -> BallotWrite? {
         round.stage = .idle
+        // A host that disarms during its ballot finishes it, or it would repeat its rounds without a pause.
         guard round.isQuarantineOver, round.hasSurveyed,
             life == .member || life == .joining || life == .disabled
+                || life == .unguarded && proposer.isWriting
         else {
             return nil
         }

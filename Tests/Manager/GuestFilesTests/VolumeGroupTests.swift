@@ -1,4 +1,5 @@
 import FoundationEssentials
+import ManagerAPI
 import Testing
 
 @testable import Hypervisors
@@ -13,18 +14,22 @@ struct VolumeGroupTests {
 
     @Test(arguments: prefixes, ["db", "web"])
     func anOverlayIsFoundUnderEitherNameOfItsBase(prefix: String, base: String) {
-        #expect(DiskImages.overlay(of: prefix + base, besides: []) == prefix + base + "_top")
-        #expect(DiskImages.overlay(of: prefix + base + "_top", besides: []) == nil)
+        #expect(DiskImages.overlay(of: prefix + base, left: [:]) { _ in false } == prefix + base + "_top")
+        #expect(DiskImages.overlay(of: prefix + base + "_top", left: [:]) { _ in false } == nil)
     }
 
     @Test(arguments: prefixes, prefixes)
     func aRawDiskIsSkippedUnderEitherName(prefix: String, other: String) {
-        #expect(DiskImages.overlay(of: prefix + "db", besides: [other + "db_top"]) == nil)
+        #expect(
+            DiskImages.overlay(of: prefix + "db", left: [:]) {
+                DiskFile($0, use: .read)?.key == DiskFile(other + "db_top", use: .read)?.key
+            } == nil
+        )
     }
 
     @Test(arguments: prefixes)
     func anInactiveOverlayIsNotFound(prefix: String) {
         #expect(!DiskImages.isMissing(prefix + "idle"))
-        #expect(DiskImages.overlay(of: prefix + "idle", besides: []) == nil)
+        #expect(DiskImages.overlay(of: prefix + "idle", left: [:]) { _ in false } == nil)
     }
 }

@@ -105,6 +105,7 @@ struct PoolSearch {
         repeat {
             beyond += 1
             _ = take(Script(budget: 0))
+            if beyond > 1000 { pool.broken("LIVE-1", "the pool does not come to rest") }
             guard pool.violation == nil else { return }
         } while isNews(left: 0)
         beyond = 0
