@@ -106,7 +106,7 @@ class LibvirtPool(Pool):
         return run("nsenter", "-m", "-t", self.pid(host, "libvirtd"), *words, **options)
 
     def allow_start(self, host, guest):
-        self.beside_libvirt(host, *self.command(host, "vm", "allow-start", guest.uuid, "--yes")[len(self.on_network(host)):])
+        self.beside_libvirt(host, "--pid", self.programs / "holdfast", "vm", "allow-start", guest.uuid, "--yes")
 
     def alerted(self, name, phrase, on=None):
         lines = self.holdfast("events", "--last", "1000", "--json", on=on).stdout.splitlines()
