@@ -232,9 +232,8 @@ extension ManagerLoop {
         {
             return .preparing(name: vm.name, reason: "this host's old definition of it is being removed")
         }
-        // After a death the master has read all areas, and the dead host's order has excluded every claim.
-        var isRecorded =
-            order.cause == .hostLost && vm.home.map { !liveset.liveset.contains($0.host) } == true
+        // Only a living owner admits a start by hand, and an incoming guest waits for its source's word.
+        var isRecorded = order.arrival != nil || vm.home.map { liveset.liveset.contains($0.host) } != true
         if !isRecorded {
             let reading = homes.lookouts[order.orderID] ?? core.readings + 1
             homes.lookouts[order.orderID] = reading
