@@ -5,7 +5,7 @@
 # HOLDFAST_TEST_UNTIL (seconds since 1970) is when the run must end. A step that has not ended by then fails.
 # HOLDFAST_TEST_ONLY (a regular expression) selects steps by name.
 
-steps_names=() steps_minutes=() steps_commands=() steps_places=() steps_stage=0 steps_lane=0
+steps_names=() steps_minutes=() steps_commands=() steps_places=() steps_spare=() steps_stage=0 steps_lane=0
 steps_logs=${SCRATCH:-.build}-logs/$(basename "$0" .sh)
 rm -rf "$steps_logs" && mkdir -p "$steps_logs" || exit 1
 : >"$steps_logs/summary"
@@ -25,8 +25,8 @@ meanwhile() { steps_lane=1; }
 # afterwards: the following steps wait for all earlier ones.
 afterwards() { steps_stage=$((steps_stage + 1)) steps_lane=0; }
 
-# in_spare_time: the next step, which is the last one, begins only if ten minutes are left.
-in_spare_time() { afterwards; steps_spare=${#steps_names[@]}; }
+# in_spare_time MINUTES: the following steps are not required. Each begins only if that much time is left.
+in_spare_time() { afterwards; steps_spare[steps_stage]=$(($1 * 60)); }
 
 # skip NAME REASON: records that a step does not run, and why.
 skip() { echo "skipped  $1: $2" >>"$steps_logs/summary"; }
@@ -62,7 +62,8 @@ steps_run() {
     local name=${steps_names[$1]} limit=$((steps_minutes[$1] * 60)) began=$SECONDS status=0 pid log left
     log=$steps_logs/$(($1 + 1))-$(printf %s "$name" | tr -cs 'A-Za-z0-9' -).log
     left=$((${HOLDFAST_TEST_UNTIL:-9999999999} - $(date +%s)))
-    if [ "$1" = "${steps_spare:-}" ] && [ "$left" -lt 600 ]; then skip "$name" "this run has no time left for any of it"; return; fi
+    local needed=${steps_spare[${steps_places[$1]% *}]:-}
+    if [ -n "$needed" ] && [ "$left" -lt "$needed" ]; then skip "$name" "this run has no time left for it"; return; fi
     [ "$left" -gt 0 ] || { echo "FAILED   $name: this run has no time left" >>"$steps_logs/summary"; return; }
     steps_say "step $(($1 + 1)) of ${#steps_names[@]}: $name"
     timeout --kill-after=40 $((left < limit ? left : limit)) bash -c "${steps_commands[$1]}" </dev/null >"$log" 2>&1 &

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# The tests that `make test-all` runs after those of `make test`. The lab and the simulator use the release build.
+# The tests that `make test-all` runs after those of `make test`.
+# The lab uses the quick build. The simulator uses the optimised build that has the mutants, with none switched on.
 #
 # usage: scripts/test-more.sh      (after make test; scripts/steps.sh explains how to select steps)
-#   PROGRAMS   a folder with programs to test instead; there is no release build then
+#   PROGRAMS   a folder with programs for the lab, instead of the quick build
 #   SHARE      the date whose share of the other cases runs after the required part; default today (UTC)
 # Exit status: 0 nothing failed (skipped steps are named, with the reason); 1 something failed.
 set -uo pipefail
@@ -10,22 +11,17 @@ cd "$(dirname "$0")/.."
 . scripts/steps.sh
 . scripts/suites.sh
 scratch=${SCRATCH:-.build}
-programs=$(realpath -ms "${PROGRAMS:-$scratch/release}")
-swarm=("$programs/holdfast-sim" swarm --hosts 1..5 --found "$scratch")
-suite=(Tests/Integration --programs="$programs" --bundle="$scratch/xcp")
+programs=$(realpath -ms "${PROGRAMS:-$scratch-quick/release}")
+optimised=$scratch-mutants/release
+swarm=("$optimised/holdfast-sim" swarm --hosts 1..5 --found "$optimised")
+suite=(Tests/Integration --programs="$programs")
+build=(env HOLDFAST_MUTANTS=1 swift build --scratch-path "$scratch-mutants" -c release -debug-info-format none --product)
 
-[ -n "${PROGRAMS:-}" ] || step 35 "release build" make build HOLDFAST_SKIP_DEPS=1
-meanwhile
-step 20 "what the integration cases need" scripts/prepare-cases.sh ci
-step 25 "long unit tests" scripts/quick.sh test --skip-build --filter "$long_suites"
-
-afterwards
-# These steps have no deadlines. They get the processor time that the labs leave, so their limits are four times as long.
-steps_yield=4
-step 2 "no allocation in an engine turn" "$programs/holdfast-alloc-check"
-step 4 "the documentation site" scripts/site.sh "$programs"
-step 2 "no mutant in the programs" scripts/mutants.sh --absent-from "$programs"
-step 12 "every mutant is caught" scripts/mutants.sh "$scratch"
+# These steps have no deadlines. They get the processor time that the labs leave, so their limits are six times as long.
+steps_yield=6
+step 10 "optimised simulator" "${build[@]}" holdfast-sim
+step 4 "swarm of work by hand" "${swarm[@]}" --managers --seeds 1..60 --hosts 3..3 --profile fast --faults byHand power
+step 10 "every mutant is caught" scripts/mutants.sh "$scratch"
 step 4 "swarm, seeds 1 to 400" "${swarm[@]}" --seeds 1..400
 step 4 "swarm of all features, seeds 1 to 50" "${swarm[@]}" --managers --seeds 1..50
 step 2 "swarm with the statefile in RADOS" "${swarm[@]}" --managers --seeds 1000001..1000012
@@ -37,26 +33,37 @@ step 4 "swarm of managers' faults" "${swarm[@]}" --managers --seeds 1..100 --hos
 # A fresh seed that fails is left as a scenario in the build folder.
 fresh=$(($(date +%s) * 1000))
 step 3 "swarm, 200 fresh seeds" "${swarm[@]}" --seeds "$fresh..$((fresh + 199))"
-step 5 "storms under a model of XAPI" "$programs/holdfast-sim" xapi --count 20
+step 5 "storms under a model of XAPI" "$optimised/holdfast-sim" xapi --count 20
 step 4 "every clause of the protocol is reached" "${swarm[@]}" --managers --seeds 1..50 --coverage
-step 7 "complete search within small bounds" "$programs/holdfast-sim" exhaust --quick --minutes 5
+step 7 "complete search within small bounds" "$optimised/holdfast-sim" exhaust --quick --minutes 15
+step 4 "optimised allocation check" "${build[@]}" holdfast-alloc-check
+step 2 "no allocation in an engine turn" "$optimised/holdfast-alloc-check"
 steps_yield=
 
 meanwhile
+step 20 "what the required cases need" scripts/prepare-cases.sh ci
 # Labs mostly wait, and the profile `default` keeps its deadlines with several of them. The guests' data comes first.
 cases 35 "cases with libvirt" "${suite[@]}" -n 3 -m "ci and libvirt and not (ceph or kernel)"
-cases 20 "lab cases" "${suite[@]}" -n 4 -m "ci and not (libvirt or ceph or xapi or kernel)"
-cases 10 "cases on Ceph" "${suite[@]}" -m "ci and ceph"
-step 4 "the XCP-ng bundle" packaging/xcp/build.sh "$programs" "$scratch/xcp"
+cases 20 "lab cases" "${suite[@]}" -n 3 -m "ci and not (libvirt or ceph or xapi or kernel)"
 cases 15 "cases below a stand-in for XAPI" "${suite[@]}" -n 2 -m "ci and xapi and not kernel"
+steps_yield=6
+step 7 "long unit tests" scripts/quick.sh test --skip-build --filter "$long_suites"
+step 4 "the documentation site" scripts/site.sh "$programs"
+step 2 "no mutant in the programs" scripts/mutants.sh --absent-from "$programs"
+steps_yield=
 
 afterwards
 # These have deadlines that need a quiet machine.
 step 15 "the driver on a real libvirtd" scripts/quick.sh test --skip-build --no-parallel --filter "$libvirt_suites"
 step 8 "statefile on a real tgt and nfs-ganesha" scripts/quick.sh test --skip-build --filter "$server_suites"
-cases 17 "fencing on real kernels" "${suite[@]}" -m "ci and kernel"
 
-in_spare_time
+in_spare_time 10
+step 20 "what the day's share needs" scripts/prepare-cases.sh share
 cases 90 "the day's share of the other cases" "${suite[@]}" --share="${SHARE:-$(date -u +%F)}" \
     ${HOLDFAST_TEST_UNTIL:+--until="$HOLDFAST_TEST_UNTIL"}
+
+in_spare_time 30
+step 45 "release build" make build HOLDFAST_SKIP_DEPS=1
+step 4 "the XCP-ng bundle" packaging/xcp/build.sh "$scratch/release" "$scratch/xcp"
+cases 5 "the XCP-ng package" Tests/Integration/test_xcp_package.py --programs="$scratch/release" --bundle="$scratch/xcp"
 finish

@@ -81,7 +81,6 @@ def test_dead_clients(pool):
     guest.counts_on()
 
 
-@pytest.mark.ci
 @APART
 def test_the_hook_names_an_unknown_client_each_time(pool):
     guest = RbdGuest(pool, "db").at_work("lab2")

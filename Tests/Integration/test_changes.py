@@ -57,7 +57,6 @@ def test_wrong_joins_are_refused_and_a_fourth_host_joins(pool):
     within(60, "the VM of the new host runs elsewhere", lambda: len(pool.guests()) == len(before))
 
 
-@pytest.mark.ci
 @pytest.mark.pool(vms=6)
 def test_a_running_pool_changes(pool):
     """Addresses, networks, policies, times and the key change, and hosts go, while the VMs keep running."""

@@ -9,7 +9,7 @@ from lab.guest import Guest, disk_xml
 from lab.libvirt import LibvirtPool
 from lab.resources import lost_with
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.ci, pytest.mark.pool(kind=LibvirtPool, profile="default")]
+pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool, profile="default")]
 
 
 @pytest.fixture
@@ -28,6 +28,7 @@ def attach(pool):
 
 
 @pytest.mark.pool(hosts=2)
+@pytest.mark.ci
 def test_another_lun_under_the_same_name_is_not_written(pool, attach):
     guest, other, content = Guest(pool, "san"), pool.work / "other.lun", b"PAYROLL." * 65536
     other.write_bytes(content)
@@ -46,6 +47,7 @@ def test_another_lun_under_the_same_name_is_not_written(pool, attach):
 
 
 @pytest.mark.pool(hosts=2)
+@pytest.mark.ci
 def test_a_tool_cannot_make_a_moved_vm_again(pool, attach):
     """Terraform misses its domain on lab1, and makes another one on the same LUN."""
     old = Guest(pool, "shop")
@@ -83,6 +85,7 @@ def test_one_lun_behind_two_portals_is_one_disk(pool):
 
 
 @pytest.mark.needs("qemu-img")
+@pytest.mark.ci
 def test_a_chain_ends_at_a_raw_base(programs, tmp_path):
     other, base, top = (tmp_path / name for name in ("other-vm.img", "base.img", "top.qcow2"))
     other.write_bytes(bytes(512 * 1024))

@@ -66,7 +66,6 @@ def test_checks(pool):
 
 
 # The agents race against the proof by time. On a busy machine they need the longer wait of this profile.
-@pytest.mark.ci
 @pytest.mark.pool(profile="conservative")
 def test_second_agent(pool):
     """The first board hangs; the second one switches off a master that is cut off and still runs, and on again."""

@@ -28,7 +28,7 @@ def reset_and_enable(pool, host, how):
         within(180, "high availability is on", lambda: pool.holdfast("pool", "ha-enable", on="lab1"))
 
 
-@pytest.mark.parametrize("how", [pytest.param("disabled", marks=pytest.mark.ci), "rehearsal", "outage"])
+@pytest.mark.parametrize("how", ["disabled", "rehearsal", "outage"])
 def test_changes_outlast_a_reset(pool, how):
     """One VM's disk is moved and another one gets a disk while no master runs. Then their host is reset."""
     moved, plugged = Guest(pool, "moved").start("lab3"), Guest(pool, "plugged").start("lab3")

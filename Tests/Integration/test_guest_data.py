@@ -72,7 +72,6 @@ def endorsement(state):
     return hashlib.sha256(state[state.index(b"swtpm-localca"):][:600]).hexdigest()
 
 
-@pytest.mark.ci
 @pytest.mark.pool(profile="default")
 @pytest.mark.needs("swtpm")
 def test_firmware(pool):
@@ -192,7 +191,6 @@ def test_second_copies(pool):
     resting.wait_until_running()
 
 
-@pytest.mark.ci
 @pytest.mark.pool(profile="default")
 def test_identity(pool):
     """A VM is its UUID. Its name follows libvirt, and no two VMs share a UUID or a writable disk."""

@@ -8,9 +8,10 @@ from lab import happens, run, within
 from lab.guest import Guest, disk_xml
 from lab.libvirt import LibvirtPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.ci, pytest.mark.pool(kind=LibvirtPool, profile="default")]
+pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool, profile="default")]
 
 
+@pytest.mark.ci
 def test_a_stopped_vm_is_moved_by_hand(pool):
     """The operator defines it on the new host, and later undefines it on the old one."""
     guest = Guest(pool, "db").at_work("lab3")
@@ -42,6 +43,7 @@ def test_changes_before_a_recovery_count(pool):
     guest.keeps_off(stale, 25)
 
 
+@pytest.mark.ci
 def test_protect_does_not_take_an_old_copy(pool):
     """An old copy lies on lab1. The real VM is on lab3, which has not listed its VMs, because its libvirtd hangs."""
     guest = Guest(pool, "db").define("lab1").define("lab3")
@@ -74,6 +76,7 @@ def test_an_edit_during_a_migration_stays(pool):
     assert "edited" in guest.virsh("dumpxml", "--inactive")
 
 
+@pytest.mark.ci
 def test_an_old_text_does_not_start(pool):
     guest = Guest(pool, "db").at_work("lab3")
     guest.copy_disk()
@@ -84,6 +87,7 @@ def test_an_old_text_does_not_start(pool):
     guest.counts_on()
 
 
+@pytest.mark.ci
 def test_an_old_file_is_no_edit(pool):
     """A host's /etc is read-only, so libvirt cannot save a disk's move. The pool records it. Then the power fails."""
     guest = Guest(pool, "db").at_work("lab3")
@@ -97,6 +101,7 @@ def test_an_old_file_is_no_edit(pool):
     guest.keeps_off(stale, 90)
 
 
+@pytest.mark.ci
 def test_a_disk_is_moved_after_a_host_without_the_statefile_was_emptied(pool):
     guest = Guest(pool, "db").at_work("lab3")
     pool.lose_statefile("lab3")

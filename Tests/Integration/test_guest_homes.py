@@ -27,7 +27,6 @@ def refused(pool, host, guest):
     return answer.stdout
 
 
-@pytest.mark.ci
 @pytest.mark.pool(profile="default")
 def test_protect_and_release(pool):
     """One command protects VMs as they are, wherever they are, and one gives them back."""

@@ -9,9 +9,10 @@ from lab import within
 from lab.guest import Guest
 from lab.libvirt import LibvirtPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.ci, pytest.mark.pool(kind=LibvirtPool, profile="default")]
+pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool, profile="default")]
 
 
+@pytest.mark.ci
 def test_a_vm_that_left_the_pool_while_it_was_off_is_not_started(pool):
     pool.make_outsider("lab3")
     pool.disable()
@@ -36,6 +37,7 @@ def test_a_vm_that_left_the_pool_unrecorded_is_not_started(pool, trouble, end):
     guest.says("may run anywhere")
 
 
+@pytest.mark.ci
 def test_an_offline_copy_of_a_running_vm_does_not_start(pool):
     guest = Guest(pool, "db").on_nbd().at_work("lab2")
     pool.virsh("lab2", "migrate", "db", "--offline", "--persistent", "--p2p", pool.migration_uri("lab3"))
@@ -53,6 +55,7 @@ def test_a_migration_to_a_host_without_the_statefile_is_refused(pool):
     guest.counts_on()
 
 
+@pytest.mark.ci
 def test_a_migration_to_a_host_with_a_hung_manager_is_refused(pool):
     """A tool that keeps VMs running then starts it on its home."""
     guest = Guest(pool, "db").on_nbd().at_work("lab2")
@@ -64,6 +67,7 @@ def test_a_migration_to_a_host_with_a_hung_manager_is_refused(pool):
     guest.counts_on()
 
 
+@pytest.mark.ci
 def test_no_copy_starts_while_the_pool_is_off_and_has_no_statefile(pool):
     guest = Guest(pool, "db").on_nbd().at_work("lab2")
     pool.disable()
@@ -74,6 +78,7 @@ def test_no_copy_starts_while_the_pool_is_off_and_has_no_statefile(pool):
     guest.stays_single(5)
 
 
+@pytest.mark.ci
 def test_a_clone_on_the_disk_of_a_vm_never_runs_beside_it(pool):
     guest = Guest(pool, "db").on_nbd().at_work("lab2")
     clone = guest.xml.replace(guest.uuid, str(uuid.uuid4())).replace("<name>db", "<name>clone")
@@ -86,6 +91,7 @@ def test_a_clone_on_the_disk_of_a_vm_never_runs_beside_it(pool):
     assert not pool.try_virsh("lab2", "start", "db")
 
 
+@pytest.mark.ci
 def test_the_vm_of_a_disarmed_host_is_not_restarted(pool):
     """The host has lost the statefile, and is disarmed in an emergency. Its network fails, and a peer's daemon restarts."""
     guest = Guest(pool, "db").on_nbd().at_work("lab3")

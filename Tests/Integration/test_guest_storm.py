@@ -22,7 +22,7 @@ from hypothesis import stateful, strategies
 ROUND_STEPS = 63
 # The faults that can cost a host its membership. Two at once may reset any host.
 HEAVY = ["power-off", "lose-statefile", "reset", "cut-network", "freeze", "hang-statefile", "lose-array", "kill-daemon"]
-FAULTS = [*HEAVY, "kill-manager", "kill-libvirtd", *["power-off", "lose-statefile"], *["stop-manager", "ha-off"] * 3]
+FAULTS = [*HEAVY, "kill-manager", "kill-libvirtd", *["power-off", "lose-statefile"], *["stop-manager", "ha-off"] * 2]
 
 
 class StormPool(LibvirtPool):
@@ -102,9 +102,11 @@ class Round:
         pool.protect(*self.guests)
         within(30, "every host knows the VMs", lambda: all(guest.is_known_everywhere() for guest in self.guests))
 
-    def disturb(self, fault, host, steps):
+    def disturb(self, faults, host, steps):
+        """Strikes with the first of `faults` that is behind its turn, so that a short storm has each kind."""
         if host in self.repairs or len(self.repairs) == 2:
             return
+        fault = min(faults, key=lambda fault: (self.tally[f"fault {fault}"] + 1) / FAULTS.count(fault))
         print(f"{time.strftime('%T')} FAULT {fault} {host}", flush=True)
         if fault in ("cut-network", "freeze"):
             self.pool.may_reset(host)
@@ -181,7 +183,7 @@ class Over(BaseException):
 
 @pytest.mark.libvirt
 @pytest.mark.pool(kind=StormPool)
-@pytest.mark.parametrize("steps", [pytest.param(60, marks=pytest.mark.ci), pytest.param(500, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("steps", [60, pytest.param(500, marks=pytest.mark.slow)])
 def test_storm(pool, pytestconfig, steps):
     tally = Counter()
     rounds = [Round(pool, 0, tally)]
@@ -209,10 +211,10 @@ def test_storm(pool, pytestconfig, steps):
         def work(self, number):
             step(number)
 
-        @stateful.rule(number=numbers, fault=strategies.sampled_from(FAULTS), host=strategies.sampled_from(pool.hosts),
+        @stateful.rule(number=numbers, faults=strategies.permutations(FAULTS), host=strategies.sampled_from(pool.hosts),
                        length=strategies.sampled_from([12, 6, 18, 30]))
-        def work_during_a_new_fault(self, number, fault, host, length):
-            step(number, fault, host, length)
+        def work_during_a_new_fault(self, number, faults, host, length):
+            step(number, faults, host, length)
 
     with pytest.raises(Over) as over:
         stateful.run_state_machine_as_test(Storm, settings=hypothesis.settings(

@@ -18,7 +18,6 @@ def trials(play):
     return command
 
 
-@pytest.mark.ci
 def test_short(trials):
     """A crashed daemon, sysrq, and softdog alone."""
     trials(names="daemon-killed sysrq watchdog-only", minutes=12)

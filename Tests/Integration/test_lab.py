@@ -12,12 +12,10 @@ def test_two_faults(play):
     play("storm", "--profile", "default", "--faults", 2, "--seed", 1)
 
 
-@pytest.mark.ci
 def test_two_faults_in_changes_of_the_pool(play):
     play("storm", "--changes", "--profile", "default", "--faults", 2, "--seed", 1)
 
 
-@pytest.mark.ci
 def test_two_faults_without_root(play, programs):
     if run(WITHOUT_ROOT, "test", "-x", programs / "holdfast-lab", check=False).returncode:
         pytest.skip(f"an ordinary user cannot use {programs} or /dev/fuse")

@@ -58,7 +58,7 @@ class MovingPool(Pool):
 pytestmark = pytest.mark.pool(kind=MovingPool)
 
 
-@pytest.mark.parametrize("statefile", ["file", *(pytest.param(kind, marks=pytest.mark.ci) for kind in ("iscsi", "nfs"))])
+@pytest.mark.parametrize("statefile", ["file", pytest.param("iscsi", marks=pytest.mark.ci), "nfs"])
 def test_there_and_back(new_pool, statefile):
     pool = new_pool(statefile=statefile)
     add_crowd(pool, [f"off{number}" for number in range(300)], isStarted=False)

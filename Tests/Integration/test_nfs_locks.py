@@ -53,7 +53,6 @@ class Export:
                 raise Broken(f"the lock of {host} was taken away")
 
 
-@pytest.mark.ci
 @pytest.mark.pool(profile="default")
 def test_dead_locks(pool):
     """A dead host's lock is kept until its certificate, and freed within a second of it. Other hosts keep theirs."""

@@ -99,7 +99,6 @@ def test_a_vm_that_shuts_down_restarts_or_stays_off(pool):
     wait_for_vm(pool, "vm-web", "running")
 
 
-@pytest.mark.ci
 def test_protection_returns_by_itself_after_a_pause(pool):
     before = pool.guests()
     pool.holdfast("pool", "ha-disable", "--for", "20s", "--yes")

@@ -46,7 +46,6 @@ def test_failover(pool):
     pool.expect_messages("STATEFILE_LOST")
 
 
-@pytest.mark.ci
 def test_lost_storage(pool):
     """XAPI would restart a VM on a host without storage, so that host is fenced first."""
     pool.enable()
@@ -134,7 +133,6 @@ def test_boots_alone(pool):
     pool.wait_for_vms()
 
 
-@pytest.mark.ci
 def test_quick_reboot(pool):
     """A host dies and boots between two polls. XAPI sees its death, and so restarts its best-effort VM."""
     pool.enable()

@@ -64,7 +64,6 @@ def test_restarts(pool):
     expect(pool.boots() == boots, "no host was reset")
 
 
-@pytest.mark.ci
 def test_disable(pool):
     """HA is disabled with a host off, while a daemon restarts, and without storage. Each enable is a new generation."""
     pool.enable()

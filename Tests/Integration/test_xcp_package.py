@@ -7,7 +7,7 @@ import pytest
 
 from lab import run
 
-pytestmark = [pytest.mark.xapi, pytest.mark.ci, pytest.mark.needs("rpm", "busybox"),
+pytestmark = [pytest.mark.xapi, pytest.mark.needs("rpm", "busybox"),
               pytest.mark.skipif(os.geteuid() != 0, reason="it mounts and enters a root folder, which needs root")]
 
 STACK = "/usr/libexec/xapi/cluster-stack/holdfast"

@@ -30,12 +30,12 @@ def pytest_collection_modifyitems(config, items):
         chosen = [item for item in chosen if checksum(item.nodeid) % count == index]
     if day := config.getoption("share"):
         others = [item for item in chosen if not any(map(item.get_closest_marker, ("ci", "quick")))]
-        short = [item for item in others if not item.get_closest_marker("slow")]
+        short = [item for item in others if not any(map(item.get_closest_marker, ("slow", "packages")))]
         chosen = [item for item in short if checksum(item.nodeid) % DAYS == day.toordinal() % DAYS]
         # If time runs out, it is not the same cases that lose their turn each time.
         chosen.sort(key=lambda item: checksum(f"{day} {item.nodeid}"))
         print(f"\nSHARE of {day}: {len(chosen)} cases, besides {len(items) - len(others)} required ones. Left out:"
-              f" {len(short) - len(chosen)} of other days, and {len(others) - len(short)} slow ones")
+              f" {len(short) - len(chosen)} of other days, and {len(others) - len(short)} that are slow or need a release build")
     config.hook.pytest_deselected(items=[item for item in items if item not in chosen])
     items[:] = chosen
 
