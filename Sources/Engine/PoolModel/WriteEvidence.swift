@@ -47,7 +47,7 @@ public struct WriteEvidence: Hashable, Sendable {
     /// Each of their files and devices has since answered a flush and a read, if only with an error.
     public var haveDisksAnswered = false
     /// One of those answers was late, or an I/O error.
-    public var hadDiskTrouble = false
+    public var hadDiskFault = false
     /// No socket that they may have left holds data.
     public var areSocketsEmpty = false
 
@@ -58,7 +58,7 @@ public struct WriteEvidence: Hashable, Sendable {
     public func risk(on routes: WriteRoutes, _ mutation: Mutation = Mutation()) -> LateWriteRisk? {
         if mutation.writesEndWithProcess { return nil }
         guard areThreadsGone else { return .thread }
-        if routes.usesIOUring, hadDiskTrouble { return .ioUring }
+        if routes.usesIOUring, hadDiskFault { return .ioUring }
         guard haveDisksAnswered || routes.paths.isEmpty else { return .storage }
         return routes.usesSockets && !areSocketsEmpty ? .socket : nil
     }

@@ -7,7 +7,7 @@ import Synchronization
 /// Create it once their last thread is gone. The disks are asked on another thread, because they may hang.
 package final class WriteProof {
     private final class Progress: Sendable {
-        let state = Mutex((isDone: false, hadTrouble: false))
+        let state = Mutex((isDone: false, hadFault: false))
     }
 
     /// A healthy disk answers within this time.
@@ -31,15 +31,15 @@ package final class WriteProof {
         let clock = BootClock()
         if thread == nil, !routes.paths.isEmpty {
             thread = try? PlatformThread.start(name: "hf-flush") { [progress, paths = routes.paths] in
-                let hadTrouble = paths.map(WriteProof.flush).contains(false)
-                progress.state.withLock { $0 = (true, hadTrouble) }
+                let hadFault = paths.map(WriteProof.flush).contains(false)
+                progress.state.withLock { $0 = (true, hadFault) }
             }
             while !isDone, clock.now() < deadline { clock.sleep(until: clock.now() + .milliseconds(1)) }
         }
         if routes.usesSockets { sockets.look(now: clock.now()) }
         var evidence = WriteEvidence()
         (evidence.areThreadsGone, evidence.areSocketsEmpty) = (true, !sockets.mayArrive)
-        (evidence.haveDisksAnswered, evidence.hadDiskTrouble) = progress.state.withLock { $0 }
+        (evidence.haveDisksAnswered, evidence.hadDiskFault) = progress.state.withLock { $0 }
         return evidence.risk(on: routes)
     }
 

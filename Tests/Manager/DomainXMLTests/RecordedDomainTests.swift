@@ -74,7 +74,8 @@ struct RecordedDomainTests {
                 "<disk device='cdrom'><target dev='sda'/></disk>"
             ),
             (
-                "<disk><source file='/x'/><target dev='vdb'/></disk><disk><source file='/y'/><target dev='vdc'/></disk>",
+                "<disk><source file='/x'/><target dev='vdb'/></disk>"
+                    + "<disk><source file='/y'/><target dev='vdc'/></disk>",
                 "<disk><source file='/y'/><target dev='vdb'/></disk>"
             ),
         ]

@@ -24,7 +24,7 @@ struct UnsentWritesTests {
         #expect(evidence.risk(on: routes) == .thread)
         evidence.areThreadsGone = true
         #expect(evidence.risk(on: routes) == .storage)
-        (evidence.haveDisksAnswered, evidence.hadDiskTrouble) = (true, true)
+        (evidence.haveDisksAnswered, evidence.hadDiskFault) = (true, true)
         #expect(evidence.risk(on: routes) == .socket)
         evidence.areSocketsEmpty = true
         #expect(evidence.risk(on: routes) == nil)

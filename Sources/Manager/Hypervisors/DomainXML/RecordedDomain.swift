@@ -92,7 +92,7 @@ package struct RecordedDomain: Equatable {
     /// Follows a running guest; `state` has the backing images that libvirt's migratable XML leaves out.
     ///
     /// Without libvirt's own stored definition, each stored disk that was in use follows the guest, as it
-    /// does in libvirt. With it, `former` tells a device that an edit has removed from one that was plugged in.
+    /// does in libvirt. With it, `former` tells a device that an edit has removed from a hot-plugged one.
     package mutating func follow(
         _ live: XMLTree,
         state: DomainXML?,

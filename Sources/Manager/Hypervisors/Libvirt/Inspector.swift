@@ -19,7 +19,7 @@ final class Inspector: Sendable {
         var volumes: [String: VolumePlace] = [:]
         /// By UUID: the processors with which other hosts run the VMs.
         var processors: [String: String] = [:]
-        /// By UUID: the guests without a start order, and the pool's names for those of their disks that VMs have.
+        /// By UUID: the guests without a start order, and the pool's names for their disks that VMs have.
         var unmanaged: [String: DomainXML] = [:]
         var aliases: [String: [String: GuestNeeds.DiskUse]] = [:]
         /// How often those guests or the VMs have changed, and the count that `aliases` is from.

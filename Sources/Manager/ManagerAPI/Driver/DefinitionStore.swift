@@ -22,7 +22,7 @@ package protocol DefinitionStore: AnyObject {
 
     /// Whether the last emulator of a domain, which is gone, has or may have migrated away.
     ///
-    /// It ran at or after `since`, in seconds since 1970. The end of an earlier boot explains its end unless a
+    /// It ran at or after `since`, in seconds since 1970. A reboot since then explains its end unless a
     /// migration is on record.
     func mayHaveLeft(_ uuid: String, named name: String, since: Int64, isThisBoot: Bool) -> Bool
 

@@ -1,6 +1,6 @@
 /// The disks that a VM's guest wrote last, and those that it has left for them ([OWN-5]).
 ///
-/// Only a running guest and the operator change it. A stored definition does not, because it can be an old file.
+/// Only a running guest and the operator change it. A stored definition does not: it can be an old file.
 package struct DiskTrail: Codable, Hashable, Sendable {
     /// Sorted.
     package private(set) var written: [String]

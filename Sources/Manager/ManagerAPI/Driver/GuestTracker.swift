@@ -55,7 +55,7 @@ package enum DiskVerdict: Hashable, Sendable {
     case pending(String)
     /// A disk is not the current one of this VM of the pool.
     case refused(String)
-    /// By UUID: the other VMs that have one of its files or devices, if either side writes it, with that disk.
+    /// By UUID: the other VMs that have one of its files or devices, if either writes it, with that disk.
     ///
     /// Network disks are left out; their names in `GuestNeeds.disks` identify them.
     case checked(shared: [String: String])

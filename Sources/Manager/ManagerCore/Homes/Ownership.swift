@@ -83,7 +83,7 @@ package struct Ownership: Sendable {
 
     /// Why no emulator may begin on `host` in this way; nil admits it ([OWN-2]).
     ///
-    /// `isRecorded` says that the order or claim is on the statefile, and that this value comes from a reading
+    /// `isRecorded` says that the order or claim is on the statefile, and that this value is from a reading
     /// that began later. So of two hosts that ask at once, at least one sees the other.
     package func refusal(of entry: Entry, on host: Int, isRecorded: Bool) -> Refusal? {
         if entry == .rival, mutation.rivalAdmitted { return nil }

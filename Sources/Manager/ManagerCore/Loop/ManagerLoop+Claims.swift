@@ -115,7 +115,7 @@ extension ManagerLoop {
         homes.listsAfter[guest.id] = nil
     }
 
-    /// Reports that the last emulator of a domain has left this host, if the hypervisor says that it may have.
+    /// Reports that the last emulator of a domain has left this host, if the hypervisor says it may have.
     func noteDeparture(of uuid: String) {
         guard let claim = homes.decider.book.claims[uuid], claim.stage != .left, claim.stage != .sent,
             homes.followed.map({ $0.vms[uuid] != nil }) ?? true,

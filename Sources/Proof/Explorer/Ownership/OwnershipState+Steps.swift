@@ -53,7 +53,7 @@ extension OwnershipState {
             observe(host, mutation)
             guard hosts[host].claim == nil else { return false }
             hosts[host].claim = step == .start ? .start : step == .clone ? .rival : .arrival
-            // Nobody sees a claim before it is written, so that can happen at once unless it is admitted first.
+            // Nobody sees a claim before it is written, so that happens at once unless it is admitted first.
             var hasty = self
             if hasty.decide(host, mutation) { self = hasty } else { write(host, mutation) }
         case .migrateOut where machine.guest != nil:
@@ -121,7 +121,7 @@ extension OwnershipState {
         let (carried, disk) = (hosts[source].stored, newest.disk)
         (hosts[host].stored, hosts[host].hasReceivedCopy) = (carried, true)
         if step == .beginAndUndefineSource { hosts[source].stored = nil }
-        // A stored definition with an old disk is for [OWN-5], and an overwritten edit the operator's own act.
+        // A stored definition with an old disk is for [OWN-5], and an overwritten edit the operator's act.
         return carried?.disk == disk && (isEditKept || hosts.contains { $0.stored?.edit == newest.edit })
     }
 

@@ -23,7 +23,7 @@ extension World {
         checkCopies(of: domain, on: host)
         checkHungWrites(before: domain, on: host)
         checkDisk(of: domain.definition, on: host, isBoot: isBoot, what)
-        // Only a boot of a pool's VM in an active pool needs a lease at that instant; `checkCopies` judges the rest.
+        // Only a boot in an active pool needs a lease at that instant; `checkCopies` judges the rest.
         let isUnarmed =
             domain.guest.orderID == nil
             && (!isBoot || requests.override != nil || host.manager?.loop.liveset?.poolState == .disabled)
