@@ -122,6 +122,32 @@ extension Template {
                 in: world
             )
         },
+        withVMs("migrated-out", "VMs are migrated out of the pool, and their host dies") { world in
+            world.work(.migrateOut, on: 2)
+            world.run(for: .seconds(10))
+            world.powerOff(2)
+            world.run(for: .seconds(30))
+        },
+        withVMs("old-disk-put-back", "disks are moved, and a tool defines the old text again") { world in
+            for action in [HandAction.copyDisk, .defineOld, .destroy] {
+                world.work(action, on: 2)
+                world.run(for: .seconds(10))
+            }
+        },
+        withVMs("broken-migration", "the source's libvirtd is down when its migrations should end") { world in
+            world.strike(.migrateVMs, on: 2)
+            _ = world.run(atMost: .seconds(10)) {
+                $0.metFeatures.contains(FeaturePair(.migration, .migration))
+            }
+            world.strike(.stopHypervisor, on: 2)
+            world.run(for: .seconds(10))
+        },
+        withVMs("failed-report", "the write that reports a crash fails") { world in
+            world.changeStorage { $0.lateWriteLandsOneIn = 0 }
+            world.failStorage(of: 2)
+            world.strike(.crashVM, on: 2)
+            world.run(for: .seconds(2))
+        },
         withVMs("vm-crashes", "a VM crashes on a healthy host") { $0.strike(.crashVM, on: 2) },
     ]
 
