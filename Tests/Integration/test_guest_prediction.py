@@ -38,7 +38,7 @@ def starts_by_hand(pool, guest):
     return "error" not in text
 
 
-@pytest.mark.parametrize("batch, count", [(0, 16), *((batch, 50) for batch in (1, 2, 3, 4))])
+@pytest.mark.parametrize("batch, count", [(0, 16), *(pytest.param(batch, 50, marks=pytest.mark.slow) for batch in (1, 2, 3, 4))])
 def test_prediction(pool, pytestconfig, batch, count):
     chance = random.Random(f"{pytestconfig.getoption('seed')} {batch}")
     pairs = [draw(pool, chance, number) for number in range(count)]
