@@ -30,6 +30,17 @@ struct PoolRemove: ParsableCommand {
             throw CommandFailure(.usage, "a host cannot remove itself; run this on another host of the pool")
         }
         let isMember = status.poolState == .active && status.members.contains(host)
+        // No master empties a host that is no member, and its guests would run on outside the pool.
+        if !isMember,
+            let list = try? changing.connection.ask(.manager, VMListCommand()),
+            let vm = list.vms.first(where: { $0.host == host && $0.uuid != nil && $0.state == "running" })
+        {
+            throw CommandFailure(
+                .refused,
+                "'\(vm.name)' runs on \(host), and the pool would start it a second time;"
+                    + " migrate or release it first"
+            )
+        }
         let emptying = isMember ? "The VMs of \(host) migrate to other hosts, and it leaves. Then it" : host
         try changing.announce(
             "\(emptying) is removed from the pool for good. Protection does not change, and no daemon restarts."

@@ -37,7 +37,14 @@ extension LibvirtDriver: DefinitionStore {
         guard let sight, clock.now() - sight.confirmed < LibvirtDriver.gap, let live = lives[query.uuid],
             sight.domain(query.uuid) == nil || sight.texts[query.uuid] != nil
         else { return nil }
-        return live.definition(query, stored: sight.stored[query.uuid])
+        var definition = live.definition(query, stored: sight.stored[query.uuid])
+        // A migration that has lost its client leaves the source paused, while the destination may run.
+        if let run = runs[query.uuid], run.isPaused, run.step == .running, !run.isStranded,
+            run.record.sentAt == nil
+        {
+            definition?.hasLeft = sight.domain(query.uuid)?.isIncoming == true
+        }
+        return definition
     }
 
     package func define(_ vm: TrackedVM, token: String, onlyHistory: Bool) throws(HypervisorError) {

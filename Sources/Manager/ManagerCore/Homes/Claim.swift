@@ -28,6 +28,8 @@ package struct Claim: Codable, Hashable, Sendable {
     var sharesWith: [String] = []
     /// Whether it writes to those disks, or only reads them.
     var sharing = Ownership.Entry.rival
+    /// The domain's disks at its start, if it shares any.
+    var disks: [String]?
     /// The digest of the definition that this host had stored before.
     var formerCopy: String?
 

@@ -102,7 +102,8 @@ extension RecordTransaction {
         for vm in record.vms where vm.uuid != nil {
             forgetHandovers(of: vm)
             guard let order = vm.startOrders.first else {
-                if needsHome(vm) { findHome(for: vm) }
+                holdIfRemoved(vm)
+                if needsHome(vm), let vm = record.vm(vm.name) { findHome(for: vm) }
                 continue
             }
             guard vm.home?.host != order.host, !vm.hasMovedOn(from: order.host),
@@ -110,6 +111,14 @@ extension RecordTransaction {
             else { continue }
             amend(vm.name) { ($0.home, $0.homeHost) = (Home(order), nil) }
         }
+    }
+
+    /// A guest that no watchdog has guarded leaves the pool with its host.
+    private mutating func holdIfRemoved(_ vm: VMEntry) {
+        guard let host = vm.home?.host, !input.liveset.hasHost(host), let report = input.reports[host],
+            report.homes?.mode != nil, let guest = report.guest(of: vm), guest.orderID == nil
+        else { return }
+        amend(vm.name) { $0.holds.add(.mayRunAnywhere(from: "a removed host")) }
     }
 
     /// A former host has nothing more to report once it no longer lists the VM.

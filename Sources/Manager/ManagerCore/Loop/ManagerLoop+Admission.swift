@@ -137,6 +137,7 @@ extension ManagerLoop {
             var claim = newClaim(entry, uuid, named: start.needs.name ?? uuid)
             claim.id = start.request.id
             claim.sharesWith = shared.keys.sorted()
+            if !shared.isEmpty { claim.disks = start.needs.disks?.keys.sorted() }
             let written = start.needs.writtenDisks
             if shared.allSatisfy({
                 start.needs.disks?[$1] == .read
@@ -163,6 +164,13 @@ extension ManagerLoop {
         for var vm in ([claim.uuid] + claim.sharesWith).compactMap({ followed.vms[$0] }) {
             let entry = vm.id == claim.uuid ? claim.entry : claim.sharing
             if entry == .start { vm.holds = vm.holds(booting: start.needs) }
+            if entry == .arrival, !start.attempt.isAllowed,
+                let reason = vm.diskTrail?.holds(booting: start.needs).reason
+            {
+                return .refuse(
+                    "'\(vm.name)' is not received: \(reason); migrate it with its present definition"
+                )
+            }
             guard var ownership = ownership(of: vm) else { return .wait("the daemon does not answer") }
             if start.attempt.isAllowed {
                 // The operator answers for what no host can tell, but not against a host that works.

@@ -91,8 +91,21 @@ extension ManagerLoop {
             {
                 homes.decider.book.claims[uuid]?.stage = .running
             }
-            if claim.stage != .admitted { findUnclaimed(guest, claim, now) }
+            guard claim.stage != .admitted else { continue }
+            findUnclaimed(guest, claim, now)
+            followSharing(claim)
         }
+    }
+
+    /// Frees the VMs whose disks another domain has given back, as a rescue system does.
+    private func followSharing(_ claim: Claim) {
+        guard let former = claim.disks, !claim.sharesWith.isEmpty, let followed = homes.followed,
+            let guest = hypervisor.inspection.unmanaged?.first(where: { $0.uuid == claim.uuid }),
+            former.contains(where: { guest.disks[$0] == nil })
+        else { return }
+        var needs = GuestNeeds()
+        (needs.uuid, needs.disks) = (guest.uuid, guest.disks)
+        homes.decider.book.claims[claim.uuid]?.sharesWith = followed.sharers(of: needs).keys.sorted()
     }
 
     /// Whether the hypervisor has listed its domains since this was first asked.
@@ -136,7 +149,9 @@ extension ManagerLoop {
         guard let vm = followed.vms[claim.uuid], vm.home != nil else { return true }
         // A definition that has come with the guest is the one that its source had.
         let digest = definitions?.domains?[vm.id]?.digest
-        let isNew = digest != nil && digest != claim.formerCopy && !settings.mutation.arrivalTakesRecorded
+        let isNew =
+            digest != nil && digest != claim.formerCopy && digest != homes.decider.book.recorded[vm.id]
+            && !settings.mutation.arrivalTakesRecorded
         return arrive(vm, keepsCopy: isNew || isSettled(vm), followed)
     }
 

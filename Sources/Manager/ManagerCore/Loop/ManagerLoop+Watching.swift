@@ -53,6 +53,7 @@ extension ManagerLoop {
             live.holds = former?.holds ?? known
             if !live.hasUnstoredDisks { live.holds.end(with: .storedDefinitionRead) }
         }
+        if live.hasLeft { live.holds.add(.mayRunAnywhere(from: settings.host)) }
         let drift = HypervisorReport.Drift(live, of: vm, order, recorded: recorded, former: former)
         return drift.definition == nil && Set(drift.holds) == Set(known) ? nil : drift
     }
