@@ -16,7 +16,7 @@ LINES = """
 status; status --verbose; why lab1; why web; events --last 3; metrics; reference; timing
 vm list; vm ledger; vm protect web; vm release web; vm test-failover web; vm set web order=0 --wait 2; vm start web --wait 2; vm stop none
 vm migrate none; vm register web --memory 64MiB -- /bin/true; vm edit web --print; vm rename none other
-vm remove web; rule list; rule add apart none other --apart; rule remove none
+vm remove web; vm allow-start web; rule list; rule add apart none other --apart; rule remove none
 host list; host maintenance on --dry-run; host what-if lab1; host set lab1 rack= --wait 2; host evacuate --dry-run
 host leave --cancel; host fence lab1; host confirm-dead lab1 --by test; host confirm-off lab1; host clear-hold-out
 host emergency-ha-disable --by test; fence list; fence test lab1; fence verify lab1; alerts status; alerts test
