@@ -23,7 +23,6 @@ step 10 "optimised simulator" "${build[@]}" holdfast-sim
 step 4 "swarm of work by hand" "${swarm[@]}" --managers --seeds 1..60 --hosts 3..3 --profile fast --faults byHand power
 step 10 "every mutant is caught" scripts/mutants.sh "$scratch"
 step 4 "swarm, seeds 1 to 400" "${swarm[@]}" --seeds 1..400
-step 4 "swarm of all features, seeds 1 to 50" "${swarm[@]}" --managers --seeds 1..50
 step 2 "swarm with the statefile in RADOS" "${swarm[@]}" --managers --seeds 1000001..1000012
 step 4 "swarm of clones and lost files" "${swarm[@]}" --managers --seeds 1..200 --profile fast \
     --faults clone lostTraces ownFile array storage network disable unguarded power
@@ -34,7 +33,7 @@ step 4 "swarm of managers' faults" "${swarm[@]}" --managers --seeds 1..100 --hos
 fresh=$(($(date +%s) * 1000))
 step 3 "swarm, 200 fresh seeds" "${swarm[@]}" --seeds "$fresh..$((fresh + 199))"
 step 5 "storms under a model of XAPI" "$optimised/holdfast-sim" xapi --count 20
-step 4 "every clause of the protocol is reached" "${swarm[@]}" --managers --seeds 1..50 --coverage
+step 4 "swarm of all features, which reaches every clause" "${swarm[@]}" --managers --seeds 1..50 --coverage
 step 7 "complete search within small bounds" "$optimised/holdfast-sim" exhaust --quick --minutes 15
 step 4 "optimised allocation check" "${build[@]}" holdfast-alloc-check
 step 2 "no allocation in an engine turn" "$optimised/holdfast-alloc-check"
@@ -47,7 +46,6 @@ cases 35 "cases with libvirt" "${suite[@]}" -n 3 -m "ci and libvirt and not (cep
 cases 20 "lab cases" "${suite[@]}" -n 3 -m "ci and not (libvirt or ceph or xapi or kernel)"
 cases 15 "cases below a stand-in for XAPI" "${suite[@]}" -n 2 -m "ci and xapi and not kernel"
 steps_yield=6
-step 7 "long unit tests" scripts/quick.sh test --skip-build --filter "$long_suites"
 step 4 "the documentation site" scripts/site.sh "$programs"
 step 2 "no mutant in the programs" scripts/mutants.sh --absent-from "$programs"
 steps_yield=
@@ -56,6 +54,10 @@ afterwards
 # These have deadlines that need a quiet machine.
 step 15 "the driver on a real libvirtd" scripts/quick.sh test --skip-build --no-parallel --filter "$libvirt_suites"
 step 8 "statefile on a real tgt and nfs-ganesha" scripts/quick.sh test --skip-build --filter "$server_suites"
+
+# They repeat much of the simulator's steps, on the slower quick build.
+in_spare_time 20
+step 25 "long unit tests" scripts/quick.sh test --skip-build --filter "$long_suites"
 
 in_spare_time 10
 step 20 "what the day's share needs" scripts/prepare-cases.sh share

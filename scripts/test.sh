@@ -10,7 +10,7 @@ cd "$(dirname "$0")/.."
 programs=${SCRATCH:-.build}-quick/release
 
 step 30 "quick build, with the tests" scripts/quick.sh build --build-tests
-step 12 "unit tests" scripts/quick.sh test --skip-build --skip "$server_suites|$libvirt_suites|$long_suites"
+step 15 "unit tests" scripts/quick.sh test --skip-build --skip "$server_suites|$libvirt_suites|$long_suites"
 step 4 "short swarm with managers" "$programs/holdfast-sim" swarm --managers --seeds 1..12 --hosts 1..5 --found "$programs"
 cases 12 "storm in the lab" Tests/Integration/test_lab.py --programs="$programs" -m quick
 finish
