@@ -138,3 +138,12 @@ def test_an_added_disk_does_not_end_the_wait_for_the_operator(pool):
     guest.settles()
     guest.virsh("attach-device", "/dev/stdin", "--config", input=disk_xml(guest.new_disk(), "vdc"))
     assert not happens(30, guest.emulators), "nobody has said which copy of vdb is the right one"
+
+
+def test_a_migration_with_an_old_text_is_refused(pool):
+    guest, old = Guest(pool, "db").at_work("lab3"), pool.work / "old.xml"
+    old.write_text(guest.virsh("dumpxml", "--migratable"))
+    stale = guest.copy_disk_on("lab3")
+    guest.wait_until_recorded(guest.disk)
+    assert "holdfast: " in guest.virsh("migrate", "--live", "--p2p", "--xml", old, pool.migration_uri("lab2"), check=False)
+    guest.keeps_off(stale, 10)

@@ -6,7 +6,7 @@ import uuid
 import pytest
 
 from lab import within
-from lab.guest import Guest
+from lab.guest import Guest, disk_xml
 from lab.libvirt import LibvirtPool
 
 pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool, profile="default")]
@@ -118,3 +118,26 @@ def test_no_file_overrides_the_hook(pool):
         pool.fault("restore-storage", host)
     guest.counts_on(120)
     guest.stays_single(5)
+
+
+def test_a_host_is_not_removed_with_a_vm_that_came_while_the_pool_was_off(pool):
+    guest = Guest(pool, "db").on_nbd().at_work("lab2")
+    pool.disable()
+    assert guest.migrate_by_hand("lab2", "lab3", "--persistent")
+    removal = pool.holdfast("pool", "remove", "lab3", "--yes", check=False)
+    assert removal.returncode, removal.stdout
+    pool.enable()
+    guest.wait_until_running(besides="lab2")
+    guest.stays_single(10)
+
+
+def test_a_vm_starts_once_a_rescue_domain_has_let_go_of_its_disk(pool):
+    guest = Guest(pool, "db").without_locks().at_work("lab2")
+    guest.stop()
+    # The lab's guest does not confirm an unplugging, and SCSI needs no confirmation.
+    disk = disk_xml(guest.disk, "sda").replace("virtio", "scsi")
+    Guest(pool, "rescue", "<controller type='scsi' model='virtio-scsi'/>" + disk).without_locks().create("lab3")
+    assert not pool.try_virsh("lab2", "start", "db")
+    pool.virsh("lab3", "detach-disk", "rescue", "sda")
+    within(30, "the pool starts it", lambda: guest.ask("start"))
+    guest.counts_on()
