@@ -56,8 +56,8 @@ step 15 "the driver on a real libvirtd" scripts/quick.sh test --skip-build --no-
 step 8 "statefile on a real tgt and nfs-ganesha" scripts/quick.sh test --skip-build --filter "$server_suites"
 
 # They repeat much of the simulator's steps, on the slower quick build.
-in_spare_time 20
-step 25 "long unit tests" scripts/quick.sh test --skip-build --filter "$long_suites"
+in_spare_time 30
+step 40 "long unit tests" scripts/quick.sh test --skip-build --filter "$long_suites"
 
 in_spare_time 10
 step 20 "what the day's share needs" scripts/prepare-cases.sh share

@@ -70,16 +70,22 @@ extension LibvirtTests {
         func ends() throws {
             let driver = try makeDriver()
             defer { clear(driver) }
-            try start(driver)
-            // The power button is noticed once the guest has begun to write.
-            let isOff = eventually {
-                _ = ground.ask(0, "shutdown", "contract")
-                clock.sleep(until: clock.now() + .milliseconds(500))
-                let list = ground.ask(0, "list", "--all")
-                return list.contains("State") && !list.contains("contract")
+            // The power button is the operator's stop. A write to the ACPI port is the guest's own.
+            for cause in [GuestEnd.Cause.destroyed, .shutDown] {
+                try start(driver)
+                // Both are noticed only once the guest has booted.
+                let isOff = eventually {
+                    _ =
+                        cause == .destroyed
+                        ? ground.ask(0, "shutdown", "contract")
+                        : ground.ask(0, "qemu-monitor-command", "contract", "--hmp", "o/h 0x604 0x2000")
+                    clock.sleep(until: clock.now() + .milliseconds(500))
+                    let list = ground.ask(0, "list", "--all")
+                    return list.contains("State") && !list.contains("contract")
+                }
+                #expect(isOff)
+                #expect(end(driver)?.cause == cause)
             }
-            #expect(isOff)
-            #expect(end(driver)?.cause == .shutDown)
             try start(driver)
             let pid = try #require(guest(driver).flatMap { Int32($0.detail.dropFirst(4)) })
             Processes.end(pid)
@@ -246,8 +252,11 @@ struct TestDriverTests {
     @Test("a device that is passed through binds a VM to its host, and is read in its definition")
     func migrationBlocker() throws {
         let driver = try makeDriver("/tmp/holdfast-libvirt-test-never-made")
-        let bound = definition(devices: "<hostdev mode='subsystem' type='pci'/>")
-        #expect(driver.needs(of: bound).migrationBlocker == "it has a hostdev of type pci")
+        let bound = definition(
+            devices: "<hostdev mode='subsystem' type='pci'><source>"
+                + "<address domain='0x0000' bus='0x03' slot='0x00' function='0x0'/></source></hostdev>"
+        )
+        #expect(driver.needs(of: bound).migrationBlocker == "it has a passed-through device, 0000:03:00.0")
         #expect(driver.needs(of: definition()).migrationBlocker == nil)
     }
 
