@@ -164,10 +164,8 @@ class XAPIPool(Pool):
 
     def wait_for_vms(self, besides=None):
         def write():
-            # The checker may need more than a second to read its logs.
-            asked = time.clock_gettime_ns(time.CLOCK_BOOTTIME)
             report = json.loads(self.control("check", "--json", check=False).stdout)
-            writing = {one["vm"]: one["host"] for one in report["runs"] if asked - one["lastIssued"] < 1e9}
+            writing = {one["vm"]: one["host"] for one in report["runs"] if report["takenAt"] - one["lastIssued"] < 1e9}
             return writing == self.homes() and besides not in writing.values()
         return within(300, "every VM writes to its disk", write)
 
