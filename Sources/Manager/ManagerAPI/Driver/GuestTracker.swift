@@ -71,7 +71,7 @@ package struct LiveDefinition: Hashable, Sendable {
     package var openDisks: Set<String>?
     /// It has a disk whose changes the hypervisor does not store, such as one that was only plugged in.
     package var hasUnstoredDisks = false
-    /// The guest of a watched host has migrated away since.
+    /// The guest may have migrated away, without the pool's order.
     package var hasLeft = false
 
     package init(text: String, needs: GuestNeeds?) { (self.text, self.needs) = (text, needs) }
