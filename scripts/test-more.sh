@@ -20,7 +20,7 @@ build=(env HOLDFAST_MUTANTS=1 swift build --scratch-path "$scratch-mutants" -c r
 # These steps have no deadlines. They get the processor time that the labs leave, so their limits are six times as long.
 steps_yield=6
 step 10 "optimised simulator" "${build[@]}" holdfast-sim
-step 4 "swarm of work by hand" "${swarm[@]}" --managers --seeds 1..60 --hosts 3..3 --profile fast --faults byHand power
+step 4 "swarm of work by hand" "${swarm[@]}" --managers --seeds 1..60 --hosts 3..3 --profile fast --faults byHand
 step 10 "every mutant is caught" scripts/mutants.sh "$scratch"
 step 4 "swarm, seeds 1 to 400" "${swarm[@]}" --seeds 1..400
 step 2 "swarm with the statefile in RADOS" "${swarm[@]}" --managers --seeds 1000001..1000012

@@ -80,6 +80,11 @@ def programs(pytestconfig):
     return folder
 
 
+@pytest.fixture
+def former_programs(pytestconfig):
+    return (pytestconfig.getoption("former_programs") or pytest.skip("it needs --former-programs")).resolve()
+
+
 @pytest.fixture(scope="session")
 def lab_id(pytestconfig):
     """Each worker of pytest-xdist has an id of its own."""

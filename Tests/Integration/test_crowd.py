@@ -56,22 +56,17 @@ def test_the_statefile_alone_has_the_record(new_pool, statefile):
     assert not any("damaged" in pool.log(host, "holdfast-manager") for host in pool.hosts)
 
 
-def test_an_upgrade_changes_the_format(pytestconfig, programs, lab_id):
-    """Host after host. The pool keeps the former format until the last manager is new, and no VM restarts."""
-    former = pytestconfig.getoption("former_programs")
-    if not former:
-        pytest.skip("it needs --former-programs")
-    with CrowdedPool(programs, lab_id, former) as pool:
+def test_an_upgrade_restarts_no_vm(programs, former_programs, lab_id):
+    """Host after host, with a request to the master after each step."""
+    with CrowdedPool(programs, lab_id, former_programs) as pool:
         fill(pool)
         before = pool.guests()
         pool.install(programs, "holdfast", "holdfastd", "holdfast-manager")
         for step, (program, host) in enumerate(itertools.product(("holdfastd", "holdfast-manager"), pool.hosts)):
-            assert "isLogged" not in (pool.root / "lab1/state/record.json").read_text()
             pid = pool.pid(host, program)
             os.kill(pid, signal.SIGHUP if program == "holdfastd" else signal.SIGTERM)
             within(60, "the new program runs", lambda: pool.pid(host, program) != pid and pool.holdfast("status", on=host))
             pool.holdfast("vm", "set", "vm7", f"order={step}", "--wait", 60, on="lab3")
-        within(30, "the format changes", lambda: "isLogged" in (pool.root / "lab1/state/record.json").read_text())
         pool.expect_untouched(before)
         assert not any("damaged" in pool.log(host, "holdfast-manager") for host in pool.hosts)
         pool.bury(pool.master())

@@ -1,11 +1,12 @@
 """A VM never has two writers, whatever the operator does with libvirt. No disk here has a lock."""
 
+import signal
 import time
 import uuid
 
 import pytest
 
-from lab import within
+from lab import happens, within
 from lab.guest import Guest, disk_xml
 from lab.libvirt import LibvirtPool
 
@@ -18,7 +19,8 @@ def test_a_vm_that_left_the_pool_while_it_was_off_is_not_started(pool):
     pool.disable()
     guest = Guest(pool, "db").on_nbd().at_work("lab2")
     assert guest.migrate_by_hand("lab2", "lab3", "--persistent")
-    time.sleep(15)
+    within(40, "the first host sends an alert", lambda: "may run anywhere" in pool.log("lab1", "holdfast-manager"))
+    assert pool.alerted("machine-down", "may run anywhere", on="lab2")
     pool.enable()
     guest.stays_single(60)
 
@@ -35,6 +37,55 @@ def test_a_vm_that_left_the_pool_unrecorded_is_not_started(pool, trouble, end):
     pool.fault("restore-storage", "lab2")
     guest.stays_single(45)
     guest.says("may run anywhere")
+
+
+def test_a_departure_that_is_found_after_the_restart_is_an_alert(pool):
+    """No host can report the migration, which breaks an assumption. So the case ends the copy outside in time."""
+    pool.make_outsider("lab3")
+    guest = Guest(pool, "db").on_nbd().at_work("lab2")
+    pool.hide_libvirt("lab2")
+    pool.stop_manager("lab2")
+    assert guest.migrate_by_hand("lab2", "lab3", "--persistent")
+    pool.virsh("lab3", "destroy", "db")
+    guest.fail_over()
+    pool.power_on("lab2")
+    within(90, "the pool warns", lambda: pool.alerted("machine-twice", "db may run twice"))
+    assert not happens(10, lambda: "doubt" not in guest.entry)
+    emulators = guest.emulators()
+    guest.ask("start", "--force")
+    within(30, "the alert ends", lambda: pool.alerted("machine-back", "no longer missing"))
+    assert guest.emulators() == emulators
+
+
+def test_a_migration_that_loses_its_client_holds_the_vm(pool):
+    """The source stays paused, and cannot know whether the destination runs."""
+    pool.make_outsider("lab3")
+    guest = Guest(pool, "db").on_nbd().at_work("lab2")
+    guest.virsh("migrate-setspeed", 1)
+    guest.virsh("migrate-setmaxdowntime", 10)
+    client = pool.spawn("virsh", "-c", pool.uri("lab2"), "migrate", "db", "--live", pool.uri("lab3"), f"tcp://{pool.address('lab3')}")
+    log = pool.root / "lab2/state/libvirt/log/qemu/db.log"
+    within(30, "the migration begins", lambda: "initiating migration" in log.read_text(), every=0.01)
+    client.send_signal(signal.SIGSTOP)
+    within(30, "the source has sent all", lambda: "paused" in guest.virsh("domstate"))
+    time.sleep(2)
+    client.kill()
+    within(30, "the pool holds it", lambda: "may run anywhere" in guest.entry.get("doubt", ""))
+    pool.power_off("lab2")
+    within(60, "the host is lost", lambda: pool.alerted("host-lost", "lab2"))
+    assert not happens(10, guest.emulators)
+    guest.ask("start", "--force")
+    guest.counts_on()
+
+
+def test_a_start_after_a_failed_migration_does_not_pass_as_one(pool):
+    guest = Guest(pool, "db").on_nbd().at_work("lab2")
+    # libvirt makes this call for a migration, and no further one if that fails early.
+    pool.beside_libvirt("lab3", "/etc/libvirt/hooks/qemu.d/holdfast", "db", "migrate", "begin", "-", input=guest.xml)
+    assert "admitted as a migration" in pool.virsh("lab3", "create", "/dev/stdin", input=guest.xml, check=False)
+    guest.stays_single(5)
+    guest.counts_on()
+    assert guest.host == "lab2"
 
 
 @pytest.mark.ci

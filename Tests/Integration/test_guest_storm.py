@@ -1,7 +1,8 @@
 """Hypothesis draws an operator's actions and faults for three libvirt hosts, and a fourth one outside the pool.
 
 Nothing waits for the pool between two steps. After each step no VM has a second writer, and none has written to a disk
-that it had left. After each round the lab is repaired: no definition is lost, and a VM that nobody has touched runs.
+that it had left. After each round the lab is repaired: no definition or snapshot is lost, a VM that nobody has touched runs
+by itself, and each other VM of the pool runs once the operator has done what the pool asks for.
 The output lists every command. A seed repeats the draws, but not the timing, so a failure is neither replayed nor shrunk.
 """
 
@@ -48,6 +49,9 @@ class StormPool(LibvirtPool):
 
     def are_members(self):
         return all(self.is_well(host) and self.virsh(host, "uri") for host in self.hosts) and self.vms()
+
+    def has_recovered(self):
+        return not self.faults and happens(0.1, self.is_whole)
 
     def try_holdfast(self, *words):
         """The operator interrupts a command that hangs."""
@@ -99,6 +103,7 @@ class Round:
         self.guests = [OperatedGuest(pool, f"vm{number}{letter}", pool.hosts[(number + index) % 3]) for index, letter in enumerate("abcd")]
         for guest in self.guests:
             pool.virsh(guest.place, "start", guest.uuid)
+        self.guests[3].take_snapshot(None, 0)
         pool.protect(*self.guests)
         within(30, "every host knows the VMs", lambda: all(guest.is_known_everywhere() for guest in self.guests))
 
@@ -106,13 +111,15 @@ class Round:
         """Strikes with the first of `faults` that is behind its turn, so that a short storm has each kind."""
         if host in self.repairs or len(self.repairs) == 2:
             return
+        for guest in self.guests:
+            guest.note_recorded_snapshots()
         fault = min(faults, key=lambda fault: (self.tally[f"fault {fault}"] + 1) / FAULTS.count(fault))
         print(f"{time.strftime('%T')} FAULT {fault} {host}", flush=True)
         if fault in ("cut-network", "freeze"):
             self.pool.may_reset(host)
         if fault in HEAVY:
             # The pool may not have recovered from the earlier one, because nothing has waited for that.
-            self.pool.may_reset(*self.pool.hosts * self.has_heavy_fault)
+            self.pool.may_reset(*self.pool.hosts * (self.has_heavy_fault and not self.pool.has_recovered()))
             self.has_heavy_fault = True
         self.repairs[host] = self.steps + steps, self.pool.strike(fault, host)
         self.tally[f"fault {fault}"] += 1
@@ -155,13 +162,11 @@ class Round:
                condition=lambda: self.look() and pool.try_holdfast("pool", "ha-enable") and pool.are_members())
         self.guests[3].counts_on(120)
         for guest in self.guests:
-            if not guest.look():
-                guest.pool_start()
-        happens(6, lambda: all(self.look()))
-        time.sleep(1)
+            self.tally[guest.bring_back()] += 1
         for guest in self.guests:
             within(30, "its definition is kept", guest.check_definition, ignoring=[AssertionError])
-            self.tally["ran at the end" if guest.look() else "was off at the end"] += 1
+            within(30, f"{guest.name} has {guest.snapshots}", guest.has_snapshots)
+            self.tally["snapshots kept"] += len(guest.snapshots)
         pool.forbid_resets()
         print(pool.holdfast("vm", "list", check=False).stdout)
         within(90, "the VMs are gone", self.remove_guests)

@@ -156,3 +156,13 @@ def test_a_host_in_maintenance_counts_as_the_failure_and_may_reboot(pool):
     expect(after == before, f"a reboot in maintenance restarts no VM and raises no alarm: {before}, then {after}")
     pool.holdfast("host", "maintenance", "off", "lab2", "--move-back")
     pool.wait_until_whole(150)
+
+
+def test_enabling_does_not_fail_on_a_report_that_is_out_of_date(pool):
+    pool.wait_until_whole()
+    pool.holdfast("pool", "ha-disable", "--yes")
+    within(30, "every host is disarmed", lambda: not any(pool.status(host)["fencing"]["isArmed"] for host in pool.hosts))
+    pool.fault("cut-network", "lab2")
+    within(60, "the cut is reported", lambda: pool.refuses("does not hear", "pool", "ha-enable", "--check"))
+    pool.fault("restore-network", "lab2")
+    pool.holdfast("pool", "ha-enable")

@@ -85,8 +85,10 @@ def name_receiver(pool):
 
 
 def register_examples(pool):
-    for name in "ns1 ns2 gateway hidden db1 db2 mail files firewall database".split():
-        pool.holdfast("vm", "register", name, "--memory", "16", "--", "/bin/sleep", "100000")
+    """They run where the example rules allow. A new rule moves nothing, and these VMs cannot migrate."""
+    for host, names in {"lab1": "ns1 mail files firewall", "lab2": "ns2 db1 database", "lab3": "gateway hidden db2"}.items():
+        for name in names.split():
+            pool.holdfast("vm", "register", name, "--host", host, "--memory", "16", "--", "/bin/sleep", "100000")
 
 
 def expect_removal(pool):

@@ -13,6 +13,9 @@ import pytest
 
 from lab import expect, run, within
 from lab.bare import BarePool
+from lab.crowd import MixedBuilds
+from lab.guest import Guest
+from lab.libvirt import LibvirtPool
 
 RELEASES = Path(__file__).parent / "releases"
 # The hosts' copies of the pool record are left out, so the VMs can only come from the statefile.
@@ -84,3 +87,38 @@ def keep_release(programs):
 
 if __name__ == "__main__":
     keep_release(sys.argv[1])
+
+
+class UpgradedPool(MixedBuilds, LibvirtPool):
+    pass
+
+
+@pytest.mark.libvirt
+def test_guests_move_and_fail_over_during_an_upgrade(new_pool, programs, former_programs):
+    """The master is upgraded last. The former build runs without a hook, because the tree has only the new one."""
+    pool = new_pool(kind=UpgradedPool, product=former_programs, profile="default")
+    hook = pool.hook("lab1").read_text()
+    for host in pool.hosts:
+        pool.hook(host).write_text("#!/bin/sh\n")
+    guest = Guest(pool, "db").on_nbd().at_work("lab2")
+    pool.install(programs, "holdfast", "holdfastd", "holdfast-manager")
+
+    def upgrade(host):
+        emulators = guest.emulators()
+        for program, request in ("holdfastd", "-HUP"), ("holdfast-manager", "-TERM"):
+            pid = pool.pid(host, program)
+            run("kill", request, pid)
+            within(60, "the new program runs", lambda: pool.pid(host, program) != pid and pool.is_whole())
+        pool.hook(host).write_text(hook)
+        assert guest.emulators() == emulators
+
+    upgrade("lab3")
+    assert guest.migrate_by_hand("lab2", "lab3", "--persistent")
+    guest.wait_until_running(besides="lab2")
+    guest.fail_over()
+    pool.heal()
+    upgrade("lab2")
+    upgrade("lab1")
+    guest.fail_over()
+    guest.counts_on()
+    assert not any("damaged" in pool.log(host, "holdfast-manager") for host in pool.hosts)

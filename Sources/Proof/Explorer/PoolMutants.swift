@@ -5,18 +5,18 @@
     /// Runs the bounded search of whole engines against mutants (docs/MUTANTS.md).
     package enum PoolMutants {
         /// The mutants that the quick searches are known to find.
-        package static let known: [Mutant] = [
-            .slotChangeNoNews, .tombstoneOfAnotherLife, .grantOutsideView, .ballotsUnread,
-            .higherBallotIgnored, .adoptedUnpublished, .majorityIgnored, .claimNotWritten, .rivalAdmitted,
-            .departureForgotten, .unknownCopyRemoved, .arrivalTakesRecorded,
+        package static let known: [Mutant] =
+            [
+                .slotChangeNoNews, .tombstoneOfAnotherLife, .grantOutsideView, .ballotsUnread,
+                .higherBallotIgnored, .adoptedUnpublished, .majorityIgnored,
+            ] + ownership
+
+        private static let ownership: [Mutant] = [
+            .claimNotWritten, .rivalAdmitted, .departureForgotten, .unknownCopyRemoved, .arrivalTakesRecorded,
         ]
 
         /// The first of the quick searches in which a promise breaks; nil when none does.
         package static func find(_ mutant: Mutant) -> ExplorerRow? {
-            let ownership: [Mutant] = [
-                .claimNotWritten, .rivalAdmitted, .departureForgotten, .unknownCopyRemoved,
-                .arrivalTakesRecorded,
-            ]
             for tried in ownership.contains(mutant) ? [ExplorerCase(ownershipActions: 3)] : PoolCases.quick {
                 let row = Explorer.run([tried], mutation: Mutation(mutant)).rows.first
                 if let row, row.report.end == .violated { return row }

@@ -23,15 +23,15 @@ def add_crowd(pool, names, **fields):
     pool.holdfast("pool", "import", pool.work / "crowd.json", "--wait", 600, timeout=1800)
 
 
-class CrowdedPool(BarePool):
-    defaults = {"bare": True, "vms": 3, "statefile": "iscsi"}
+class MixedBuilds:
+    """For a `Pool`: with `product`, the hosts run that build's programs, so that two builds meet the same lab."""
 
     def __init__(self, programs, name, product=None, **options):
-        """With `product`, the hosts run that build's programs, so that two builds meet the same lab."""
         super().__init__(programs, name, **options)
         self.product = product
 
     def before_boot(self):
+        super().before_boot()
         if self.product:
             lab, self.programs = self.programs, self.work
             self.options["binaries"] = self.work
@@ -42,6 +42,10 @@ class CrowdedPool(BarePool):
         for program in (program for pattern in patterns for program in Path(folder).resolve().glob(pattern)):
             (self.work / program.name).unlink(missing_ok=True)
             (self.work / program.name).symlink_to(program)
+
+
+class CrowdedPool(MixedBuilds, BarePool):
+    defaults = {"bare": True, "vms": 3, "statefile": "iscsi"}
 
     def create_command(self, *words):
         """Commit 4a1e6a8b has no `--uses`; its tokens work any number of times."""

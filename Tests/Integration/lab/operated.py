@@ -11,7 +11,7 @@ import uuid
 from contextlib import suppress
 from pathlib import Path
 
-from lab import Broken
+from lab import Broken, Failed, within
 from lab.guest import Guest
 
 
@@ -26,6 +26,8 @@ class OperatedGuest(Guest):
         # Its last `virsh save`: the file, and the disk and counter of that moment.
         self.saved = None
         self.title = ""
+        # The snapshots that it must have; and those that a failover may still overtake.
+        self.snapshots, self.new_snapshots = set(), set()
         self.may_be_released = self.is_release_pending = False
 
     # --- What is true
@@ -78,6 +80,44 @@ class OperatedGuest(Guest):
         texts += [file.read_text() for file in self.pool.root.glob(f"lab?/state/libvirt/lib/holdfast/saved/{self.uuid}.*")]
         assert self.title in "".join(texts), f"lost definition: no host has the edit {self.title} of {self.name}"
         return True
+
+    def note_recorded_snapshots(self):
+        if self.new_snapshots and not self.pool.faults and not self.may_be_released:
+            with suppress(Failed):
+                self.snapshots |= set(filter(self.is_recorded, self.new_snapshots))
+                self.new_snapshots -= self.snapshots
+
+    def has_snapshots(self):
+        return not self.snapshots or self.snapshots <= set(self.pool.virsh(self.place, "snapshot-list", self.uuid, "--name").split())
+
+    def bring_back(self):
+        """Makes it write again in a repaired pool, and returns what that has needed."""
+        needed = ["nothing"]
+
+        def writes():
+            entries = [vm for vm in self.pool.vms() if vm["uuid"] == self.uuid]
+            if self.look():
+                return self.counts_on(5)
+            if not entries:
+                assert self.may_be_released, f"{self.name} has left the pool by itself"
+                needed.append("no start, as it was released")
+                return True
+            if "virsh start" in entries[0]["note"]:
+                needed.append("a resume")
+                self.by_hand("start", on=entries[0]["home"])
+            elif "doubt" in entries[0] and self.is_recorded(self.disk):
+                needed.append("a confirmation")
+                self.by_pool("start", "--force", "--wait", 0)
+            elif "doubt" in entries[0]:
+                needed.append("no start, as the pool lacks its disk")
+                return True
+            elif not entries[0]["isWantedOn"]:
+                needed.append("a start")
+                self.pool_start()
+            return False
+
+        within(120, f"{self.name} writes again", writes, every=3)
+        return f"needed {needed[-1]}"
 
     def is_guarded_on(self, host):
         return host in self.pool.hosts and not self.may_be_released
@@ -172,7 +212,10 @@ class OperatedGuest(Guest):
             self.pool.reported_by = time.monotonic() + 3
         if not has_worked:
             # libvirt migrates no VM with snapshots.
-            self.pool.virsh(self.place, "snapshot-delete", self.uuid, "--current", "--metadata", check=False)
+            answer = self.pool.virsh(self.place, f"snapshot-current {self.uuid} --name;"
+                                     f" snapshot-delete {self.uuid} --current --metadata", check=False)
+            self.snapshots -= set(answer.split())
+            self.new_snapshots -= set(answer.split())
         self.may_be_released |= has_worked and target not in self.pool.hosts and "--undefinesource" in flags
         return has_worked
 
@@ -199,7 +242,10 @@ class OperatedGuest(Guest):
         return self.change_disk("blockcopy vdb {} --format raw --transient-job --wait --pivot")
 
     def take_snapshot(self, _, number):
-        return self.change_disk("snapshot-create-as --disk-only --diskspec vdb,file={}" + " --no-metadata" * bool(number % 4))
+        name = f"snap-{uuid.uuid4().hex[:8]}"
+        if number % 4 == 0:
+            self.new_snapshots.add(name)
+        return self.change_disk(f"snapshot-create-as {name} --disk-only --diskspec vdb,file={{}}" + " --no-metadata" * bool(number % 4))
 
     def edit(self, *_):
         title = f"title-{uuid.uuid4().hex[:8]}"
@@ -217,6 +263,7 @@ class OperatedGuest(Guest):
         result = self.pool.try_holdfast("vm", "release", self.uuid, "--wait", 4)
         if "nothing was changed" not in result.stdout:
             self.may_be_released, self.is_release_pending = True, result.returncode != 0
+            self.snapshots.clear()
         return result.returncode == 0
 
     def protect_again(self, *_):

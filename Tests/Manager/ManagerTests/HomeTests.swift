@@ -61,6 +61,20 @@ struct HomeTests {
         #expect(pool.record.released == [ReleasedVM(uuid: "u1", host: 2, autostarts: true)])
     }
 
+    @Test("a VM that ran unguarded on a removed host may run anywhere")
+    mutating func removedHost() {
+        var guest = RunningGuest(name: "db", orderID: nil, state: .running, memoryMiB: 100, detail: "")
+        guest.uuid = "u1"
+        pool.reports[1]?.running = [guest]
+        pool.reports[1]?.hypervisor?.homes?.mode = .off
+        pool.liveset.hosts[1] = ""
+        pool.liveset.members[1] = nil
+        pool.liveset.liveset.remove(1)
+        pool.liveset.storageLive.remove(1)
+        pool.decide(&decider)
+        #expect(pool.record.vm("db")?.hasLeft == true)
+    }
+
     @Test("only the home edits or releases a VM")
     mutating func onlyTheHome() {
         edit("stale", on: 2)

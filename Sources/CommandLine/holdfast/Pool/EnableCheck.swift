@@ -1,4 +1,5 @@
 import ManagerAPI
+import PoolModel
 import Statefile
 
 /// Checks from the hosts' own reports that every host can be armed.
@@ -41,6 +42,14 @@ struct EnableCheck: Codable, Equatable {
             guard let error = host.facts?.watchdogError, error != known else { return nil }
             return "\(host.name) could not be armed: \(error)"
         }
+    }
+
+    /// How long a restarted daemon may need to answer, find statefile and peers, and have that reported.
+    static let settling = TimeSpan.seconds(10)
+
+    /// Whether the check fails although every manager reports, so that a newer report may pass it.
+    static func mayPassSoon(_ report: HostListReport) -> Bool {
+        report.hosts.allSatisfy { $0.facts != nil } && !EnableCheck(report).isReady
     }
 
     /// Checks every host.

@@ -1,5 +1,6 @@
 import ArgumentParser
 import DaemonAPI
+import LinuxPlatform
 import ManagerAPI
 import PoolModel
 import Statefile
@@ -88,7 +89,7 @@ struct PoolEnable: ParsableCommand {
         if check, !status.membersElsewhere.isEmpty || status.epoch > 0, let blindness = status.blindness {
             throw CommandFailure(.refused, blindness)
         }
-        let before = try connection.ask(.manager, HostListCommand())
+        let before = try settledHosts(status)
         let found = EnableCheck(before, statefile: address)
         if status.poolState == .active, status.phase == .member, !check {
             if let address, status.statefile.path != "\(address)" {
@@ -132,6 +133,17 @@ struct PoolEnable: ParsableCommand {
             "\(arming.obstacle)\(reasons ?? ""). All hosts are disarmed again, and their VMs keep running;"
             + " once that is fixed, run 'holdfast pool ha-enable' again"
         try fail(.disabled, message, after)
+    }
+
+    /// The hosts' reports, once those from the first moments of a daemon have had time to be replaced.
+    private func settledHosts(_ status: StatusReport) throws(CommandFailure) -> HostListReport {
+        let clock = BootClock()
+        let deadline = clock.now() + (status.poolState == .active ? .zero : EnableCheck.settling)
+        while true {
+            let report = try connection.ask(.manager, HostListCommand())
+            if !EnableCheck.mayPassSoon(report) || clock.now() >= deadline { return report }
+            clock.sleep(until: clock.now() + .milliseconds(500))
+        }
     }
 
     private func report(_ state: PoolStateWord, _ message: String, _ check: EnableCheck)

@@ -98,6 +98,9 @@ struct Overview: Codable, Equatable {
             guard !missing.isEmpty else { continue }
             add("\(host.name) does not hear \(PlainWords.list(missing))", "check the network of \(host.name)")
         }
+        for (host, row) in zip(report.hosts, hosts) where row.state == Row.enteringMaintenance {
+            advise("to give \(host.name) VMs again, run 'holdfast host maintenance off \(host.name)'")
+        }
         for (host, row) in zip(report.hosts, hosts) where host.standing != .member {
             if row.state == Row.inMaintenance {
                 advise(
@@ -208,6 +211,7 @@ struct Overview: Codable, Equatable {
 
 extension Overview.Row {
     fileprivate static let inMaintenance = "in maintenance"
+    fileprivate static let enteringMaintenance = "entering maintenance"
 
     fileprivate init(_ host: HostReport, _ report: StatusReport, _ summary: HostSummary?) {
         let (state, tone) = Self.judge(host, report, summary)
@@ -246,7 +250,7 @@ extension Overview.Row {
         if !host.isOwn, !report.statefile.isLive { return ("answering", .info) }
         if !host.isStorageLive { return ("without storage", .warning) }
         if LinkVerdict(of: host, in: report) == .down { return ("link down", .warning) }
-        if summary?.isInMaintenance == true { return ("entering maintenance", .info) }
+        if summary?.isInMaintenance == true { return (enteringMaintenance, .info) }
         return summary?.state == "silent" ? ("manager silent", .warning) : ("ok", .good)
     }
 }

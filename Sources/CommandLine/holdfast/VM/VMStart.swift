@@ -15,7 +15,7 @@ struct VMStart: VMRequest {
 
     @Option(help: "The host to run it on.")
     var host: String?
-    @Flag(help: "Confirm that it runs nowhere, and that the disks in its definition are the right ones.")
+    @Flag(help: "Confirm that it runs nowhere else, and that its definition has the right disks.")
     var force = false
 
     @Flag(help: "Allow a host without its current UEFI variables and TPM state. Keys in the TPM may be lost.")

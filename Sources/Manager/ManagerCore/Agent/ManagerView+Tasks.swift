@@ -7,9 +7,10 @@ extension ManagerView {
     /// A dead host cannot withdraw its requests, so those of a silent manager do not count.
     package var tasks: [HostRequest] {
         guard let core else { return [] }
-        let silent = core.silentHosts
-        let others = core.payloads.filter { $0.key != core.agent.host && !silent.contains($0.key) }
-        return (core.tasks + others.values.flatMap { $0.report.tasks ?? [] }).sorted { $0.id < $1.id }
+        let others = core.payloads.compactMapValues { $0.report.tasks }.filter {
+            $0.key != core.agent.host && !core.silentHosts.contains($0.key)
+        }
+        return (core.tasks + others.values.joined()).sorted { $0.id < $1.id }
     }
 
     /// What hosts have answered to a request so far, by name.

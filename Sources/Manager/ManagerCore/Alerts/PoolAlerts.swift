@@ -132,11 +132,14 @@ package struct PoolAlerts: Sendable {
 
     private mutating func downVMs(_ transaction: RecordTransaction, _ now: MonotonicInstant) -> [PoolAlert] {
         transaction.record.vms.compactMap { vm in
-            guard vm.spec.priority == .restart || vm.hasLeft || down.wasReported(vm.id) else { return nil }
+            // `DepartureAlerts` speaks for it.
+            guard !vm.hasLeft else {
+                down.end(vm.id)
+                return nil
+            }
+            guard vm.spec.priority == .restart || down.wasReported(vm.id) else { return nil }
             let (name, error) = (vm.name, transaction.evidence.guest(of: vm)?.error)
-            guard
-                vm.hasLeft || vm.isWantedOn && (error != nil || !vm.startOrders.contains(where: \.isRunning))
-            else {
+            guard vm.isWantedOn, error != nil || !vm.startOrders.contains(where: \.isRunning) else {
                 guard down.end(vm.id) else { return nil }
                 return PoolAlert(
                     .vmBack,
@@ -146,13 +149,6 @@ package struct PoolAlerts: Sendable {
             }
             let timeout = (error ?? vm.holds.reason) == nil ? PoolAlerts.timeout : PoolAlerts.settling
             guard down.isNews(vm.id, after: timeout, now: now) else { return nil }
-            if vm.hasLeft, let reason = transaction.startObstacle(vm) {
-                return PoolAlert(
-                    .vmDown,
-                    name,
-                    "\(name) \(vm.spec.priority == .restart ? "is protected and " : "")\(reason)"
-                )
-            }
             return PoolAlert(
                 .vmDown,
                 name,

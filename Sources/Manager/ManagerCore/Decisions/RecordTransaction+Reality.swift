@@ -88,11 +88,7 @@ extension RecordTransaction {
 
     /// Why a VM gets no start order now, whatever host has room; nil if it may get one.
     func startObstacle(_ vm: VMEntry, among index: ClashIndex? = nil) -> String? {
-        if !vm.holds.isEmpty {
-            let home = vm.home.map { name($0.host) } ?? "its home"
-            return "needs the operator: "
-                + vm.holds.map { "\($0); \($0.remedy(home: home))" }.joined(separator: "; also, ")
-        }
+        if !vm.holds.isEmpty { return vm.holdSentence(name) }
         if vm.spec.policy?.onHostShutdown == .wait || fitness.tie(of: vm) != nil, vm.release?.cause == .moved,
             let host = vm.release?.host, isShuttingDown(host)
         {

@@ -91,6 +91,9 @@ extension PoolRecord {
                     (entry.search, entry.checkedFrom) = (entry.search ?? .answeringHosts, version)
                 }
                 if entry.release?.cause == .moved { entry.release?.cause = .requested }
+            } else if overrides?.trustsRecord == true {
+                // The operator says that the present run is the only one.
+                entry.holds.end(with: .found)
             }
             // An operator's start overrides the hold that reserves memory for failover.
             if entry.spec.priority == .bestEffort { entry.release?.cause = .requested }

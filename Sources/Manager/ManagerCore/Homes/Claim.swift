@@ -37,6 +37,31 @@ package struct Claim: Codable, Hashable, Sendable {
     static let listAgeSeconds: Int64 = 15
 
     var isArriving: Bool { entry == .arrival && stage == .admitted }
+
+    /// It is for the definition of a stopped VM, so it names no domain and starts nothing.
+    var isForColdMove: Bool { name.isEmpty }
+
+    /// Whether the pool would not know where the guest is if it had gone.
+    var canDepart: Bool { stage == .admitted || stage == .running }
+
+    /// What a host can learn about the emulator.
+    enum Event {
+        case seenRunning
+        case poolMigrationBegan
+        /// The pool's migration is over, and has not moved the guest.
+        case poolMigrationFailed
+        case departed
+    }
+
+    /// Makes every change of `stage`.
+    mutating func note(_ event: Event) {
+        switch (stage, event) {
+        case (_, .seenRunning), (.sent, .poolMigrationFailed): stage = .running
+        case (.running, .poolMigrationBegan): stage = .sent
+        case (_, .departed): stage = .left
+        case (_, .poolMigrationBegan), (_, .poolMigrationFailed): break
+        }
+    }
 }
 
 /// What the pool record keeps of a VM's moves by hand, so that late reports do no harm ([OWN-1]).

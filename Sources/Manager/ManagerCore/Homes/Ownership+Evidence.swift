@@ -16,7 +16,25 @@ extension Ownership {
 
 extension VMEntry {
     /// It has left a host without a known end, and may run anywhere ([OWN-3]).
-    var hasLeft: Bool { holds.contains { if case .mayRunAnywhere = $0 { true } else { false } } }
+    package var hasLeft: Bool { holds.contains { if case .mayRunAnywhere = $0 { true } else { false } } }
+
+    /// The order of a run that the pool booted by itself, before it learnt that an earlier run had left.
+    ///
+    /// That run is no evidence of where the earlier one is. `name` gives the name of a host.
+    func restartBesideDeparture(_ name: (Int) -> String) -> StartOrder? {
+        guard hasLeft else { return nil }
+        return startOrders.first { order in
+            ![.requested, .found, .moved].contains(order.cause) && !hasMovedOn(from: order.host)
+                && !holds.contains(.mayRunAnywhere(from: name(order.host)))
+        }
+    }
+
+    /// Continues a sentence about the VM with its holds and their remedies.
+    func holdSentence(_ name: (Int) -> String) -> String {
+        let place = home.map { name($0.host) } ?? "its home"
+        return "needs the operator: "
+            + holds.map { "\($0); \($0.remedy(home: place))" }.joined(separator: "; also, ")
+    }
 }
 
 extension Evidence {
@@ -48,14 +66,16 @@ extension Evidence {
         return report.result(of: order.orderID) == nil && report.homes?.mode != .off
     }
 
+    /// Whether a report may still be true.
+    ///
+    /// A view says nothing of a report from a later one, and a host that has just booted has no view.
     /// A certificate ends only what a watchdog has guarded, so it says nothing of a host that was no member.
     private func counts(_ report: AgentReport, for vm: VMEntry, in record: PoolRecord) -> Bool {
-        if liveset.liveset.contains(report.host)
-            || liveset.poolState == .disabled && report.homes?.mode != nil
-        {
-            return true
-        }
-        return report.homes?.mode == .outside && vm.overrides?.trustsRecord != true
+        if liveset.liveset.contains(report.host) || report.epoch > liveset.epoch { return true }
+        guard let mode = report.homes?.mode else { return false }
+        // A pool becomes active only with every host that runs something ([JOIN-3]).
+        guard liveset.poolState == .active, liveset.isMember else { return true }
+        return mode == .outside && vm.overrides?.trustsRecord != true
             && record.maintenance(of: report.host)?.isConfirmedOff != true
     }
 }

@@ -15,7 +15,9 @@ struct PendingClaim {
             reading = core.readings + 1
         }
         // An area that is damaged, or still blank after `pool recover`, may lack a claim.
-        let isComplete = core.liveset?.liveset.allSatisfy {
+        // Only a member knows which hosts are dead.
+        let hosts = core.liveset.map { $0.isMember ? Array($0.liveset) : $0.rows }
+        let isComplete = hosts?.allSatisfy {
             core.damaged[$0] == nil && (core.payloads[$0] != nil || !core.isRecovering)
         }
         return isComplete == true && reading.map { core.lastReading >= $0 } == true

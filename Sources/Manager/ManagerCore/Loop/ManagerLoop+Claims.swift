@@ -33,14 +33,16 @@ extension ManagerLoop {
     /// Continues from the claims and guests of the previous run's last report.
     func recallClaims(_ report: AgentReport) {
         guard definitions != nil else { return }
-        // A move of a stopped VM has no name, and starts nothing.
-        for claim in report.homes?.claims ?? [] where !claim.name.isEmpty {
+        for claim in report.homes?.claims ?? [] where !claim.isForColdMove {
             guard homes.decider.book.claims[claim.uuid]?.id != claim.id else { continue }
             homes.decider.book.claims[claim.uuid] = claim
         }
         for guest in report.running where guest.isExecuting {
             claim(running: guest.id, named: guest.name, boot: report.boot, at: report.beatWallSeconds ?? 0)
-            if guest.state == .leaving { homes.decider.book.claims[guest.id]?.stage = .sent }
+            if guest.state == .leaving {
+                homes.decider.book.claims[guest.id]?.note(.seenRunning)
+                homes.decider.book.claims[guest.id]?.note(.poolMigrationBegan)
+            }
         }
     }
 
@@ -52,13 +54,10 @@ extension ManagerLoop {
         else { return }
         let begun = host.wallSeconds - end.ran.nanoseconds / 1_000_000_000
         claim(running: vm.id, named: end.name, boot: settings.boot, at: begun)
-        let stage = homes.decider.book.claims[vm.id]?.stage
-        if end.cause == .saved, stage == .sent {
-            homes.decider.book.claims[vm.id]?.stage = .running
-        } else if end.cause == .migratedOut, stage == .running,
-            vm.startOrders.contains(where: { $0.arrival?.of == orderID })
-        {
-            homes.decider.book.claims[vm.id]?.stage = .sent
+        if end.cause == .saved {
+            homes.decider.book.claims[vm.id]?.note(.poolMigrationFailed)
+        } else if vm.startOrders.contains(where: { $0.arrival?.of == orderID }) {
+            homes.decider.book.claims[vm.id]?.note(.poolMigrationBegan)
         }
     }
 
@@ -76,7 +75,7 @@ extension ManagerLoop {
                 guard hasListedAnew(uuid, now), let domains = definitions.domains else { continue }
                 if domains[uuid]?.isRunning == true {
                     guard guest?.hasBegun == true, !claim.isArriving || arrive(claim) else { continue }
-                    homes.decider.book.claims[uuid]?.stage = .running
+                    homes.decider.book.claims[uuid]?.note(.seenRunning)
                     homes.listsAfter[uuid] = nil
                     continue
                 }
@@ -89,7 +88,7 @@ extension ManagerLoop {
             if claim.stage == .sent, guest.state != .leaving,
                 homes.followed?.vms[uuid]?.startOrders.allSatisfy({ $0.arrival == nil }) == true
             {
-                homes.decider.book.claims[uuid]?.stage = .running
+                homes.decider.book.claims[uuid]?.note(.poolMigrationFailed)
             }
             guard claim.stage != .admitted else { continue }
             findUnclaimed(guest, claim, now)
@@ -120,17 +119,18 @@ extension ManagerLoop {
         guard guest.hasBegun, let own = core?.agent.host, let vm = homes.followed?.vms[guest.id],
             let home = vm.home,
             vm.hasLeft || home.host != own && (guest.orderID == nil || vm.hasMovedOn(from: own) || isOff),
+            guest.orderID == nil || vm.restartBesideDeparture(name)?.orderID != guest.orderID,
             ownership(of: vm)?.isUnused(besides: own) == true, canRead(now)
         else { return homes.listsAfter[guest.id] = nil }
         guard hasListedAnew(guest.id, now), definitions?.domains?[guest.id]?.isRunning == true, arrive(claim)
         else { return }
-        homes.decider.book.claims[guest.id]?.stage = .running
+        homes.decider.book.claims[guest.id]?.note(.seenRunning)
         homes.listsAfter[guest.id] = nil
     }
 
     /// Reports that the last emulator of a domain has left this host, if the hypervisor says it may have.
     func noteDeparture(of uuid: String) {
-        guard let claim = homes.decider.book.claims[uuid], claim.stage != .left, claim.stage != .sent,
+        guard let claim = homes.decider.book.claims[uuid], claim.canDepart,
             homes.followed.map({ $0.vms[uuid] != nil }) ?? true,
             definitions?.mayHaveLeft(
                 uuid,
@@ -139,7 +139,7 @@ extension ManagerLoop {
                 isThisBoot: claim.boot == settings.boot
             ) == true
         else { return }
-        homes.decider.book.claims[uuid]?.stage = .left
+        homes.decider.book.claims[uuid]?.note(.departed)
         make(.departure(wasArriving: claim.isArriving), of: uuid, by: "")
     }
 
@@ -213,6 +213,8 @@ extension RunningGuest {
 extension LivesetSnapshot {
     /// No view that this host knows counts on its present life, so no certificate will cover its guests.
     fileprivate var isOutside: Bool {
-        phase == "left" || phase == "held-out" || phase == "joining" && members[own] != ownNumber
+        let word = PhaseWord(rawValue: phase)
+        return word == .left || word == .heldOut
+            || [.empty, .joining].contains(word) && members[own] != ownNumber
     }
 }

@@ -24,9 +24,7 @@ extension ManagerLoop {
         }
         earlyEnds = []
         for failure in driver.failedMigrations() {
-            if homes.decider.book.claims[failure.name]?.stage == .sent {
-                homes.decider.book.claims[failure.name]?.stage = .running
-            }
+            homes.decider.book.claims[failure.name]?.note(.poolMigrationFailed)
             log.warning(
                 "'\(label(failure.name))' failed to migrate and keeps running here: \(failure.text)",
                 metadata: ["vm": label(failure.name), "reason": "move-failed"]
@@ -225,9 +223,7 @@ extension ManagerLoop {
         }
         do throws(HypervisorError) {
             try driver.migrateOut(vm, to: address)
-            if homes.decider.book.claims[vm]?.stage == .running {
-                homes.decider.book.claims[vm]?.stage = .sent
-            }
+            homes.decider.book.claims[vm]?.note(.poolMigrationBegan)
             keepCopy()
             log.notice("'\(label(vm))' is migrating to \(name(host))", metadata: ["vm": label(vm)])
         } catch {

@@ -35,9 +35,9 @@ extension ManagerLoop {
     var workingReports: [Int: AgentReport] {
         guard let core else { return [:] }
         let silent = core.silentHosts
-        return core.payloads.filter { $0.key != core.agent.host && !silent.contains($0.key) }.mapValues(
-            \.report
-        )
+        var reports = core.payloads.mapValues(\.report)
+        for row in silent.union([core.agent.host]) { reports[row] = nil }
+        return reports
     }
 
     /// Brings `homes.followed` up to date.

@@ -6,6 +6,7 @@ import PoolModel
 struct AlertDecider {
     private var alerts = PoolAlerts()
     private var failover = FailoverWatch()
+    private var departures = DepartureAlerts()
     private(set) var book: IncidentBook
     /// Nil while this host cannot judge the pool.
     private(set) var problems: [Problem]?
@@ -21,10 +22,15 @@ struct AlertDecider {
         let news =
             alerts.look(seen.view, seen.outlook, seen.status, now: seen.now)
             + failover.look(seen.view, seen.status, now: seen.now)
+            + departures.update(seen.view, now: seen.now)
         (speaks, problems) = (false, nil)
         if let liveset = seen.view.liveset, let status = seen.status {
             speaks = liveset.isActingMaster || liveset.master == liveset.own && !status.statefile.isLive
             problems = alerts.standing.map { $0.compactMap { Problem($0) } + Problem.liars(in: agents) }
+        }
+        if departures.isSender(seen.view) { speaks = true }
+        if departures.isSender(seen.view) || !departures.standing.isEmpty {
+            problems = (problems ?? []) + departures.standing.compactMap { Problem($0) }
         }
         if let problem = failover.standing.flatMap({ Problem($0) }) {
             (speaks, problems) = (speaks || failover.speaks(seen.status), [problem] + (problems ?? []))

@@ -130,6 +130,7 @@ extension World {
         else { return false }
         // The operator shuts it down there.
         truth[vm.name].outside = nil
+        if vm.hasLeft, vm.startOrders.first?.isRunning == true { return true }
         guard !vm.holds.isEmpty, vm.startOrders.isEmpty, runsNowhere(vm.name) else { return false }
         var definition = SimulatedDefinition(record.definition(of: vm) ?? vm.name)
         guard !isCurrent(definition), known.isTouched else { return true }

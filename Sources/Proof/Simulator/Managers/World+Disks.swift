@@ -107,12 +107,15 @@ extension World {
         }
     }
 
-    /// Reports are destroyed, so the pool may know nothing of the last changes.
+    /// A record area is destroyed, so the pool may know only what the newest record that is left has.
     func loseReports() {
+        guard let record = newestRecord else { return }
         for (name, known) in truth.byName where known.isTouched {
-            (truth[name].seenDisks, truth[name].isDepartureReported, truth[name].bootedVersion) = (
-                [], false, 0
-            )
+            let vm = record.vm(name)
+            let recorded = SimulatedDefinition(vm.flatMap(record.definition(of:)) ?? name)
+            truth[name].seenDisks = known.seenDisks.filter { $0 <= recorded.disk }
+            truth[name].bootedVersion = min(known.bootedVersion, recorded.version)
+            if vm?.hasLeft != true { truth[name].isDepartureReported = false }
         }
     }
 

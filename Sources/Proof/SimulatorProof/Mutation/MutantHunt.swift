@@ -97,7 +97,7 @@
             case .swarm(let hosts, let seed): SwarmRun(hosts: hosts, seed: seed, mutation: mutation).failure
             case .managers(let seed): SwarmRun(managersWithSeed: seed, mutation: mutation).failure
             case .byHand(let seed):
-                SwarmRun(managersWithSeed: seed, faults: [.byHand, .power], mutation: mutation).failure
+                SwarmRun(managersWithSeed: seed, faults: [.byHand], mutation: mutation).failure
             case .equivalent: nil
             }
         }

@@ -55,21 +55,43 @@ extension FaultSource {
             act(.enableDisabled, after: .seconds(20) + length())
         default: break
         }
-        let common: [HandAction] = [
-            .migrate, .migrate, .migrateBack, .migrateOffline, .undefine, .destroy, .edit, .copyDisk,
-        ]
-        let actions = HandAction.allCases + common + common
+        if habits.isEmpty { habits = drawHabits() }
         var delay = TimeSpan.zero
         for _ in 0..<2 + chance.below(5) {
             delay = delay + span(.zero, chance.oneIn(2) ? .milliseconds(300) : .seconds(6))
-            let place = chance.oneIn(2) ? host : anyHost()
+            let place = [host, anyHost(), HostSet(first: hosts)][chance.below(3)]
             act(
                 chance.oneIn(6)
-                    ? .manager(.startByHand, place) : .byHand(actions[chance.below(actions.count)], place),
+                    ? .manager(.startByHand, place) : .byHand(habits[chance.below(habits.count)], place),
                 after: delay
             )
         }
-        disturb(host, within: delay + .seconds(5))
+        if chance.oneIn(4) {
+            let death = span(.zero, delay + .seconds(5))
+            fault(.powerOff, host, after: death)
+            fault(.powerOn, host, after: death + length())
+        } else {
+            disturb(host, within: delay + .seconds(5))
+        }
+        // In a pool that is always broken, most commands find no VM to work on.
+        pause(delay)
+    }
+
+    /// The commands of two kinds of work, and two others.
+    ///
+    /// Commands meet more often if a seed has only a few.
+    private mutating func drawHabits() -> [HandAction] {
+        let kinds: [[HandAction]] = [
+            [.migrate, .migrate, .edit],
+            [.migrateOut, .migrateBack, .migrate],
+            [.destroy, .migrateOffline, .edit, .undefine],
+            [.copyDisk, .defineOld, .destroy],
+            [.beginCopy, .copyDisk, .addDisk],
+            [.clone, .destroy, .override],
+        ]
+        return (0..<2).flatMap { _ in
+            kinds[chance.below(kinds.count)] + [HandAction.allCases[chance.below(HandAction.allCases.count)]]
+        }
     }
 
     mutating func migration(_ host: HostSet) {

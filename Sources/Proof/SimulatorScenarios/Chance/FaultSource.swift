@@ -10,6 +10,8 @@ struct FaultSource {
     let settings: WorldSettings
     var chance: SeededRandom
     private let kinds: [SwarmFault]
+    /// What the operator of this seed does by hand; empty until it is first needed.
+    var habits: [HandAction] = []
     /// What was drawn, in the order of drawing.
     private var acts: [TimedAct] = []
     private var now = TimeSpan.zero
@@ -61,6 +63,9 @@ struct FaultSource {
         let edge = edges[chance.below(edges.count)]
         return span(edge / 2, edge + edge / 2)
     }
+
+    /// Delays the next fault.
+    mutating func pause(_ span: TimeSpan) { now = now + span }
 
     mutating func anyHost() -> HostSet { HostSet(HostIndex(chance.below(hosts))) }
 
