@@ -50,6 +50,7 @@ def test_a_departure_that_is_found_after_the_restart_is_an_alert(pool):
     guest.fail_over()
     pool.power_on("lab2")
     within(90, "the pool warns", lambda: pool.alerted("machine-twice", "db may run twice"))
+    within(90, "it moves back by hand", lambda: guest.migrate_by_hand("lab1", "lab2"), every=3)
     assert not happens(10, lambda: "doubt" not in guest.entry)
     emulators = guest.emulators()
     guest.ask("start", "--force")

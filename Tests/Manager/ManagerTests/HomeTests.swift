@@ -75,6 +75,29 @@ struct HomeTests {
         #expect(pool.record.vm("db")?.hasLeft == true)
     }
 
+    @Test("a forced start does not overrule another domain on a host that is no member")
+    mutating func forcedStart() throws {
+        var claim = Claim(
+            uuid: "u2",
+            name: "rescue",
+            entry: .rival,
+            stage: .running,
+            boot: "boot-2",
+            since: 0
+        )
+        claim.sharesWith = ["u1"]
+        pool.reports[2]?.hypervisor?.homes?.set([claim])
+        pool.reports[2]?.hypervisor?.homes?.mode = .outside
+        pool.liveset.liveset.remove(2)
+        var vm = try #require(pool.record.vm("db"))
+        vm.overrides = StartOverrides(trustsRecord: true)
+        let ownership = Evidence(liveset: pool.liveset, reports: pool.reports).ownership(
+            of: vm,
+            in: pool.record
+        )
+        #expect(ownership.uses == [Ownership.Use(.claim(.rival), on: 2)])
+    }
+
     @Test("only the home edits or releases a VM")
     mutating func onlyTheHome() {
         edit("stale", on: 2)

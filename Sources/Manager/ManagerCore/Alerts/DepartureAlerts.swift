@@ -42,17 +42,17 @@ struct DepartureAlerts: Sendable {
         return news
     }
 
-    /// Whether this host sends in place of a master: it is the first one whose manager works.
-    func isSender(_ view: ManagerView) -> Bool {
-        guard hasAlertedWhileOff, let core = view.core, let liveset = view.liveset else { return false }
+    /// The host that sends in place of a master: the first one whose manager works; nil if none has to.
+    func sender(_ view: ManagerView) -> Int? {
+        guard hasAlertedWhileOff, let core = view.core, let liveset = view.liveset else { return nil }
         let working = Set(core.payloads.keys).subtracting(core.silentHosts)
-        return !liveset.rows.contains { $0 < liveset.own && working.contains($0) }
+        return liveset.rows.first { $0 == liveset.own || working.contains($0) }
     }
 
     private static func alert(about vm: VMEntry, _ liveset: LivesetSnapshot) -> PoolAlert {
-        if let restart = vm.restartBesideDeparture(liveset.name), restart.isRunning {
+        if vm.mayRunTwice {
             let text =
-                "\(vm.name) may run twice: the pool restarted it on \(liveset.name(restart.host)), and has only now"
+                "\(vm.name) may run twice: the pool has restarted it, and has only now"
                 + " learnt that \(vm.holds.reason ?? ""). Find that copy and end it at once, check the disks, and"
                 + " confirm with 'holdfast vm start \(vm.name) --force'"
             return PoolAlert(.vmTwice, vm.name, text)

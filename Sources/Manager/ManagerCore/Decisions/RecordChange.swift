@@ -51,11 +51,17 @@ extension PoolRecord {
             give(startOrder, to: vm, wallSeconds, name)
         case .running(let vm, let orderID, let detail):
             markRunning(vm, orderID, detail, wallSeconds, name)
+            update(vm) { entry in
+                for order in entry.startOrders where order.orderID == orderID {
+                    entry.noteRun(on: order.host)
+                }
+            }
         case .release(let vm, let orderID, let release, let kind, let failures):
             update(vm) { entry in
                 entry.startOrders.removeAll { $0.orderID == orderID }
                 entry.release = release
                 entry.failures = failures
+                if release.cause == .hostLost, let host = release.host { entry.noteLoss(on: host) }
             }
             ledger.add(
                 kind,
@@ -69,6 +75,7 @@ extension PoolRecord {
         case .found(let vm, let startOrder):
             update(vm) { ($0.startOrders, $0.search) = ($0.startOrders + [startOrder], nil) }
             update(vm) { $0.sortOrders() }
+            update(vm) { $0.noteRun(on: startOrder.host) }
             ledger.add(
                 .found,
                 vm: vm,

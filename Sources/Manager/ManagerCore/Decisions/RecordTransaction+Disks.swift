@@ -53,9 +53,11 @@ extension RecordTransaction {
 
     /// The guests that belong to no VM of the pool, on the hosts that may be on.
     var unmanagedGuests: [(host: Int, guest: UnmanagedGuest)] {
-        input.liveset.rows.flatMap { host in
-            (input.reports[host]?.hypervisor?.inspection.unmanaged ?? [])
-                .filter { mayBeOn(host) && record.vm(uuid: $0.uuid) == nil }.map { (host, $0) }
+        input.liveset.rows.flatMap { host -> [(host: Int, guest: UnmanagedGuest)] in
+            guard let report = input.reports[host], let guests = report.hypervisor?.inspection.unmanaged,
+                mayBeOn(host) || evidence.counts(report, in: record)
+            else { return [] }
+            return guests.filter { record.vm(uuid: $0.uuid) == nil }.map { (host, $0) }
         }
     }
 

@@ -91,9 +91,11 @@ extension PoolRecord {
                     (entry.search, entry.checkedFrom) = (entry.search ?? .answeringHosts, version)
                 }
                 if entry.release?.cause == .moved { entry.release?.cause = .requested }
-            } else if overrides?.trustsRecord == true {
-                // The operator says that the present run is the only one.
+            }
+            if overrides?.trustsRecord == true {
+                // The operator says that it has no run that the pool does not know.
                 entry.holds.end(with: .found)
+                entry.handovers?.isDepartureLate = nil
             }
             // An operator's start overrides the hold that reserves memory for failover.
             if entry.spec.priority == .bestEffort { entry.release?.cause = .requested }

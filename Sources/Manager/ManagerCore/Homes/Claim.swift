@@ -1,3 +1,5 @@
+import ManagerAPI
+
 /// A host's word that an emulator may begin, may run or may have left there ([OWN-2]).
 ///
 /// A host keeps it from before the emulator begins until it knows how that has ended. Its report has the
@@ -70,6 +72,10 @@ package struct Handovers: Codable, Hashable, Sendable {
     var number: UInt64 = 0
     /// By the row of each host that it has moved on from: that host's last `AgentReport.beat` before.
     var beats: [Int: UInt64] = [:]
+    /// The hosts that have failed with it, and have not run it since; each may still report a departure.
+    var lostOn: [Int]?
+    /// One of them has done so after the VM was restarted.
+    var isDepartureLate: Bool?
 }
 
 extension VMEntry {
@@ -86,6 +92,27 @@ extension VMEntry {
         known.beats.merge(beats, uniquingKeysWith: max)
         handovers = known
         sortOrders()
+    }
+
+    /// Notes that the pool takes its run on `host` for ended by that host's failure.
+    mutating func noteLoss(on host: Int) {
+        guard uuid != nil else { return }
+        var known = handovers ?? Handovers()
+        known.lostOn = Set((known.lostOn ?? []) + [host]).sorted()
+        handovers = known
+    }
+
+    /// Notes that it runs on `host`, so that the next departure from there is about this run.
+    mutating func noteRun(on host: Int) { handovers?.lostOn?.removeAll { $0 == host } }
+
+    /// Holds a VM that has left `host` without a known end ([OWN-3]).
+    mutating func noteDeparture(from host: Int, named name: String, wasArriving: Bool) {
+        let isRestarted = !startOrders.isEmpty || release?.host != host
+        if isRestarted, !wasArriving, handovers?.lostOn?.contains(host) == true {
+            handovers?.isDepartureLate = true
+        }
+        if !hasLeft { holds.add(.mayRunAnywhere(from: name)) }
+        isWantedOn = true
     }
 
     mutating func sortOrders() {

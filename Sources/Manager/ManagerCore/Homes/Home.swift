@@ -203,17 +203,15 @@ extension PoolRecord {
             redefine(name, definition)
             update(name) { vm in
                 vm.home = change.home(host)
-                vm.holds.end(with: .found)
+                if !vm.mayRunTwice { vm.holds.end(with: .found) }
+                vm.noteRun(on: host)
                 vm.handovers?.beats[host] = nil
                 vm.moveOn(from: sources?.beats ?? [:])
                 vm.handovers?.number = change.number
             }
             log("somebody has moved it to \(hostName), which is its home now")
-        case .departure:
-            update(name) { vm in
-                if !vm.hasLeft { vm.holds.add(.mayRunAnywhere(from: hostName)) }
-                vm.isWantedOn = true
-            }
+        case .departure(let wasArriving):
+            update(name) { $0.noteDeparture(from: host, named: hostName, wasArriving: wasArriving) }
             log("it has left \(hostName), and is not started until it is found")
         case .autostart: update(name) { $0.autostarts = true }
         case .lostCheckpoints(let names):

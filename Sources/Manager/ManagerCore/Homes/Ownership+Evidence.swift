@@ -18,16 +18,8 @@ extension VMEntry {
     /// It has left a host without a known end, and may run anywhere ([OWN-3]).
     package var hasLeft: Bool { holds.contains { if case .mayRunAnywhere = $0 { true } else { false } } }
 
-    /// The order of a run that the pool booted by itself, before it learnt that an earlier run had left.
-    ///
-    /// That run is no evidence of where the earlier one is. `name` gives the name of a host.
-    func restartBesideDeparture(_ name: (Int) -> String) -> StartOrder? {
-        guard hasLeft else { return nil }
-        return startOrders.first { order in
-            ![.requested, .found, .moved].contains(order.cause) && !hasMovedOn(from: order.host)
-                && !holds.contains(.mayRunAnywhere(from: name(order.host)))
-        }
-    }
+    /// The pool restarted it before it learnt that the lost run had left; only the operator ends this.
+    var mayRunTwice: Bool { hasLeft && handovers?.isDepartureLate == true }
 
     /// Continues a sentence about the VM with its holds and their remedies.
     func holdSentence(_ name: (Int) -> String) -> String {
@@ -47,12 +39,16 @@ extension Evidence {
             ownership.uses.append(Ownership.Use(.order, on: order.host))
         }
         for host in liveset.rows {
-            guard let report = reports[host], let homes = report.homes, counts(report, for: vm, in: record)
+            guard let report = reports[host], let homes = report.homes, counts(report, in: record)
             else { continue }
             var kinds = homes.entries(for: vm.id).map(Ownership.Use.Kind.claim)
             // While a master acts, the order stands for its guest.
             if let guest = index.guest(of: vm, in: report), guest.orderID == nil || homes.mode == .off {
                 kinds.append(.guest)
+            }
+            // A forced start answers for the VM on a host that is no member, but not for another domain there.
+            if vm.overrides?.trustsRecord == true, homes.mode == .outside, !liveset.liveset.contains(host) {
+                kinds.removeAll { $0 != .claim(.rival) && $0 != .claim(.reader) }
             }
             if vm.outdates(report) { kinds.removeAll { $0 == .guest || $0 == .claim(.start) } }
             ownership.uses += kinds.map { Ownership.Use($0, on: host) }
@@ -70,13 +66,12 @@ extension Evidence {
     ///
     /// A view says nothing of a report from a later one, and a host that has just booted has no view.
     /// A certificate ends only what a watchdog has guarded, so it says nothing of a host that was no member.
-    private func counts(_ report: AgentReport, for vm: VMEntry, in record: PoolRecord) -> Bool {
+    func counts(_ report: AgentReport, in record: PoolRecord) -> Bool {
         if liveset.liveset.contains(report.host) || report.epoch > liveset.epoch { return true }
         guard let mode = report.homes?.mode else { return false }
         // A pool becomes active only with every host that runs something ([JOIN-3]).
         guard liveset.poolState == .active, liveset.isMember else { return true }
-        return mode == .outside && vm.overrides?.trustsRecord != true
-            && record.maintenance(of: report.host)?.isConfirmedOff != true
+        return mode == .outside && record.maintenance(of: report.host)?.isConfirmedOff != true
     }
 }
 

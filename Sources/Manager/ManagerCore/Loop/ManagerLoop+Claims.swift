@@ -118,8 +118,8 @@ extension ManagerLoop {
     private func findUnclaimed(_ guest: RunningGuest, _ claim: Claim, _ now: MonotonicInstant) {
         guard guest.hasBegun, let own = core?.agent.host, let vm = homes.followed?.vms[guest.id],
             let home = vm.home,
-            vm.hasLeft || home.host != own && (guest.orderID == nil || vm.hasMovedOn(from: own) || isOff),
-            guest.orderID == nil || vm.restartBesideDeparture(name)?.orderID != guest.orderID,
+            vm.hasLeft && !vm.mayRunTwice
+                || home.host != own && (guest.orderID == nil || vm.hasMovedOn(from: own) || isOff),
             ownership(of: vm)?.isUnused(besides: own) == true, canRead(now)
         else { return homes.listsAfter[guest.id] = nil }
         guard hasListedAnew(guest.id, now), definitions?.domains?[guest.id]?.isRunning == true, arrive(claim)

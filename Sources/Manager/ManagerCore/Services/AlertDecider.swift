@@ -28,8 +28,9 @@ struct AlertDecider {
             speaks = liveset.isActingMaster || liveset.master == liveset.own && !status.statefile.isLive
             problems = alerts.standing.map { $0.compactMap { Problem($0) } + Problem.liars(in: agents) }
         }
-        if departures.isSender(seen.view) { speaks = true }
-        if departures.isSender(seen.view) || !departures.standing.isEmpty {
+        let standsIn = departures.sender(seen.view).map { $0 == seen.view.liveset?.own } == true
+        if standsIn { speaks = true }
+        if standsIn || !departures.standing.isEmpty {
             problems = (problems ?? []) + departures.standing.compactMap { Problem($0) }
         }
         if let problem = failover.standing.flatMap({ Problem($0) }) {
@@ -54,7 +55,8 @@ struct AlertDecider {
 
     private func role(_ view: ManagerView) -> IncidentBook.Role {
         if speaks, let problems { return .sender(problems) }
-        guard let liveset = view.liveset, liveset.isMember, let master = liveset.master,
+        guard let liveset = view.liveset,
+            let master = liveset.isMember ? liveset.master : departures.sender(view),
             master != liveset.own, let facts = view.core?.payloads[master]?.report.facts
         else { return .undecided }
         return .follower(facts.incident)
