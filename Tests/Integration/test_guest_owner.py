@@ -6,7 +6,7 @@ import uuid
 
 import pytest
 
-from lab import happens, within
+from lab import happens, run, within
 from lab.guest import Guest, disk_xml
 from lab.libvirt import LibvirtPool
 
@@ -77,6 +77,31 @@ def test_a_migration_that_loses_its_client_holds_the_vm(pool):
     assert not happens(10, guest.emulators)
     guest.ask("start", "--force")
     guest.counts_on()
+
+
+def test_a_migration_of_the_pool_ends_although_it_is_disabled_meanwhile(pool):
+    """The guest must not stay paused, and its new host must report what becomes of its disks."""
+    guest = Guest(pool, "db").without_locks().at_work("lab2")
+    stale = guest.disk
+    guest.virsh("migrate-setspeed", 1)
+    guest.ask("migrate", "--host", "lab3", "--no-wait")
+    within(30, "the migration begins", lambda: "is migrating" in pool.log("lab2", "holdfast-manager"), every=0.01)
+    manager = pool.pid("lab2", "holdfast-manager")
+    run("kill", "-STOP", manager)
+    pool.holdfast("pool", "ha-disable", "--yes")
+    within(60, "the source has sent all", lambda: "shut off" in pool.virsh("lab2", "domstate", "db"))
+    time.sleep(3)
+    assert "paused" in pool.virsh("lab3", "domstate", "db")
+    run("kill", "-CONT", manager)
+    guest.counts_on()
+    within(30, "lab3 is its home", lambda: guest.defined_on() == ["lab3"])
+    guest.copy_disk_on("lab3")
+    time.sleep(3)
+    run("kill", "-KILL", *guest.emulators())
+    content = stale.read_bytes()
+    pool.enable()
+    guest.counts_on()
+    assert stale.read_bytes() == content
 
 
 def test_a_start_after_a_failed_migration_does_not_pass_as_one(pool):

@@ -1,4 +1,5 @@
 import LivesetEngine
+import ManagerAPI
 import PoolModel
 
 /// Checks everything that a host sends and writes: the order of effects and invariants I4, I6 and I8.
@@ -90,7 +91,13 @@ extension World {
         // Check only the first write: in a disabled pool, guests may start after the tombstone.
         guard host.tombstone != number else { return }
         host.tombstone = number
-        if host.guests != 0 { broken("DEAD-2", "\(host.index) issues a tombstone while guests run") }
+        var guests = host.guests
+        // A start by hand can also overtake it there. `checkCopies` judges those guests ([LEAVE-2]).
+        for domain in host.hypervisor?.running ?? []
+        where domain.guest.orderID == nil && host.view.state == .disabled {
+            guests &= ~(1 << UInt64(domain.vm))
+        }
+        if guests != 0 { broken("DEAD-2", "\(host.index) issues a tombstone while guests run") }
         if let file = host.file, file.number == number, file.mark != .spent {
             broken("INC-1", "\(host.index) issues a tombstone of \(number), its file does not say spent")
         }

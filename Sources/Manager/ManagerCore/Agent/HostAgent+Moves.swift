@@ -1,3 +1,4 @@
+import DaemonAPI
 import ManagerAPI
 import PoolModel
 
@@ -15,7 +16,8 @@ extension HostAgent {
                 return .kill(vm: guest.id, why: "its move to this host was cancelled")
             }
             guard vm.isWantedOn, hasWord(arrival) else { return nil }
-            guard liveset.isMember, record.version.epoch == epoch, arrival.epoch == epoch else { return nil }
+            let isCurrent = liveset.isMember && record.version.epoch == epoch && arrival.epoch == epoch
+            guard isCurrent || liveset.phase == PhaseWord.disabled.rawValue else { return nil }
             return .resume(GuestSpec(vm, startOrder, definition: ""), startOrder)
         case .running:
             guard let vm, vm.isWantedOn, let startOrder else { return nil }

@@ -14,7 +14,14 @@ extension RecordTransaction {
         guard !drifts.isEmpty else { return }
         let byOrder = Dictionary(grouping: drifts, by: \.1.orderID)
         for vm in record.vms {
-            guard let order = vm.startOrders.first,
+            // The destination of a migration runs the guest before a master has ended the source's order.
+            let arrived = vm.startOrders.first { order in
+                byOrder[order.orderID] != nil
+                    && vm.startOrders.contains {
+                        $0.orderID == order.arrival?.of && evidence.hasMigratedOut($0)
+                    }
+            }
+            guard let order = arrived ?? vm.startOrders.first,
                 let drift = newest(byOrder[order.orderID] ?? [], of: order)
             else { continue }
             if let home = vm.home, home.host != order.host {

@@ -166,8 +166,10 @@ struct HomeDecider {
             book.recorded[vm.id] = domain.digest
             if book.tokens[vm.id] != nil { copy = .leftBehind }
         }
+        // A forced start asks for the recorded definition; the home's may have left with the guest.
+        let isForced = vm.isWantedOn && vm.overrides?.trustsRecord == true
         let isLast =
-            seen.reports[home]?.homes?.missing.contains(vm.id) == true
+            !isForced && seen.reports[home]?.homes?.missing.contains(vm.id) == true
             && seen.reports.values.allSatisfy { $0.copy(of: vm) == nil }
         return switch ownership.fate(of: copy, on: seen.own, isLast: isLast) {
         case .keep: []

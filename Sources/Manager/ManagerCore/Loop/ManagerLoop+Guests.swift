@@ -206,7 +206,14 @@ extension ManagerLoop {
 
     private func resume(_ spec: GuestSpec, _ order: StartOrder) {
         carryOut(spec, order, "has migrated here and was resumed") { () throws(HypervisorError) in
-            try driver.resume(spec.id) { () throws(StartRefusal) in try permit(order) }
+            // A disabled pool gives no permit, and restarts nothing. The guest must not stay paused for that.
+            let vm = homes.followed?.vms[spec.id]
+            let needsNoPermit =
+                isOff && vm?.hasLeft != true
+                && vm.flatMap { ownership(of: $0) }?.isUnused(besides: order.host) != false
+            try driver.resume(spec.id) { () throws(StartRefusal) in
+                needsNoPermit ? .distantFuture : try permit(order)
+            }
         }
     }
 

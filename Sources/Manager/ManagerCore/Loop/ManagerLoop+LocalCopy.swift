@@ -26,6 +26,17 @@ extension ManagerLoop {
     /// Continues from the previous run's last report, which can be newer than its local copy.
     func recall(_ report: AgentReport) {
         if view.copy == nil { hypervisor.drifts = report.hypervisor?.drifts ?? [] }
+        // On a full disk, the copy lacks the guest's last changes, and so does the stored definition.
+        for drift in report.hypervisor?.drifts ?? [] where drift.ownersBeat == nil {
+            guard let index = hypervisor.drifts.firstIndex(where: { $0.orderID == drift.orderID }) else {
+                hypervisor.drifts.append(drift)
+                continue
+            }
+            let keptSerial = hypervisor.drifts[index].definition?.diskTrail?.serial ?? 0
+            if drift.definition?.diskTrail?.serial ?? 0 > keptSerial {
+                hypervisor.drifts[index].definition = drift.definition
+            }
+        }
         hypervisor.edits = report.hypervisor?.edits ?? []
         let newest = homes.decider.book.changes.last?.number ?? 0
         homes.decider.book.changes += (report.homes?.changes ?? []).filter { $0.number > newest }

@@ -72,6 +72,8 @@ extension SimulatedHypervisor {
         switch call.kind {
         case .start: return host.libvirt.definitions[call.name]
         case .clone:
+            // The operator who ends the clones also interrupts one that waits for the hook.
+            guard world.requests.isAtWork else { return nil }
             var clone = SimulatedDefinition(call.name + "+")
             clone.disk = world.truth[call.name].disk
             return host.libvirt.guarded.contains(clone.diskName(clone.disk)) ? clone : nil

@@ -24,9 +24,9 @@ extension World {
         checkHungWrites(before: domain, on: host)
         checkDisk(of: domain.definition, on: host, isBoot: isBoot, what)
         // Only a boot in an active pool needs a lease at that instant; `checkCopies` judges the rest.
+        let isOff = host.manager?.loop.liveset?.poolState == .disabled
         let isUnarmed =
-            domain.guest.orderID == nil
-            && (!isBoot || requests.override != nil || host.manager?.loop.liveset?.poolState == .disabled)
+            domain.guest.orderID == nil ? !isBoot || requests.override != nil || isOff : !isBoot && isOff
 
         if !isUnarmed, oracle.certifiedUpTo[host.index.row] >= host.number,
             !oracle.claimedDead[host.index.row]

@@ -53,6 +53,7 @@ extension FaultSource {
         case 3:
             act(.ask(victim, .disable))
             act(.enableDisabled, after: .seconds(20) + length())
+        case 4: migrationWithoutMaster(host, victim)
         default: break
         }
         if habits.isEmpty { habits = drawHabits() }
@@ -75,6 +76,14 @@ extension FaultSource {
         }
         // In a pool that is always broken, most commands find no VM to work on.
         pause(delay)
+    }
+
+    /// The pool begins migrations, and perhaps no master sees their end.
+    private mutating func migrationWithoutMaster(_ source: HostSet, _ victim: HostSet) {
+        act(.manager(.migrateVMs, source))
+        let (delay, isDisabled) = (span(.zero, .seconds(3)), chance.oneIn(2))
+        act(isDisabled ? .ask(victim, .disable) : .manager(.stopManager, victim), after: delay)
+        act(isDisabled ? .enableDisabled : .manager(.continueManager, victim), after: .seconds(20) + length())
     }
 
     /// The commands of two kinds of work, and two others.
