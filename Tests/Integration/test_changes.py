@@ -112,7 +112,7 @@ def test_hosts_come_back(pool):
     (pool.root / "lab2/state/pool/configuration.json").unlink()
     pool.fault("heal")
     pool.wait_until_whole()
-    within(30, "the daemon of lab4 has ended again", lambda: pool.log("lab4").count("was removed from the pool") > 1)
+    expect(not (pool.root / "lab4/state/pool/configuration.json").exists(), "the removed host has forgotten the keys")
     pool.join("lab4", pool.token()["token"], "--force")
     pool.wait_until_whole()
 

@@ -102,6 +102,8 @@ class OperatedGuest(Guest):
                 assert self.may_be_released, f"{self.name} has left the pool by itself"
                 needed.append("no start, as it was released")
                 return True
+            # It may have got its new name outside the pool.
+            self.name = entries[0]["name"]
             if "virsh start" in entries[0]["note"]:
                 needed.append("a resume")
                 self.by_hand("start", on=entries[0]["home"])

@@ -85,6 +85,10 @@ struct StatefileSearch {
             do throws(ChangeRefusal) {
                 if try PoolCatchUp.fetch(settings, from: statefile.source) != nil { return .reconfigured }
             } catch {
+                // A daemon that waited here would hold the port that a new join needs.
+                if error == PoolCatchUp.removal, (try? settings.configurations.retire()) != nil {
+                    return .reconfigured
+                }
                 return refuse(error.text, reason: "pool-configuration")
             }
         }

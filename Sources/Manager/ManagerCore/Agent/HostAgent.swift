@@ -82,6 +82,8 @@ package struct HostAgent: Sendable {
         self.hasForgotten = hasForgotten
         guard let previous, previous.host == host else { return }
         seen = previous.seen
+        // The destination of a migration may still wait for this word.
+        results = previous.results.filter { $0.outcome == .migratedOut }
         // A new boot is a new life, so the old orders and epoch do not apply.
         guard previous.boot == boot else { return }
         (number, epoch, results) = (previous.number, previous.epoch, previous.results)

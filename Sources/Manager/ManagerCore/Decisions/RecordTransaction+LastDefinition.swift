@@ -5,13 +5,13 @@ import ManagerAPI
 extension RecordTransaction {
     /// Whether the host has booted again, and is about to report what it has kept of the run.
     func awaitsKeptChanges(of vm: VMEntry, _ order: StartOrder, _ proof: CertificateReport) -> Bool {
-        guard vm.uuid != nil, order.isRunning, !hasRecalled(order) else { return false }
+        guard vm.uuid != nil, order.mayHaveRun, !hasRecalled(order) else { return false }
         return proof.clause == .newBoot || input.liveset.members[order.host] ?? 0 > order.number
     }
 
     /// Why the last definition of the run is unknown; nil if the pool has it, as far as it can tell.
     func hold(on vm: VMEntry, lost order: StartOrder) -> Hold? {
-        guard vm.uuid != nil, order.isRunning, !hasRecalled(order) else { return nil }
+        guard vm.uuid != nil, order.mayHaveRun, !hasRecalled(order) else { return nil }
         let host = name(order.host)
         guard let report = input.reports[order.host] else {
             return .definitionUnknown(cause: .reportLost(host: host))
@@ -52,4 +52,9 @@ extension RecordTransaction {
         guard let report = input.reports[order.host], report.number != order.number else { return false }
         return report.hypervisor?.hasRecalled == true
     }
+}
+
+extension StartOrder {
+    /// The destination of a migration resumes its guest without a master.
+    fileprivate var mayHaveRun: Bool { isRunning || arrival?.stage == .freed }
 }

@@ -16,10 +16,8 @@ extension RecordTransaction {
         for vm in record.vms {
             // The destination of a migration runs the guest before a master has ended the source's order.
             let arrived = vm.startOrders.first { order in
-                byOrder[order.orderID] != nil
-                    && vm.startOrders.contains {
-                        $0.orderID == order.arrival?.of && evidence.hasMigratedOut($0)
-                    }
+                order.arrival != nil && !vm.hasMovedOn(from: order.host)
+                    && byOrder[order.orderID]?.contains { $1.showsWorkOnDisks } == true
             }
             guard let order = arrived ?? vm.startOrders.first,
                 let drift = newest(byOrder[order.orderID] ?? [], of: order)
@@ -155,5 +153,12 @@ extension RecordTransaction {
             return true
         }
         return !input.silent.contains(host) && (input.reports[host]?.facts?.phase ?? "member") != "member"
+    }
+}
+
+extension HypervisorReport.Drift {
+    /// The guest has changed its disks, or a block job may do so.
+    fileprivate var showsWorkOnDisks: Bool {
+        definition?.diskTrail != nil || holds.contains { !$0.candidates.isEmpty }
     }
 }

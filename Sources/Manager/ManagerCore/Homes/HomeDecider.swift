@@ -151,9 +151,9 @@ struct HomeDecider {
         }
         // Whoever has put the VM into the pool has chosen among the copies that there were.
         if book.known?.contains(vm.id) == true {
-            (book.tokens[vm.id], book.recorded[vm.id]) = (
-                book.tokens[vm.id] ?? HomeBook.spoiled, domain.digest
-            )
+            // After an import the master has yet to choose, and may take this one.
+            book.tokens[vm.id] = book.tokens[vm.id] ?? (vm.home == nil ? Home.found : HomeBook.spoiled)
+            book.recorded[vm.id] = domain.digest
         }
         guard !domain.isRunning, !mutation.staleCopyKept else { return [] }
         // The VM needs the place, and the copy is saved first.

@@ -14,6 +14,7 @@ extension ManagerLoop {
             }
         }
         (view.copy, view.hosts, hypervisor.drifts) = (copy, copy.hosts, copy.drifts)
+        hypervisor.edits = copy.edits ?? []
         homes.decider.book = copy.homes ?? HomeBook()
         inheritedStandIns = copy.drifts.filter { $0.ownersBeat != nil }
         watchedOrders = Set(
@@ -32,12 +33,18 @@ extension ManagerLoop {
                 hypervisor.drifts.append(drift)
                 continue
             }
-            let keptSerial = hypervisor.drifts[index].definition?.diskTrail?.serial ?? 0
-            if drift.definition?.diskTrail?.serial ?? 0 > keptSerial {
+            for hold in drift.holds where !hold.candidates.isEmpty {
+                hypervisor.drifts[index].holds.add(hold)
+            }
+            if drift.definition?.hasNewerDisks(than: hypervisor.drifts[index].definition) == true {
                 hypervisor.drifts[index].definition = drift.definition
             }
         }
-        hypervisor.edits = report.hypervisor?.edits ?? []
+        for edit in report.hypervisor?.edits ?? [] {
+            let kept = hypervisor.edits.first { $0.needs?.uuid == edit.needs?.uuid }
+            guard kept?.hasNewerDisks(than: edit) != true else { continue }
+            hypervisor.edits = hypervisor.edits.filter { $0 != kept } + [edit]
+        }
         let newest = homes.decider.book.changes.last?.number ?? 0
         homes.decider.book.changes += (report.homes?.changes ?? []).filter { $0.number > newest }
         recallClaims(report)
@@ -102,9 +109,10 @@ extension ManagerLoop {
         }
         (copy.boot, copy.hosts, copy.unwatched) = (settings.boot, view.hosts, [])
         (copy.drifts, copy.homes) = (hypervisor.drifts, definitions == nil ? nil : homes.decider.book)
+        copy.edits = hypervisor.edits.filter { $0.diskTrail != nil }
         if let former = view.copy, former.record.version == copy.record.version, former.drifts == copy.drifts,
             former.hosts == copy.hosts, former.homes == copy.homes, former.boot == copy.boot,
-            former.unwatched.isEmpty
+            former.edits == copy.edits, former.unwatched.isEmpty
         {
             return
         }

@@ -20,12 +20,7 @@ extension ManagerLoop {
         else { return }
         if digest.version != record.version { take(record, host: own) }
         hypervisor.hasRecalled = true
-        if definitions != nil {
-            hypervisor.edits = edits(in: record)
-            let others = tracker.map { withInherited(standIn($0), record) } ?? []
-            hypervisor.drifts =
-                (digest.own + digest.unreported).compactMap { drift(of: $0, $1, in: record) } + others
-        }
+        if definitions != nil { followChanges(from: record) }
         guard let tracker else { return hypervisor.checked = digest.checkedFrom }
         core?.renewNeeds(driver.needs)
         if checking == nil, hypervisor.checked < digest.checkedFrom { checking = (digest.checkedFrom, now) }
@@ -37,6 +32,26 @@ extension ManagerLoop {
         hypervisor.inspection = tracker.inspection
         if tracker.hasInspectedAll { homes.report.checkedChange = homes.followed?.pending.last ?? 0 }
         followProcessors(tracker)
+    }
+
+    /// Notes how this host's VMs differ from `record`.
+    private func followChanges(from record: PoolRecord) {
+        var edits = edits(in: record)
+        var drifts = (digest.own + digest.unreported).compactMap { drift(of: $0, $1, in: record) }
+        if homes.followed == nil {
+            // The local copy can lack orders and arrivals that the previous run knew, so its findings stay.
+            for former in hypervisor.edits {
+                let fresh = edits.first { $0.needs?.uuid == former.needs?.uuid }
+                if fresh?.basedOn != former.basedOn { edits = edits.filter { $0 != fresh } + [former] }
+            }
+            for former in hypervisor.drifts where former.ownersBeat == nil {
+                let vm = (digest.own + digest.unreported).first { $0.order.orderID == former.orderID }?.vm
+                if let vm, former.definition?.basedOn ?? vm.definitionHash == vm.definitionHash { continue }
+                drifts = drifts.filter { $0.orderID != former.orderID } + [former]
+            }
+        }
+        hypervisor.edits = edits
+        hypervisor.drifts = drifts + (tracker.map { withInherited(standIn($0), record) } ?? [])
     }
 
     /// How the VM of one of this host's orders differs from its entry.

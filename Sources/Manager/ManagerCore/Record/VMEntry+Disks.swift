@@ -51,6 +51,10 @@ extension NewDefinition {
         if trail != known { diskTrail = trail }
     }
 
+    func hasNewerDisks(than other: NewDefinition?) -> Bool {
+        diskTrail?.serial ?? 0 > other?.diskTrail?.serial ?? 0
+    }
+
     /// Whether it has anything that `record` lacks.
     func isNew(for vm: VMEntry, in record: PoolRecord) -> Bool {
         record.definitions[vm.definitionHash] != text || diskTrail?.serial ?? 0 > vm.diskTrail?.serial ?? 0

@@ -46,7 +46,7 @@ final class ManagerRun {
             store: store,
             host: Clocks(clock: host.bootClock, time: world.course),
             operators: SimulatedOperator(of: host, in: world, services: services?.ports),
-            copies: world.pool == nil ? nil : host.localCopy,
+            copies: host.localCopy,
             log: log
         )
     }
