@@ -51,11 +51,6 @@ extension PoolRecord {
             give(startOrder, to: vm, wallSeconds, name)
         case .running(let vm, let orderID, let detail):
             markRunning(vm, orderID, detail, wallSeconds, name)
-            update(vm) { entry in
-                for order in entry.startOrders where order.orderID == orderID {
-                    entry.noteRun(on: order.host)
-                }
-            }
         case .release(let vm, let orderID, let release, let kind, let failures):
             update(vm) { entry in
                 entry.startOrders.removeAll { $0.orderID == orderID }
@@ -177,6 +172,7 @@ extension PoolRecord {
             entry.diskHistory?.unwatched = nil
             if entry.diskHistory?.left == nil { entry.diskHistory = nil }
             host = entry.startOrders[index].host
+            entry.noteRun(on: entry.startOrders[index].host)
             if entry.moveTo?.host == host { entry.moveTo = nil }
         }
         guard let host else { return }

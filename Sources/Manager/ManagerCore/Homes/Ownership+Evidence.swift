@@ -46,7 +46,7 @@ extension Evidence {
             if let guest = index.guest(of: vm, in: report), guest.orderID == nil || homes.mode == .off {
                 kinds.append(.guest)
             }
-            // A forced start answers for the VM on a host that is no member, but not for another domain there.
+            // A forced start answers for the VM on a host that is no member, but not for other domains.
             if vm.overrides?.trustsRecord == true, homes.mode == .outside, !liveset.liveset.contains(host) {
                 kinds.removeAll { $0 != .claim(.rival) && $0 != .claim(.reader) }
             }

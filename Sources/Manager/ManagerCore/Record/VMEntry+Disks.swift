@@ -14,7 +14,7 @@ extension VMEntry {
         var trail = (diskTrail ?? DiskTrail(needs)).newest(new.diskTrail)
         if let written = new.needs?.writtenDisks, !written.isSubset(of: needs?.writtenDisks ?? []) {
             let event = Hold.Event.newDisk(written: written)
-            // The pool has asked which disk is right. This is the answer, unless the guest has moved on since.
+            // The pool has asked which disk is right. This is the answer, unless the guest has moved on.
             if trail.serial == diskTrail?.serial ?? 0 {
                 trail.accept(
                     holds.filter { $0.ends(with: event) }.flatMap(\.candidates).filter(written.contains)
