@@ -161,7 +161,7 @@ def test_definitions(pool):
     huge.xml = huge.xml.replace("<vcpu>", "<memoryBacking><hugepages/></memoryBacking><vcpu>")
     warns("free huge pages", huge)
     card = "<interface type='hostdev'><source><address type='pci' bus='9' slot='0' function='1'/></source></interface>"
-    warns("of type hostdev", Guest(pool, "sr-iov", card))
+    warns("cannot migrate: it has a passed-through device", Guest(pool, "sr-iov", card))
     Guest(pool, "folder", f"<filesystem><source dir='{pool.shared}'/><target dir='x'/></filesystem>").start("lab2")
     pool.refuses("<filesystem>", "host", "maintenance", "on", "lab2")
     drive = f"<disk type='file' device='cdrom'><source file='{local}/cd.iso'/><target dev='hdc'/></disk>"
