@@ -177,7 +177,6 @@ PLAYED = {
     "MONITORING: Alerts by mail, webhook and Alertmanager": (name_receiver, {}),
     "RECOVERY: Set them up": (wire_board, {}),
     "REHEARSAL: Rehearse": (None, {}),
-    "REHEARSAL: Drill": (None, {}),
 }
 # These make a pool, so they begin with bare hosts.
 MAKING = ["OPERATING: Set up a pool", "POOL: Make a pool", "STORAGE: Creating it", "POOL: Make a pool again"]
@@ -243,7 +242,6 @@ def test_procedure(new_pool, section, loses_power):
     seed, commands = int(os.environ.get("HOLDFAST_SEED", 1)), procedures()[section]
     chance = random.Random(f"{seed} {section}")
     fatal = chance.randrange(len(commands)) if loses_power else None
-    pool.may_reset(*["lab2"] * ("Drill" in section))
     for step, command in enumerate(commands):
         print(f"$ {command}")
         job = begin(pool, command)

@@ -1,4 +1,4 @@
-"""Rehearsals and drills (docs/REHEARSAL.md). No rehearsing host may be armed or reset, and no VM may stop there."""
+"""Rehearsals (docs/REHEARSAL.md). No rehearsing host may be armed or reset, and no VM may stop there."""
 
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -166,19 +166,3 @@ def test_neither_crashes_in_a_rehearsal_nor_its_end_count_against_a_host(pool):
         suffer(pool, ["kill-daemon lab1"], 2)
         wait_until_rehearsing(pool)
     go_live(pool, "lab2")
-
-
-@pytest.mark.parametrize("fault", ["daemon", "power"])
-def test_a_drill_goes_as_predicted_and_ends_by_itself(pool, fault):
-    wait_until_protected(pool)
-    boots = pool.boot_ids()
-    for words in (["lab1", "--yes"], ["lab2", "--force"]):
-        assert pool.holdfast("drill", *words, "--fault", "power", check=False).returncode == 64
-    pool.holdfast("drill", "lab2", "--fault", fault, "--dry-run")
-    host = next(vm["host"] for vm in pool.vms() if vm["haRestartPriority"] == "restart")
-    other = next(name for name in pool.hosts if name != host)
-    pool.may_reset(*[host] * (fault == "power"))
-    pool.holdfast("drill", host, "--fault", fault, "--yes", "--force", on=other)
-    wait_until_protected(pool)
-    expect(rebooted(pool, boots) == ({host} if fault == "power" else set()), f"reset: {rebooted(pool, boots)}")
-    expect(f"{fault} drill on {host}, as predicted" in pool.holdfast("vm", "ledger", on=host).stdout, "the ledger has it")

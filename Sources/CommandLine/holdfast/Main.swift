@@ -43,7 +43,7 @@ struct Holdfast: ParsableCommand {
             ),
             CommandGroup(
                 name: "Other",
-                subcommands: [Drill.self, TimingCommand.self, SupportBundle.self, Reference.self, Feed.self]
+                subcommands: [TimingCommand.self, SupportBundle.self, Reference.self, Feed.self]
             ),
         ]
     )

@@ -78,8 +78,6 @@ package enum EventKind: String, Sendable, CaseIterable {
     case statefileMove = "statefile-move"
     /// A rehearsal begins or ends, or says what an armed pool would have done.
     case rehearsal
-    /// A drill causes its fault on this host.
-    case drill
     /// XAPI failed, was restarted or answers again.
     case toolstack
     /// Datagrams or records were refused.
@@ -188,7 +186,6 @@ package enum EventKind: String, Sendable, CaseIterable {
         case .statefileError: "8989d2e27fd64f999ee512f09416d6a2"
         case .statefileMove: "b0e4d1f7c6a94b2f9d3c5a7e18f2604d"
         case .rehearsal: "7c1e5b9d0a3f4e62b8d4f17a29c6e803"
-        case .drill: "e58a2d47c91b4f0fa6370d8b5c24f19e"
         case .toolstack: "3f9a6c1d52e847b0a4d7e2c98b15f063"
         case .rejections: "92f62c6b2c9d470ea097255c27a0b063"
         case .manager: "40c58f2f102042ec99197ccdb4a488fe"

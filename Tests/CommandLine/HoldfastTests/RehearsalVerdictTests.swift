@@ -3,7 +3,7 @@ import Testing
 
 @testable import holdfast
 
-@Suite("The verdict of a rehearsal, and the measurement of a drill")
+@Suite("The verdict of a rehearsal")
 struct RehearsalVerdictTests {
     /// Two quiet hosts after two days with the profile `default`.
     private func quiet() -> RehearsalReport {
@@ -66,26 +66,5 @@ struct RehearsalVerdictTests {
             ink: Ink(isColoured: false)
         )
         #expect(text.text.contains("not ready: 1 false fence in 2 d 0 h"))
-    }
-
-    @Test("a drill counts from the last heartbeat, and a late or missing step is not as predicted")
-    func drill() {
-        var (outlook, host, status) = (DrillOutlook(), HostReport(), StatusReport())
-        outlook.steps = [
-            .init(.unheard, earliestMilliseconds: 4000, latestMilliseconds: 5000),
-            .init(.removed, earliestMilliseconds: 4000, latestMilliseconds: 7000),
-            .init(.certified, earliestMilliseconds: 20_000, latestMilliseconds: 23_000),
-        ]
-        (host.name, host.standing, host.incarnation.number) = ("lab2", .member, 7)
-        var watch = DrillWatch(outlook, host: host, timing: quiet().timing, lost: [])
-        for (now, age) in [(100_000, 300), (102_000, 1000), (106_200, 5200), (111_000, 10_000)] {
-            (host.heartbeatAgeMilliseconds, host.isHeard) = (age, age < 5000)
-            host.standing = now < 111_000 ? .member : .removed
-            (status.takenAtNanoseconds, status.hosts) = (Int64(now) * 1_000_000, [host])
-            watch.take(status)
-        }
-        #expect(watch.lines.map(\.measured) == ["5.2 s", "10.0 s (late)", "not seen"])
-        #expect(watch.lines.map(\.isAsPredicted) == [true, false, false])
-        #expect(!watch.isComplete)
     }
 }

@@ -73,7 +73,6 @@ final class ServiceBench: ServiceDaemonPort, WorkPort, AlertPort, ServiceSharedP
     func events(since: UInt64) -> EventsReport { EventsReport(events: [], oldestKept: 1, next: 1) }
     func confirm(_ proof: ConfirmRemovedOffCommand) { deeds.append("\(proof.host) is off") }
     func enable(by: String) { deeds.append("enable") }
-    func hold(_ drill: DrillOrder) { deeds.append("drill") }
 
     /// A removed host has been silent for long.
     func lives() -> IncarnationsReport {

@@ -1,4 +1,5 @@
 import DaemonAPI
+import FoundationEssentials
 import LinuxPlatform
 import ManagerAPI
 import ManagerRuntime
@@ -11,12 +12,6 @@ import Testing
 struct ServiceLoopTests {
     private func request(_ id: String, _ task: HostTask) -> HostRequest {
         HostRequest(id: id, by: "test", kind: .task(task))
-    }
-
-    private func drill(_ id: String, on host: String) -> HostRequest {
-        var order = DrillOrder()
-        (order.host, order.nonce) = (host, StatusReport().incarnation.nonce)
-        return request(id, .drill(order))
     }
 
     @Test("a fence agent and an alert wait neither for a manager's loop that hangs nor for other jobs")
@@ -94,30 +89,26 @@ struct ServiceLoopTests {
         #expect(bench.published.answers.isEmpty)
     }
 
-    @Test("a drill is held once, is answered when it is over, and keeps a second one off until then")
-    func drills() {
+    @Test("a task of another version is refused, and its sender's report stays readable")
+    func unknownTask() throws {
+        let text = #"{"id": "new", "by": "me", "kind": {"task": {"_0": {"drill": {"_0": {"host": "lab1"}}}}}}"#
         let bench = ServiceBench()
-        bench.pool.reports[1]?.tasks = [drill("first", on: "lab1")]
+        bench.pool.reports[1]?.tasks = [try JSONDecoder().decode(HostRequest.self, from: Data(text.utf8))]
         bench.read()
         bench.pass(2)
-        #expect(bench.deeds == ["drill"] && bench.published.answers.isEmpty)
-        bench.pool.reports[2]?.tasks = [drill("second", on: "lab1")]
-        bench.read()
-        bench.pass(1)
-        bench.daemonStatus.incarnation.nonce = "next run"
-        bench.pass(2)
-        #expect(bench.deeds == ["drill"] && bench.published.answers.map(\.isAccepted) == [true, false])
+        let answer = try #require(bench.published.answers.first)
+        #expect(!answer.isAccepted && answer.text.contains("does not know the request 'drill'"))
     }
 
     @Test("the requests of a dead host stop counting when its manager is silent")
     func deadAsker() {
         let bench = ServiceBench()
-        bench.pool.reports[1]?.tasks = [drill("old", on: "lab3")]
+        bench.pool.reports[1]?.tasks = [request("old", .standIn(uuid: "u", host: "lab3"))]
         for _ in 0..<12 {
             bench.read(dead: [1])
             bench.pass(2)
         }
-        #expect(bench.view.tasks.isEmpty && bench.deeds.allSatisfy { $0 != "drill" })
+        #expect(bench.view.tasks.isEmpty)
         #expect(bench.view.awaited(by: request("new", .audit)) == ["lab1", "lab3"])
     }
 

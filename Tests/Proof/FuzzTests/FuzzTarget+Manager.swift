@@ -47,8 +47,7 @@ extension FuzzTarget {
         let types: [any AdminCommand.Type] = [
             ChangeCommand.self, ConfirmDeadCommand.self, ConfirmOffCommand.self,
             ConfirmRemovedOffCommand.self,
-            DrillNoteCommand.self, DrillOrder.self, DrillSendCommand.self, EventsCommand.self,
-            FenceCommand.self,
+            EventsCommand.self, FenceCommand.self,
             WakeCommand.self, FenceTestCommand.self, FenceVerifyCommand.self, GuestsCommand.self,
             HostEvacuationCommand.self,
             HostLossCommand.self, HostMaintenanceCommand.self, HostWhyCommand.self, LedgerCommand.self,

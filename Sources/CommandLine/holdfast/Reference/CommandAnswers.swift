@@ -65,7 +65,6 @@ enum CommandAnswers {
         add(XAPIStatus.Report.self, "xapi status")
         add(SupportBundle.Outcome.self, "support-bundle")
         add(FlightSaved.self, "support-bundle")
-        add(Drill.Outcome.self, "drill")
         add(AlertsReport.self, "alerts status")
         add(Receivers.self, "alerts test")
         return all

@@ -25,14 +25,13 @@ enum DaemonRouter {
         addReturnRequests(&router, requests, clearReturns)
         addPoolRequests(&router, requests)
         addRehearsal(&router, requests)
-        addDrills(&router, requests)
         ConfigurationRouter.add(to: &router, requests)
         if requests.shared.settings.xapi != nil {
             router.refuse(
                 [
                     LivesetCommand.name, GuestsCommand.name, PermitStartCommand.name, MoveMasterCommand.name,
                     LeaveCommand.name, EmergencyDisableCommand.name, DisableCommand.name, EnableCommand.name,
-                    RehearsalBeginCommand.name, DrillOutlookCommand.name, DrillOrder.name,
+                    RehearsalBeginCommand.name,
                 ],
                 with: AdminFailure(
                     .wrongPhase,

@@ -26,10 +26,7 @@ extension ManagerView {
     func awaited(by request: HostRequest) -> [String] {
         let (answers, silent) = (answers(to: request.id), core?.silentHosts ?? [])
         return hosts.enumerated().filter { row, name in
-            guard !name.isEmpty, request.isMeant(for: name), answers[name] == nil else { return false }
-            // Only a member gets a drill.
-            guard case .task(.drill) = request.kind else { return !silent.contains(row) }
-            return !silent.contains(row) && liveset?.members[row] != nil
+            !name.isEmpty && request.isMeant(for: name) && answers[name] == nil && !silent.contains(row)
         }.map(\.element)
     }
 }

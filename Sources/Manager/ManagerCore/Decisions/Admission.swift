@@ -89,7 +89,7 @@ enum Admission {
             return requested.isOn && requested.endingBoot == nil && requested.poolShutdown == nil
                 && requested.confirmsOff != true
                 && !record.isInMaintenance(requested.host)
-        case .stop, .remove, .move, .restore, .note, .task: return false
+        case .stop, .remove, .move, .restore, .unknown, .task: return false
         }
     }
 }

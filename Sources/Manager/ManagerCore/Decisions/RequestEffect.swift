@@ -27,7 +27,7 @@ extension PoolRecord {
         case .pool(let requested): set(requested)
         case .maintenance(let requested): setMaintenance(requested, by: request.by, wallSeconds)
         case .restore(let backup): restore(backup)
-        case .note, .task: break
+        case .unknown, .task: break
         }
         ledger.add(
             .request,
@@ -213,7 +213,7 @@ extension HostRequest {
         case .pool: "change the pool's settings"
         case .maintenance(let request) where request.poolShutdown != nil:
             request.isOn ? "shut the pool down" : "cancel the pool's shutdown"
-        case .note(let text): text
+        case .unknown(let name): name
         case .task: "a task for hosts"
         case .maintenance(let request):
             request.isOn ? "take a host into maintenance" : "end a host's maintenance"

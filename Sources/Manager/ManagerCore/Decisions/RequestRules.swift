@@ -52,7 +52,9 @@ package enum RequestRules {
         case .maintenance(let requested):
             refusal = MoveRules.refusal(requested, transaction)
             accepted = MoveRules.acceptance(requested, transaction)
-        case .note: accepted = "noted"
+        case .unknown(let name):
+            refusal = HostRequest.refusal(ofUnknown: name, by: liveset.name(liveset.own))
+            accepted = ""
         case .restore(let backup) where backup.hostsOff != nil:
             accepted = "imported VMs no longer wait for that host"
         case .task: (refusal, accepted) = ("hosts answer this request themselves", "")

@@ -127,7 +127,7 @@ package struct RestartDecider: Sendable {
                     for vm in transaction.record.vms(toLeave: request.host) {
                         pacing.forgetFailedMoves(vm.name)
                     }
-                case .register, .set, .stop, .remove, .pool, .restore, .note, .task: break
+                case .register, .set, .stop, .remove, .pool, .restore, .unknown, .task: break
                 }
             }
         }

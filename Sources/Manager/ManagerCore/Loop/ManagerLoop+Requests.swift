@@ -114,11 +114,10 @@ extension ManagerLoop {
         case .pool(let requested):
             try check(requested.settings, for: RecordSettings(), of: request.vm)
             for rule in requested.rules ?? [] { try checkLength(rule.name) }
-        case .note(let text): try checkLength(text)
         case .maintenance(var requested) where requested.endingBoot != nil:
             requested.endingBoot = settings.boot
             request.kind = .maintenance(requested)
-        case .start, .stop, .remove, .move, .maintenance, .task: break
+        case .start, .stop, .remove, .move, .maintenance, .unknown, .task: break
         }
         return request
     }

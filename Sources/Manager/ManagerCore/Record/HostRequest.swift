@@ -29,8 +29,8 @@ package struct HostRequest: Codable, Hashable, Sendable {
         case maintenance(MaintenanceRequest)
         /// Import VMs and settings from a backup.
         case restore(PoolBackup)
-        /// Write a line about a drill to the ledger.
-        case note(String)
+        /// Another version has asked for something that this one cannot read; it is refused.
+        case unknown(name: String)
         /// Something that hosts do themselves, without the pool record.
         case task(HostTask)
 
@@ -67,8 +67,7 @@ package struct HostRequest: Codable, Hashable, Sendable {
     package var addressee: Addressee {
         guard case .task(let task) = kind else { return .master }
         return switch task {
-        case .audit, .trial: .everyHost
-        case .drill(let order): .host(order.host)
+        case .audit, .trial, .unknown: .everyHost
         case .protection(let request): .host(request.host)
         case .standIn(_, let host): host.map { .host($0) } ?? .everyHost
         case .handStart: .hook
@@ -89,8 +88,7 @@ package struct HostRequest: Codable, Hashable, Sendable {
         case .stop(let name, _): name
         case .remove(let name): name
         case .move(let name, _): name
-        case .note: "(drill)"
-        case .pool, .maintenance, .restore, .task: "(pool)"
+        case .pool, .maintenance, .restore, .unknown, .task: "(pool)"
         }
     }
 
@@ -100,8 +98,35 @@ package struct HostRequest: Codable, Hashable, Sendable {
     var presupposed: String? {
         switch kind {
         case .set, .start, .stop, .remove, .move: vm
-        case .register, .pool, .maintenance, .restore, .note, .task: nil
+        case .register, .pool, .maintenance, .restore, .unknown, .task: nil
         }
+    }
+}
+
+extension HostRequest {
+    /// Reads a request of any version, so that a new kind does not make its sender's report unreadable.
+    package init(from decoder: any Decoder) throws {
+        let fields = try decoder.container(keyedBy: CodingKeys.self)
+        id = try fields.decode(String.self, forKey: .id)
+        by = try fields.decode(String.self, forKey: .by)
+        if let known = try? fields.decode(Kind.self, forKey: .kind) {
+            kind = known
+            return
+        }
+        // An enumeration is an object with the name of its case as the only key.
+        let cases = try fields.nestedContainer(keyedBy: TextKey.self, forKey: .kind)
+        guard let values = try? cases.nestedContainer(keyedBy: TextKey.self, forKey: TextKey("task")) else {
+            kind = .unknown(name: cases.allKeys.first?.stringValue ?? "")
+            return
+        }
+        let tasks = try values.nestedContainer(keyedBy: TextKey.self, forKey: TextKey("_0"))
+        kind = .task(.unknown(name: tasks.allKeys.first?.stringValue ?? ""))
+    }
+
+    /// Why a request that this version cannot read is refused.
+    static func refusal(ofUnknown name: String, by host: String) -> String {
+        "\(host) runs Holdfast \(HoldfastVersion.text), which does not know the request '\(name.prefix(40))';"
+            + " nothing was changed. Run the same version on all hosts ('holdfast pool versions')"
     }
 }
 
@@ -142,12 +167,12 @@ package enum HostTask: Codable, Hashable, Sendable {
     case audit
     /// Test another statefile, for `statefile move`.
     case trial(StatefileTrial)
-    /// Hand the order for a drill to its daemon.
-    case drill(DrillOrder)
     /// Protect or release some of its VMs.
     case protection(ProtectionRequest)
     /// Start a stand-in for a VM, on one host or on all.
     case standIn(uuid: String, host: String?)
     /// Say whether its hypervisor may start a VM. This request never leaves the host.
     case handStart(StartAttempt)
+    /// Another version has asked for something that this one cannot read; it is refused.
+    case unknown(name: String)
 }

@@ -59,8 +59,6 @@ package enum ServiceFile: Hashable, Sendable {
 /// What the deciders of the service loop ask it to do.
 enum ServiceOrder {
     case begin(ServiceJob)
-    /// Hand the drill of this request to the daemon.
-    case hold(id: String, DrillOrder)
     case enable(by: String)
     /// An event that this host reports itself, also if it is not master.
     case announce(PoolAlert)

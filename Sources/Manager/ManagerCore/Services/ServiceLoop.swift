@@ -180,10 +180,6 @@ package final class ServiceLoop {
         for order in exchange(&orders, with: []) {
             switch order {
             case .begin(let job): work.begin(job)
-            case .hold(let id, let drill):
-                do throws(DaemonFailure) { try daemon.hold(drill) } catch {
-                    tasks.ended(id, error: error.description)
-                }
             case .enable(let by):
                 do throws(DaemonFailure) { try daemon.enable(by: by) } catch {
                     log.info("high availability is not switched on yet: \(error)")

@@ -15,7 +15,6 @@ package protocol ServiceDaemonPort: AnyObject {
     func confirm(_ proof: ConfirmRemovedOffCommand) throws(DaemonFailure)
     /// Asks for high availability to be switched on.
     func enable(by: String) throws(DaemonFailure)
-    func hold(_ drill: DrillOrder) throws(DaemonFailure)
 }
 
 /// The clocks of the host, and its worker threads.

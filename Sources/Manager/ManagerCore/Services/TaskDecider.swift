@@ -1,7 +1,7 @@
 import DaemonAPI
 import ManagerAPI
 
-/// Carries out the requests that ask this host for an audit, a trial or a drill, and keeps its answers.
+/// Carries out the requests that ask this host for an audit or a trial, and keeps its answers.
 ///
 /// Each request is begun once. Its answer stays for as long as the request does.
 struct TaskDecider {
@@ -24,7 +24,9 @@ struct TaskDecider {
             case .audit: if !begun.contains(id) { audits.append(id) }
             case .trial(let trial):
                 if begun.insert(id).inserted { orders.append(.begin(.trial(id: id, trial))) }
-            case .drill(let order): drill(order, id: id, seen, into: &orders)
+            case .unknown(let name):
+                begun.insert(id)
+                ended(id, error: HostRequest.refusal(ofUnknown: name, by: seen.view.host))
             // The loop that owns the driver answers these.
             case .protection, .standIn, .handStart: break
             }
@@ -40,27 +42,6 @@ struct TaskDecider {
         }
         audited = audits
         orders.append(.begin(.audit(status, migrationURIs: uris)))
-    }
-
-    /// A drill that is held gets its answer when it is over, so that its request keeps other drills off.
-    private mutating func drill(
-        _ order: DrillOrder,
-        id: String,
-        _ seen: ServiceSnapshot,
-        into orders: inout [ServiceOrder]
-    ) {
-        guard begun.insert(id).inserted else {
-            if let status = seen.status, status.phase == .member, status.incarnation.nonce != order.nonce {
-                ended(id, error: nil)
-            }
-            return
-        }
-        // Two faults at once could stop more than one host.
-        for other in seen.tasks where other.id != id {
-            guard case .task(.drill(let rival)) = other.kind else { continue }
-            return ended(id, error: "a drill on \(rival.host) was just ordered; wait")
-        }
-        orders.append(.hold(id: id, order))
     }
 
     /// Answers a request, unless it was withdrawn; `error` is nil after a success.

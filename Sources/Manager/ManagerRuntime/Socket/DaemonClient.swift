@@ -53,7 +53,6 @@ package final class DaemonClient: DaemonPort, ServiceDaemonPort {
     }
     package func confirm(_ proof: ConfirmRemovedOffCommand) throws(DaemonFailure) { _ = try call(proof) }
     package func enable(by: String) throws(DaemonFailure) { _ = try call(EnableCommand(by: by)) }
-    package func hold(_ drill: DrillOrder) throws(DaemonFailure) { _ = try call(drill) }
 
     private func call<Command: AdminCommand>(_ command: Command) throws(DaemonFailure) -> Command.Reply {
         do throws(AdminClientError) { return try client.call(command) } catch {

@@ -52,12 +52,6 @@ extension ManagerRouter {
         router.on(StatefileTrialCommand.self) { command, peer throws(AdminFailure) in
             try ask(.task(.trial(command.trial)), nil, peer, shared)
         }
-        router.on(DrillSendCommand.self) { command, peer throws(AdminFailure) in
-            try ask(.task(.drill(command.order)), command.order.by, peer, shared)
-        }
-        router.on(DrillNoteCommand.self) { command, peer throws(AdminFailure) in
-            try ask(.note(command.text), command.by, peer, shared)
-        }
         addForecasts(&router, shared)
         router.on(PoolSetCommand.self) { command, peer throws(AdminFailure) in
             try ask(.pool(command.request), command.by, peer, shared)

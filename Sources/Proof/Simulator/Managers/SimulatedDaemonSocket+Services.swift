@@ -52,5 +52,4 @@ extension SimulatedDaemonSocket: ServiceDaemonPort {
     }
 
     func enable(by: String) { preconditionFailure("the simulated operator sets no timer") }
-    func hold(_ drill: DrillOrder) { preconditionFailure("the simulated operator holds no drill") }
 }
