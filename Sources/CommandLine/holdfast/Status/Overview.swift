@@ -3,7 +3,7 @@ import ManagerAPI
 
 /// The answer to "am I safe?" in the operator's words.
 ///
-/// `status`, its full screen and the Cockpit page show these sentences, and make none of their own.
+/// `status` and the Cockpit page show these sentences, and make none of their own.
 struct Overview: Codable, Equatable {
     enum Tone: String, Codable, CaseIterable { case good, info, warning, bad }
 

@@ -5,24 +5,22 @@ struct OverviewText {
     let overview: Overview
     let report: StatusReport
     let ink: Ink
-    /// Where lines wrap; nil leaves that to the terminal, so that a script finds whole sentences.
-    var width: Int?
 
     var lines: [String] {
-        let incident = overview.incident.map { [ink.strong("Last incident")] + item("  ", $0) } ?? []
+        let incident = overview.incident.map { [ink.strong("Last incident"), item("  ", $0)] } ?? []
         return Array([verdict, hosts, incident, warnings].filter { !$0.isEmpty }.joined(separator: [""]))
     }
 
     /// The headline, the VMs, what is wrong and what to do.
     var verdict: [String] {
         var lines = [ink.strong(Self.paint(overview.tone, ink)(overview.headline))]
-        lines += [overview.vms, overview.tolerance].compactMap { $0 }.flatMap { item("  ", $0) }
-        lines += overview.problems.flatMap { item("  ! ", $0) }
+        lines += [overview.vms, overview.tolerance].compactMap { $0 }.map { item("  ", $0) }
+        lines += overview.problems.map { item("  ! ", $0) }
         guard !overview.advice.isEmpty else {
             return lines
                 + (overview.problems.isEmpty && warnings.isEmpty ? ["  There is nothing to do."] : [])
         }
-        return lines + ["", ink.strong("What to do")] + overview.advice.flatMap { item("  ", $0) }
+        return lines + ["", ink.strong("What to do")] + overview.advice.map { item("  ", $0) }
     }
 
     private var hosts: [String] {
@@ -42,13 +40,10 @@ struct OverviewText {
             $0.code != RehearsalReport.warningCode && !WarningFindings.isNote($0.code)
         }
         .map { PlainWords.sentence($0.message) }.filter { !overview.problems.contains($0) }
-        return sentences.isEmpty ? [] : [ink.strong("Warnings")] + sentences.flatMap { item("  ~ ", $0) }
+        return sentences.isEmpty ? [] : [ink.strong("Warnings")] + sentences.map { item("  ~ ", $0) }
     }
 
-    private func item(_ mark: String, _ text: String) -> [String] {
-        let lines = width.map { ScreenLine.wrap(text, to: $0 - mark.count) } ?? [ScreenLine.plain(text)]
-        return lines.enumerated().map { ScreenLine.pad($0 == 0 ? mark : "", to: mark.count) + $1 }
-    }
+    private func item(_ mark: String, _ text: String) -> String { mark + PlainWords.printable(text) }
 
     private static func paint(_ tone: Overview.Tone, _ ink: Ink) -> (String) -> String {
         switch tone {

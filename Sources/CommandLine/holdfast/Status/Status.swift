@@ -12,14 +12,12 @@ struct Status: ParsableCommand {
             host is there with working storage, links and manager. Otherwise it is 3, also while a host is in \
             maintenance. 'holdfast pool check' has an exit status for the VMs.
 
-            On a terminal, --watch fills the screen. The arrow keys scroll, and q ends it.
-
             EXAMPLE: holdfast status --watch
             EXAMPLE: holdfast status --json | jq -r .overview.headline
             """
     )
 
-    @Flag(name: .shortAndLong, help: "Refresh the status until interrupted.")
+    @Flag(name: .shortAndLong, help: "Print the status again and again, until interrupted.")
     var watch = false
 
     @Flag(name: .shortAndLong, help: "Add the protocol's details: view, lease, slots and who hears whom.")
@@ -68,14 +66,6 @@ struct Status: ParsableCommand {
     }
 
     func run() throws {
-        if watch, !output.json, FullScreen.isPossible {
-            return try FullScreen(
-                connection: connection,
-                ink: output.ink,
-                interval: interval,
-                isVerbose: verbose
-            ).run()
-        }
         var brief = connection
         brief.timeout = min(connection.timeout, 2)
         var pool = PoolWatch(brief, listsOver: connection)
@@ -111,7 +101,7 @@ struct Status: ParsableCommand {
         return report
     }
 
-    /// Prints one report after another, for a pipe or a file.
+    /// Prints one report after another.
     ///
     /// If the daemon does not answer, it shows the error and retries.
     private func lookAgainAndAgain(_ pool: inout PoolWatch) throws {

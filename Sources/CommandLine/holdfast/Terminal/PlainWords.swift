@@ -1,5 +1,11 @@
 /// Pieces of sentences for the first screen.
 enum PlainWords {
+    /// Replaces control characters by spaces, so that text from another host cannot steer the terminal.
+    static func printable(_ text: String) -> String {
+        let scalars = text.unicodeScalars.map { $0.properties.generalCategory == .control ? " " : $0 }
+        return String(String.UnicodeScalarView(scalars))
+    }
+
     /// `a, b, c, d, e and 7 more`.
     static func list(_ names: [String]) -> String {
         names.prefix(5).joined(separator: ", ") + (names.count > 5 ? " and \(names.count - 5) more" : "")
