@@ -15,8 +15,7 @@ from lab.schemas import Schemas
 LINES = """
 status; status --verbose; why lab1; why web; events --last 3; metrics; reference; timing
 vm list; vm ledger; vm protect web; vm release web; vm test-failover web; vm set web order=0 --wait 2; vm start web --wait 2; vm stop none
-vm migrate none; vm register web --memory 64MiB -- /bin/true; vm edit web --print; vm rename none other
-vm remove web; vm allow-start web; rule list; rule add apart none other --apart; rule remove none
+vm migrate none; vm remove web; vm allow-start web; rule list; rule add apart none other --apart; rule remove none
 host list; host maintenance on --dry-run; host what-if lab1; host set lab1 rack= --wait 2; host evacuate --dry-run
 host leave --cancel; host fence lab1; host confirm-dead lab1 --by test; host confirm-off lab1; host clear-hold-out
 host emergency-ha-disable --by test; fence list; fence test lab1; fence verify lab1; alerts status; alerts test
@@ -125,7 +124,7 @@ class Walk:
 @pytest.mark.pool(no_guests=True)
 def test_real_answers_fit_their_schemas(pool):
     walk = Walk(pool)
-    walk.json("vm register web --memory 64MiB --ha-restart-priority restart --host lab3 -- /bin/sleep 100000")
+    walk.run("vm register web --memory 64MiB --ha-restart-priority restart --host lab3 -- /bin/sleep 100000", check=True)
     walk.reach(STATES["member"][1]["status"][1])
     for line in LINES:
         if walk.schemas.command_of(line) in walk.schemas.validators:
@@ -160,7 +159,7 @@ def test_every_command_in_every_state(pool):
     walk.through("rehearsing")
 
     walk.json("pool ha-enable")
-    walk.json("vm register web --memory 64MiB --ha-restart-priority restart --host lab3 -- /bin/sleep 100000")
+    walk.run("vm register web --memory 64MiB --ha-restart-priority restart --host lab3 -- /bin/sleep 100000", check=True)
     walk.through("member")
     for line in "pool tokens new", "rule add near web --hosts lab3", "rule remove near", "pool set stop-grace=9s --yes":
         walk.json(line)

@@ -145,11 +145,12 @@ def protect_a_vm_through_a_power_loss(site, disk):
 
     begun, typed, (first, *others) = time.monotonic(), Counter(), site.hosts
     type_in(first, "apt-get", "install", "-y", "holdfast")
-    text = type_in(first, "holdfast", "pool", "create", "--statefile", f"iscsi://10.90.0.10/{TARGET}/1", "--uses", "2", "--yes")
+    text = type_in(first, "holdfast", "pool", "create", "--statefile", f"iscsi://10.90.0.10/{TARGET}/1", "--uses", "2", "--yes",
+                   "--driver", "process")
     assert "run 'holdfast pool check'; it has" in text, "it points to the warnings, which `audit` reads"
     for host in others:
         type_in(host, "apt-get", "install", "-y", "holdfast")
-        type_in(host, "sh", "-c", re.search("holdfast pool join .* --token.*", text)[0] + " --yes")
+        type_in(host, "sh", "-c", re.search("holdfast pool join .* --token.*", text)[0] + " --yes --driver process")
     site.wait_until_whole()
     type_in(first, "holdfast", "vm", "register", "web", "--memory", "64MiB", "--ha-restart-priority", "restart",
             "--", "/bin/sh", "-c", GUEST)

@@ -210,13 +210,13 @@ package struct FlightSettings: Sendable, Equatable {
 package struct ManagerSettings: Sendable, Equatable {
     /// Which hypervisor runs the guests.
     package enum Driver: String, Sendable, CaseIterable {
-        /// Each guest is a process of this host.
+        /// Each guest is a process of this host; only the lab uses this.
         case process
         /// Each guest is a domain of libvirt.
         case libvirt
     }
     /// Which hypervisor runs the guests.
-    package var driver = Driver.process
+    package var driver = Driver.libvirt
     /// libvirt's address.
     package var libvirtURI = "qemu:///system"
     /// Where libvirt keeps the emulators' pid files.

@@ -236,7 +236,7 @@ extension FlightSettings {
 
 extension ManagerSettings {
     init(reading table: ConfigReader) {
-        driver = table.word("driver", default: .process, among: Driver.allCases.map { ($0.rawValue, $0) })
+        driver = table.word("driver", default: .libvirt, among: Driver.allCases.map { ($0.rawValue, $0) })
         libvirtURI = table.text("libvirt-uri") ?? libvirtURI
         libvirtRunDirectory = table.path("libvirt-run-directory", default: libvirtRunDirectory)
         migrationURI = table.text("migration-uri")

@@ -54,7 +54,7 @@ function judged(unsure) {
 
 function emptyCard(id) {
     const text = !state.vms ? "The manager has not listed the VMs yet."
-        : state.vms.outside ? "libvirt has no VM on any host." : "No VM is registered. 'holdfast vm register' adds one.";
+        : state.vms.outside ? "libvirt has no VM on any host." : "The pool has no VM.";
     return card(id, "VMs", null, h("p", null, message(text)));
 }
 

@@ -172,7 +172,7 @@ struct SettingNote {
                 "A write may land twice.",
                 unset: "`true` on multipath and NBD"
             ),
-            Self("manager.driver", "What runs the VMs: `libvirt` or `process`.", unset: setUp),
+            Self("manager.driver", "What runs the VMs; only the lab changes it.", manager.driver.rawValue),
             Self("manager.memory", "This host's memory for VMs.", unset: "three quarters of all"),
             Self("manager.libvirt-uri", "Where this host's libvirt answers.", manager.libvirtURI),
             Self(

@@ -10,8 +10,9 @@ struct HostOptions: ParsableArguments {
     @Option(help: "This host's name in the pool. (default: its short host name)")
     var name: String?
 
-    @Option(help: "What runs the VMs: libvirt or process. (default: libvirt if it is installed)")
-    var driver: String?
+    /// The lab's hosts run processes in place of VMs.
+    @Option(help: .private)
+    var driver = "libvirt"
 
     @Option(help: ArgumentHelp("The watchdog. (default: the first that can be used)", valueName: "device"))
     var watchdog: String?
@@ -49,8 +50,6 @@ struct HostOptions: ParsableArguments {
         do throws(HostTableError) { try StatefileHeader.check([name]) } catch {
             throw CommandFailure(.usage, "\(error), with --name")
         }
-        let hasLibvirt = ["libvirtd", "virtqemud"].contains { SmallFile.exists("/usr/sbin/" + $0) }
-        let driver = driver ?? (hasLibvirt ? "libvirt" : "process")
         let hasSlices = driver == "libvirt" && SmallFile.exists("/sys/fs/cgroup/cgroup.controllers")
         let texts = [
             "host.name": name, "pool.host-key-file": folder + "/host.key", "manager.driver": driver,

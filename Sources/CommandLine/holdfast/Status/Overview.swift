@@ -171,11 +171,7 @@ struct Overview: Codable, Equatable {
         if list.outside?.isEmpty == false {
             advise("protect VMs with 'holdfast vm protect NAME', or all with 'holdfast vm protect --all'")
         } else if list.vms.isEmpty {
-            advise(
-                list.outside == nil
-                    ? "add a VM with 'holdfast vm register'"
-                    : "make a VM with libvirt, then run 'holdfast vm protect NAME'"
-            )
+            advise("make a VM with libvirt, then run 'holdfast vm protect NAME'")
         } else if let vm = list.vms.first(where: \.haRestartPriority.isEmpty) {
             advise("to protect \(vm.name), run 'holdfast vm set \(vm.name) ha-restart-priority=restart'")
         }

@@ -26,7 +26,7 @@ enum ExitStatus: Int32, CaseIterable {
         switch self {
         case .done: "done; for 'status': this host is protected"
         case .refused: "refused by the daemon or the manager"
-        case .reduced: "protection is reduced: 'status', 'pool check', 'vm register' and other checks"
+        case .reduced: "protection is reduced: 'status', 'pool check', 'vm protect' and other checks"
         case .usage: "wrong arguments, or a confirmation was not given"
         case .badData: "the statefile, a key or a configuration cannot be used"
         case .missing: "no such file, host or VM"

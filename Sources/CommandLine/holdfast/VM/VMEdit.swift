@@ -15,7 +15,8 @@ struct VMEdit: VMRequest {
             EXAMPLE: holdfast vm edit database
             EXAMPLE: holdfast vm edit database --print >database.json
             EXAMPLE: holdfast vm edit database --file database.json
-            """
+            """,
+        shouldDisplay: false
     )
 
     @Flag(name: .customLong("print"), help: "Only print the definition.")
@@ -69,7 +70,8 @@ struct VMRename: VMRequest {
         abstract: "Rename a VM of the process driver; for libvirt, use 'virsh domrename'.",
         discussion: """
             EXAMPLE: holdfast vm rename database customers
-            """
+            """,
+        shouldDisplay: false
     )
 
     @Argument(help: "The VM.")

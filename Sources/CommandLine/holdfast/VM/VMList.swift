@@ -33,9 +33,7 @@ enum VMListText {
         }
         let warnings = report.warnings.map { ink.warning("! ") + $0 }
         let isEmpty = report.vms.isEmpty && (report.outside ?? []).isEmpty
-        let none =
-            report.outside == nil
-            ? "no VM is registered; 'holdfast vm register' adds one" : "libvirt has no VM on any host"
+        let none = report.outside == nil ? "the pool has no VM" : "libvirt has no VM on any host"
         let isIncomplete = report.outside?.isEmpty == false || report.unlistedHosts != nil
         let count =
             isIncomplete

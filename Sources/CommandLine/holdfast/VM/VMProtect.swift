@@ -28,7 +28,7 @@ struct VMChoice: ParsableArguments {
             guard list.outside != nil else {
                 throw CommandFailure(
                     .refused,
-                    "no host has listed libvirt's VMs; this command needs [manager] driver = \"libvirt\""
+                    "no host has listed libvirt's VMs; see 'systemctl status libvirtd'"
                 )
             }
             if let host,

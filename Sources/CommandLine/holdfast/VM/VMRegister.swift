@@ -1,7 +1,7 @@
 import ArgumentParser
 import ManagerAPI
 
-/// `holdfast vm register`.
+/// `holdfast vm register`, with which the lab adds its processes.
 struct VMRegister: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "register",
@@ -16,7 +16,8 @@ struct VMRegister: VMRequest {
             EXAMPLES:
               holdfast vm register database --memory 4GiB --ha-restart-priority restart -- /usr/bin/db /srv/db
               holdfast vm register web --ha-restart-priority restart --definition web.xml
-            """
+            """,
+        shouldDisplay: false
     )
 
     @Argument(help: "The VM's name, unique in the pool.")
