@@ -117,17 +117,19 @@ let package = Package(
         system("System/CCrypto", pkgConfig: "libcrypto", apt: "libssl-dev"),
         system("System/CISCSI", pkgConfig: "libiscsi", apt: "libiscsi-dev"),
         cLibrary("System/CLinux"),
+        system("System/CMount", pkgConfig: "mount", apt: "libmount-dev"),
         system("System/CNFS", pkgConfig: "libnfs", apt: "libnfs-dev"),
         library(
             "System/LinuxPlatform",
             ["ByteFormat", "CLinux", "LivesetEngine", "NodeRuntime", "PoolModel"]
         ),
         library("System/MessageAuthentication", ["ByteFormat", "CCrypto", "LinuxPlatform"]),
+        library("System/Mounts", ["CMount", "LinuxPlatform"]),
         library(
             "System/Statefile",
             [
-                "ByteFormat", "CISCSI", "CLinux", "CNFS", "CephAccess", "LinuxPlatform", "NodeRuntime",
-                "PoolModel", "StatefileLayout",
+                "ByteFormat", "CISCSI", "CLinux", "CNFS", "CephAccess", "LinuxPlatform", "Mounts",
+                "NodeRuntime", "PoolModel", "StatefileLayout",
             ]
         ),
 
@@ -194,7 +196,7 @@ let package = Package(
         library("Manager/FailoverPlanner", ["ManagerAPI", "PoolModel"]),
         library(
             "Manager/Hypervisors",
-            ["CLibvirt", "CXML", "CephAccess", "LinuxPlatform", "ManagerAPI", "PoolModel"]
+            ["CLibvirt", "CXML", "CephAccess", "LinuxPlatform", "ManagerAPI", "Mounts", "PoolModel"]
         ),
         library("Manager/ManagerAPI", ["DaemonAPI", "PoolModel"]),
         library("Manager/ManagerCore", ["DaemonAPI", "FailoverPlanner", "ManagerAPI", "PoolModel"]),
@@ -203,7 +205,7 @@ let package = Package(
             [
                 "ByteFormat", "CLZ4", "CMicroHTTP", "CZstd", "RecordStorage", "Config", "Control",
                 "DaemonAPI", "FailoverPlanner",
-                "LinuxPlatform", "ManagerAPI", "ManagerCore", "MessageAuthentication", "PoolModel",
+                "LinuxPlatform", "ManagerAPI", "ManagerCore", "MessageAuthentication", "Mounts", "PoolModel",
                 "Statefile", "StatefileLayout", logging,
             ]
         ),
@@ -211,7 +213,7 @@ let package = Package(
             "Manager/RecordStorage",
             ["ByteFormat", "ManagerAPI", "ManagerCore", "PoolModel", "StatefileLayout"]
         ),
-        library("Manager/StorageAccess", ["LinuxPlatform", "ManagerAPI", "PoolModel"]),
+        library("Manager/StorageAccess", ["LinuxPlatform", "ManagerAPI", "Mounts", "PoolModel"]),
         program(
             "Manager/holdfast-manager",
             [
@@ -226,7 +228,7 @@ let package = Package(
             "CommandLine/holdfast",
             [
                 "ByteFormat", "ClusterStack", "Config", "Control", "DaemonAPI", "Dom0", "FailoverPlanner",
-                "LinuxPlatform", "ManagerAPI", "MessageAuthentication", "NodeRuntime", "PoolChange",
+                "LinuxPlatform", "ManagerAPI", "MessageAuthentication", "Mounts", "NodeRuntime", "PoolChange",
                 "PoolModel", "Statefile", "StatefileLayout", "StorageAccess", argumentParser,
             ]
         ),
@@ -402,9 +404,9 @@ let package = Package(
         ),
         tests(
             "Manager/FastRecoveryTests",
-            ["DaemonAPI", "ManagerAPI", "ManagerCore", "PoolModel", "StorageAccess"]
+            ["DaemonAPI", "Hypervisors", "ManagerAPI", "ManagerCore", "Mounts", "PoolModel", "StorageAccess"]
         ),
-        tests("Manager/GuestFilesTests", ["CephAccess", "Hypervisors", "ManagerAPI", "PoolModel"]),
+        tests("Manager/GuestFilesTests", ["CephAccess", "Hypervisors", "ManagerAPI", "Mounts", "PoolModel"]),
         tests(
             "Manager/HypervisorLibvirtTests",
             [

@@ -35,6 +35,7 @@ BuildRequires:  pkgconfig(libnfs)
 BuildRequires:  pkgconfig(libsystemd)
 BuildRequires:  pkgconfig(libvirt)
 BuildRequires:  pkgconfig(libxml-2.0)
+BuildRequires:  pkgconfig(mount)
 BuildRequires:  pkgconfig(tomlplusplus)
 Requires:       systemd
 Requires(post): systemd

@@ -25,6 +25,7 @@ enum Layers {
         "CCeph": ["holdfast-ceph"],
         "CCrypto": ["MessageAuthentication"],
         "CISCSI": ["Statefile"],
+        "CMount": ["Mounts"],
         "CNFS": ["Statefile"],
         "CExpat": ["Config"],
         "CTOML": ["Config"],

@@ -1,6 +1,7 @@
 import LinuxPlatform
 import ManagerAPI
 package import ManagerCore
+import Mounts
 package import PoolModel
 import Synchronization
 
@@ -57,15 +58,10 @@ package final class StorageProbe: Sendable {
     }
 
     private func regroup(_ paths: Set<String>) {
-        let table = String(
-            decoding: (try? SmallFile.read("/proc/self/mounts", limit: 1 << 20)) ?? [],
-            as: UTF8.self
-        )
-        let mounts = table.split(separator: "\n").compactMap { $0.split(separator: " ").dropFirst().first }
-            .map { $0 + "/" }
+        let table = try? MountTable()
         let sorted = Dictionary(grouping: paths) { path in
             guard path.hasPrefix("/"), !path.hasPrefix("/dev/") else { return path }
-            return String(mounts.filter { path.hasPrefix($0) }.max { $0.count < $1.count } ?? "/")
+            return table?.mount(holding: path)?.folder ?? "/"
         }
         groups.withLock { groups in
             for name in Set(groups.keys).union(sorted.keys) {

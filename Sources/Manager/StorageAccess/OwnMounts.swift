@@ -1,8 +1,12 @@
 import LinuxPlatform
 package import ManagerAPI
+package import Mounts
 
 /// This host's NFS mounts, from the kernel's tables, so that a hung server cannot block a caller.
 package enum OwnMounts {
+    /// The most mounts that a host reports, because its record area is small.
+    private static let limit = 32
+
     /// What makes this host's client name unique; nil if nothing is set.
     private static var identifier: String? {
         [
@@ -13,15 +17,11 @@ package enum OwnMounts {
 
     /// Nil if it has none.
     package static func read() -> [NFSMount]? {
-        let mountTable = table("mountinfo")
-        // An idle manager asks again and again, and most hosts have no such mount to parse.
-        let words = Array(mountTable.utf8).lazy.split(separator: UInt8(ascii: " "))
-        guard words.contains(where: { $0.starts(with: "nfs".utf8) }),
-            let name = SmallFile.firstLine(of: "/proc/sys/kernel/hostname")
+        guard let table = try? MountTable(), let name = SmallFile.firstLine(of: "/proc/sys/kernel/hostname")
         else { return nil }
-        let mounts = MountTable.nfsMounts(in: mountTable, hostName: name, identifier: identifier)
+        let mounts = nfsMounts(in: table, hostName: name, identifier: identifier)
         guard !mounts.isEmpty else { return nil }
-        let leases = MountTable.leases(in: table("mountstats"))
+        let leases = leases(in: (try? MountTable.text(of: "/proc/self/mountstats")) ?? "")
         return mounts.map { mount in
             var mount = mount
             mount.leaseSeconds = leases[mount.folder]
@@ -32,9 +32,46 @@ package enum OwnMounts {
         }
     }
 
-    private static func table(_ name: String) -> String {
-        let path = "/proc/self/" + name
-        let bytes = (try? SmallFile.read(path)) ?? (try? SmallFile.read(path, limit: 1 << 22))
-        return String(decoding: bytes ?? [], as: UTF8.self)
+    /// The NFS mounts, with the client names that Linux derives from `hostName` and `identifier`.
+    package static func nfsMounts(in table: MountTable, hostName: String, identifier: String?) -> [NFSMount] {
+        let mounts = table.mounts.compactMap { line -> NFSMount? in
+            let options = line.options
+            guard ["nfs", "nfs4"].contains(line.type), let server = options["addr"], let version = options["vers"]
+            else { return nil }
+            var mount = NFSMount(folder: line.folder, server: server, version: version)
+            if let port = options["port"].flatMap({ UInt16($0) }), port != 0 { mount.port = port }
+            let isPlain = options["sec"] == "sys" && ["tcp", "tcp6"].contains(options["proto"])
+            if ["4.1", "4.2"].contains(version), isPlain, options["xprtsec"] ?? "none" == "none" {
+                mount.client = "Linux NFSv\(version) " + (identifier.map { $0 + "/" } ?? "") + hostName
+            }
+            if version == "3", !["posix", "all"].contains(options["local_lock"]) { mount.lockName = hostName }
+            return mount
+        }
+        return Array(mounts.prefix(limit))
+    }
+
+    /// The lease of each NFSv4 mount point in seconds, from the text of `/proc/self/mountstats`.
+    ///
+    /// libmount does not read that file.
+    package static func leases(in text: String) -> [String: Int] {
+        var (leases, folder) = ([String: Int](), "")
+        for line in text.split(separator: "\n") {
+            if line.hasPrefix("device ") {
+                folder = line.split(separator: " ").dropFirst(4).first.map(unescaped) ?? ""
+            } else if line.hasPrefix("\tnfsv4:") {
+                let field = line.split(separator: ",").first { $0.hasPrefix("lease_time=") }
+                leases[folder] = field.flatMap { Int($0.dropFirst("lease_time=".count)) }
+            }
+        }
+        return leases
+    }
+
+    /// The kernel writes a space, a tab, a newline and a backslash as three octal digits.
+    private static func unescaped(_ word: Substring) -> String {
+        let parts = word.split(separator: "\\", omittingEmptySubsequences: false)
+        return parts.dropFirst().reduce(String(parts[0])) { text, part in
+            let code = UInt8(part.prefix(3), radix: 8) ?? UInt8(ascii: "?")
+            return text + String(Unicode.Scalar(code)) + part.dropFirst(3)
+        }
     }
 }

@@ -1,6 +1,7 @@
 import DaemonAPI
 import ManagerAPI
 import ManagerCore
+import Mounts
 import PoolModel
 import StorageAccess
 import Testing
@@ -19,7 +20,7 @@ struct LockReleaseTests {
             90 22 0:51 / /srv/my\\040disks rw shared:7 - nfs4 nas:/disks rw,\(options),addr=10.0.0.9
             91 22 0:52 / /srv/iso ro - nfs4 nas:/iso ro,\(options),addr=10.0.0.9
             """
-        return MountTable.nfsMounts(in: table, hostName: host, identifier: nil)
+        return OwnMounts.nfsMounts(in: MountTable(text: table), hostName: host, identifier: nil)
     }
 
     /// lab2 is certified dead, and all hosts mount two exports of one server.
@@ -122,7 +123,7 @@ struct LockReleaseTests {
         let text =
             "device nas:/iso mounted on /srv/my\\040iso with fstype nfs4\n"
             + "\tnfsv4:\tbm0=0x1,lease_time=90,lease_expired=0\n"
-        #expect(MountTable.leases(in: text) == ["/srv/my iso": 90])
+        #expect(OwnMounts.leases(in: text) == ["/srv/my iso": 90])
         var mount = LockReleaseTests.mounts("a")[1]
         let counts = [30, 31].map { seconds in
             mount.leaseSeconds = seconds
@@ -151,7 +152,7 @@ struct LockReleaseTests {
         }
         let line =
             "9 2 0:5 / /m rw - nfs4 n:/ vers=4.1,proto=tcp6,port=2050,sec=sys,clientaddr=fd::1,addr=fd::9"
-        let mount = MountTable.nfsMounts(in: line, hostName: "a", identifier: "id").first
+        let mount = OwnMounts.nfsMounts(in: MountTable(text: line), hostName: "a", identifier: "id").first
         #expect(mount?.client == "Linux NFSv4.1 id/a" && mount?.server == "fd::9" && mount?.port == 2050)
     }
 

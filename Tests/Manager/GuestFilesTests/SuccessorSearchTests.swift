@@ -1,5 +1,6 @@
 import FoundationEssentials
 import ManagerAPI
+import Mounts
 import Testing
 
 @testable import Hypervisors
@@ -68,9 +69,15 @@ final class SuccessorSearchTests {
     }
 
     @Test func aLaterMountHidesAnEarlierOne() {
-        let mounts = "/dev/a /srv/my\\040vms/x xfs rw\nnas:/v /srv/my\\040vms nfs4 rw\n/dev/b / ext4 rw\n"
-        #expect(!DiskFile.isLocal("/srv/my vms/x/db", mounts: mounts))
-        #expect(DiskFile.isLocal("/srv/my vms2/db", mounts: mounts))
+        let table = MountTable(
+            text: """
+                30 22 8:1 / /srv/my\\040vms/x rw - xfs /dev/a rw
+                31 22 0:51 / /srv/my\\040vms rw - nfs4 nas:/v rw
+                22 1 8:2 / / rw - ext4 /dev/b rw
+                """
+        )
+        #expect(table.mount(holding: "/srv/my vms/x/db")?.isLocal == false)
+        #expect(table.mount(holding: "/srv/my vms2/db")?.isLocal == true)
     }
 
     @Test func aFileOnALocalFileSystemStandsOnlyForItself() {

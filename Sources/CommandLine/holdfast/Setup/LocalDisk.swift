@@ -1,12 +1,9 @@
 import FoundationEssentials
 import LinuxPlatform
+import Mounts
 
 /// Recognises a statefile on a file system or a device that only one host can use.
 enum LocalDisk {
-    private static let types: Set<Substring> = [
-        "ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs", "vfat", "tmpfs", "overlay",
-    ]
-
     /// Whether the device with this path below /sys/devices is attached to one machine only.
     ///
     /// SAS and virtual disks may be shared, so they do not count.
@@ -28,20 +25,9 @@ enum LocalDisk {
             return
                 "Warning: \(path) is a local disk. Other hosts cannot use it. Name a disk that all hosts share."
         }
-        guard let bytes = try? SmallFile.read("/proc/self/mounts", limit: 1 << 22) else { return nil }
-        var (longest, type) = (0, Substring())
-        for line in String(decoding: bytes, as: UTF8.self).split(separator: "\n") {
-            let fields: [Substring] = line.split(separator: " ")
-            // Of two mounts at one place, the later one is on top.
-            guard fields.count > 2, fields[1].count >= longest else { continue }
-            let place = String(fields[1])
-            if place == "/" || "\(real)/".hasPrefix("\(place)/") {
-                (longest, type) = (place.count, fields[2])
-            }
-        }
-        guard types.contains(type) else { return nil }
+        guard let mount = try? MountTable().mount(holding: real), mount.isLocal else { return nil }
         return
-            "Warning: \(path) is on a local file system (\(type)). Other hosts cannot use it, or lose it when"
-            + " this host fails. Mount the shared storage first, or name it by its URL."
+            "Warning: \(path) is on a local file system (\(mount.type)). Other hosts cannot use it, or lose it"
+            + " when this host fails. Mount the shared storage first, or name it by its URL."
     }
 }

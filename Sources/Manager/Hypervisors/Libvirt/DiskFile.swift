@@ -1,6 +1,7 @@
 import FoundationEssentials
 import LinuxPlatform
 import ManagerAPI
+import Mounts
 
 /// A file or device that a VM opens, whatever links lead to it.
 ///
@@ -69,11 +70,6 @@ struct DiskFile: Hashable, Sendable {
         }
     }
 
-    /// The file systems that only one host can mount; any other may be shared.
-    private static let localKinds: Set<Substring> = [
-        "ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs", "bcachefs", "tmpfs", "overlay",
-    ]
-
     /// Which file or device is at `path`; nil if there is none.
     static func home(of path: String) -> DiskHomes.File? {
         guard let status = try? FileStatus.of(path) else { return nil }
@@ -82,19 +78,10 @@ struct DiskFile: Hashable, Sendable {
                 device: DeviceIdentity().of(status.device).map { .named(id: $0) } ?? .anonymous
             )
         }
-        guard status.kind == .regular, let table = try? SmallFile.read("/proc/self/mounts", limit: 1 << 20)
-        else { return nil }
-        let isLocal = isLocal(DiskImages.resolved(path), mounts: String(decoding: table, as: UTF8.self))
+        guard status.kind == .regular, let table = try? MountTable() else { return nil }
+        let isLocal = table.mount(holding: DiskImages.resolved(path))?.isLocal == true
         let device = "\(status.filesystem.major):\(status.filesystem.minor)"
         return DiskHomes.File(inode: status.inode, localDevice: isLocal ? device : nil)
-    }
-
-    /// A mount hides all earlier ones at and below its folder.
-    static func isLocal(_ path: String, mounts: String) -> Bool {
-        let rows = mounts.split(separator: "\n").map { $0.split(separator: " ") }.filter { $0.count > 2 }
-        let holders = rows.filter { path.hasPrefix($0[1].replacing("\\040", with: " ") + "/") }
-        // The root can stand anywhere in the table.
-        return (holders.last ?? rows.last { $0[1] == "/" }).map { localKinds.contains($0[2]) } ?? false
     }
 }
 

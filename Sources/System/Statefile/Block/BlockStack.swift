@@ -1,4 +1,5 @@
 import LinuxPlatform
+import Mounts
 import PoolModel
 
 /// Reads from sysfs which layers are below a file or block device.
@@ -126,18 +127,12 @@ package struct BlockStack: Sendable {
     }
 
     private func filesystem(on device: Numbers) -> ClusterStorage? {
-        let numbers = "\(device.major):\(device.minor)"
-        for line in words(in: proc + "/self/mountinfo", between: "\n") {
-            let fields = line.split(separator: " ")
-            guard fields.count > 2, fields[2] == numbers else { continue }
-            return fields.drop { $0 != "-" }.dropFirst().first.flatMap { ClusterStorage(filesystem: $0) }
-        }
-        return nil
+        let mount = try? MountTable(proc: proc).mounts.first { $0.device == device }
+        return mount.flatMap { ClusterStorage(filesystem: $0.type[...]) }
     }
 
     private func words(in path: String, between separator: Character) -> [Substring] {
-        let bytes = (try? SmallFile.read(path)) ?? (try? SmallFile.read(path, limit: 1 << 22))
-        return String(decoding: bytes ?? [], as: UTF8.self).split(separator: separator)
+        String(decoding: (try? SmallFile.read(path)) ?? [], as: UTF8.self).split(separator: separator)
     }
 
     private func layers(of device: Numbers) -> [String] {

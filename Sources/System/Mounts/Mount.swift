@@ -1,0 +1,19 @@
+/// One line of the kernel's mount table.
+package struct Mount: Sendable {
+    /// The absolute path of its mount point.
+    package let folder: String
+    /// The type of its file system, such as `ext4` or `fuse.glusterfs`.
+    package let type: String
+    /// The device numbers that its files have in `stat`.
+    package let device: (major: UInt32, minor: UInt32)
+    /// The options of its file system, such as `vers` of NFS; one without a value has an empty text.
+    package let options: [String: String]
+
+    /// The file systems that only one host can mount.
+    private static let localTypes: Set = [
+        "ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs", "bcachefs", "vfat", "tmpfs", "overlay",
+    ]
+
+    /// Whether no other host can have this file system; any other one may be shared.
+    package var isLocal: Bool { Mount.localTypes.contains(type) }
+}
