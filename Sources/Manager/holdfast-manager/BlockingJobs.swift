@@ -21,8 +21,8 @@ final class BlockingJobs: Sendable {
     /// The calls of agents that run and were not cancelled.
     private let wanted = Mutex<Set<Int>>([])
 
-    /// The metadata of the agents that have false options, by program.
-    private let descriptions = Mutex<[String: String]>([:])
+    /// The last metadata of each agent, by its program.
+    private let descriptions = Mutex<[String: AgentMetadata]>([:])
 
     private static let cephTimeout = TimeSpan.seconds(15)
     /// Nothing of the manager's own environment reaches an agent.
@@ -82,21 +82,27 @@ final class BlockingJobs: Sendable {
                     self.wanted.withLock { $0.contains(call.id) }
                 }
             }
-            var metadata = descriptions.withLock { $0[call.agent.program] }
-            if metadata == nil, call.needsMetadata {
-                let described = try start("action=metadata\n")
-                guard described.ending == .exited(status: 0) else {
-                    return .failed("it does not give its metadata")
+            func answer(_ run: ProgramRun) -> AgentAnswer {
+                switch run.ending {
+                case .exited(let status): call.answer(status: status, output: run.output, secrets: secrets)
+                case .signalled(let signal): .failed("it was ended by signal \(signal)")
+                case nil: .failed("no answer within \(call.agent.timeout)")
                 }
-                metadata = described.output
-                descriptions.withLock { $0[call.agent.program] = described.output }
             }
-            let run = try start(call.input(secrets: secrets, metadata: metadata ?? ""))
-            return switch run.ending {
-            case .exited(let status): call.answer(status: status, output: run.output, secrets: secrets)
-            case .signalled(let signal): .failed("it was ended by signal \(signal)")
-            case nil: .failed("no answer within \(call.agent.timeout)")
+            var metadata = descriptions.withLock { $0[call.agent.program] }
+            if call.action == .metadata || metadata == nil && call.needsMetadata {
+                let run = try start("action=metadata\n")
+                guard run.ending == .exited(status: 0) else {
+                    return call.action == .metadata ? answer(run) : .failed("it does not give its metadata")
+                }
+                guard let fresh = AgentMetadata(output: run.output) else {
+                    return .failed("its metadata is no well-formed <resource-agent> element")
+                }
+                descriptions.withLock { $0[call.agent.program] = fresh }
+                if call.action == .metadata { return call.answer(fresh) }
+                metadata = fresh
             }
+            return answer(try start(call.input(secrets: secrets, metadata: metadata)))
         } catch {
             return .failed("\(error)".split(whereSeparator: \.isWhitespace).joined(separator: " "))
         }

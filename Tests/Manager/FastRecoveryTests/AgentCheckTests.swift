@@ -1,4 +1,5 @@
 import DaemonAPI
+import Hypervisors
 import ManagerAPI
 import ManagerCore
 import PoolModel
@@ -83,22 +84,42 @@ struct AgentCheckTests {
     }
 
     @Test("an answer hides secrets, and names options that the agent does not have")
-    func texts() {
+    func texts() throws {
         #expect(answer(.off, 1, "hunter2 is wrong: hunter2") == .failed("exit status 1: *** is wrong: ***"))
-        let known = #"<parameters><parameter name="power_wait"/>"#
-        #expect(answer(.metadata, 0, known + #"<parameter name="password"/>"#) == .done)
-        #expect(answer(.metadata, 0, known) == .failed("it has no option password; see 'man ipmi'"))
+        var agent = AgentBench.agent("ipmi")
+        agent.options = ["power-wait": "1"]
+        agent.secretFiles = ["password": "/secret"]
+        let call = AgentCall(id: 1, agent: agent, action: .metadata)
+        let known = #"<parameter name="power_wait"/>"#
+        #expect(call.answer(try metadata(known + #"<parameter name="password"/>"#)) == .done)
+        #expect(call.answer(try metadata(known)) == .failed("it has no option password; see 'man ipmi'"))
+    }
+
+    private func metadata(_ parameters: String, actions: String = "") throws -> AgentMetadata {
+        let body = "<parameters>\(parameters)</parameters><actions>\(actions)</actions>"
+        let output = "a warning\n<?xml version='1.0'?>\n<resource-agent>\(body)</resource-agent>\nanother"
+        return try #require(AgentMetadata(output: output))
+    }
+
+    @Test("an agent that cuts no power is refused, however its XML is written")
+    func fabricAgent() throws {
+        let call = AgentCall(id: 1, agent: AgentBench.agent("scsi"), action: .metadata)
+        for action in [#"<action name="on" automatic="1"/>"#, "<action\nautomatic = '1' name='on'/>"] {
+            #expect(call.answer(try metadata("", actions: action)) != .done)
+        }
+        #expect(call.answer(try metadata("", actions: "<action name='on' automatic='0'/>")) == .done)
+        #expect(AgentMetadata(output: "<resource-agent><parameters></resource-agent>") == nil)
     }
 
     @Test("an option that is false is sent only to overrule a true default")
-    func falseOptions() {
+    func falseOptions() throws {
         var agent = AgentBench.agent("ipmi")
         agent.falseOptions = ["lanplus", "ssl-secure"]
-        let metadata = """
+        let parameters = """
             <parameter name="lanplus"><content type="boolean" default="0"/></parameter>
             <parameter name="ssl_secure"><content type="boolean" default="1"/></parameter>
             """
-        let input = AgentCall(id: 1, agent: agent, action: .off).input(secrets: [:], metadata: metadata)
+        let input = AgentCall(id: 1, agent: agent, action: .off).input(secrets: [:], metadata: try metadata(parameters))
         #expect(input == "action=off\nssl-secure=0\n")
     }
 }

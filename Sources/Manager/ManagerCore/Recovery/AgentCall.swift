@@ -1,4 +1,5 @@
 import DaemonAPI
+package import ManagerAPI
 package import PoolModel
 
 /// One run of a fence agent's program.
@@ -17,20 +18,14 @@ package struct AgentCall: Hashable, Sendable {
     }
 
     /// Whether `input` needs the agent's metadata.
-    package var needsMetadata: Bool { action != .metadata && !agent.falseOptions.isEmpty }
+    package var needsMetadata: Bool { !agent.falseOptions.isEmpty }
 
     /// The program's standard input; `secrets` holds the contents of the agent's secret files.
     ///
     /// An option that is false is left out, unless `metadata` gives it a true default.
-    package func input(secrets: [String: String], metadata: String = "") -> String {
+    package func input(secrets: [String: String], metadata: AgentMetadata?) -> String {
         var options = agent.options
-        let parameters = AgentCall.parameters(in: metadata)
-        for key in agent.falseOptions {
-            let text = parameters[AgentCall.spelled(key)]?.lowercased() ?? ""
-            if ["1", "true", "yes", "on"].contains(where: { text.contains("default=\"\($0)\"") }) {
-                options[key] = "0"
-            }
-        }
+        for key in agent.falseOptions where metadata?.isTrueByDefault(key) == true { options[key] = "0" }
         let pairs = options.merging(secrets) { $1 }.sorted { $0.key < $1.key }
         return (["action=\(action.rawValue)"] + pairs.map { "\($0)=\($1)" }).joined(separator: "\n") + "\n"
     }
@@ -42,7 +37,6 @@ package struct AgentCall: Hashable, Sendable {
         case (.status, 0): return .power(isOn: true)
         // Shells and Python also exit with 2 on their own errors, so the status alone proves nothing.
         case (.status, 2) where lines.contains("Status: OFF"): return .power(isOn: false)
-        case (.metadata, 0): return check(metadata: output)
         case (_, 0): return .done
         default:
             let hidden = secrets.values.sorted { $0.count > $1.count }
@@ -56,27 +50,15 @@ package struct AgentCall: Hashable, Sendable {
         }
     }
 
-    private static func spelled(_ name: some StringProtocol) -> String {
-        String(name.map { $0 == "-" ? "_" : $0 })
-    }
-
-    /// The text of each parameter in an agent's metadata, by its name.
-    private static func parameters(in metadata: String) -> [String: Substring] {
-        let texts = metadata.split(separator: "<parameter name=\"").dropFirst()
-        return Dictionary(texts.map { (spelled($0.prefix { $0 != "\"" }), $0) }) { first, _ in first }
-    }
-
+    /// The answer to the action `metadata`.
+    ///
     /// Agents ignore an option that they do not know, so a typing mistake would go unnoticed.
-    private func check(metadata: String) -> AgentAnswer {
-        // Agents that close a port or remove a key want to be told *on* at each boot.
-        let actions = metadata.split(separator: "<action ").dropFirst().map { $0.prefix { $0 != ">" } }
-        guard !actions.contains(where: { $0.contains("name=\"on\"") && $0.contains("automatic=\"1\"") })
-        else {
+    package func answer(_ metadata: AgentMetadata) -> AgentAnswer {
+        guard !metadata.leavesPowerOn else {
             return .failed("it cuts no power, so a host that it calls off can still run")
         }
-        let known = AgentCall.parameters(in: metadata)
         let given = Array(agent.options.keys) + agent.secretFiles.keys + agent.falseOptions
-        let unknown = given.filter { known[AgentCall.spelled($0)] == nil }.sorted()
+        let unknown = given.filter { !metadata.has($0) }.sorted()
         guard !unknown.isEmpty else { return .done }
         return .failed("it has no option \(unknown.joined(separator: ", ")); see 'man \(agent.name)'")
     }
