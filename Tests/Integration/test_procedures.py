@@ -146,7 +146,7 @@ def wire_board(pool):
 # What has to be true before the first command, and the options of the lab. The function may return further examples
 # with the words that replace them, and the host on which the operator types.
 PLAYED = {
-    "OPERATING: Protect VMs": (None, {}),
+    "OPERATING: Protect VMs": (lambda _: {" database": " db"}, {"kind": GuestPool}),
     "OPERATING: Reserve room for failures": (None, {}),
     "OPERATING: Placement": (register_examples, {}),
     "ups: Shut down on a UPS": (None, {}),
@@ -191,7 +191,7 @@ def words_of(pool, command, host):
     """The command with the lab's names in place of the examples. It answers questions as an operator would."""
     examples = {"nfs://10.88.0.10/export/pool1": pool.second, "nfs://10.88.0.10/export/pool2": pool.second, "HOST": "lab2",
                 "KEY=VALUE": "policy.removal-limit=9", "holdfast support-bundle": f"holdfast support-bundle --output {pool.work}/bundle.tar.gz",
-                "4GiB": "64MiB", "/usr/local/bin/run-database": "/bin/sleep 100000"}
+                "4GiB": "64MiB"}
     for example, ours in {**examples, **pool.examples}.items():
         command = command.replace(example, ours)
     words = shlex.split(command)[1:]

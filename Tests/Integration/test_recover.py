@@ -181,7 +181,7 @@ def test_unknown_is_not_empty(pool):
         while time.monotonic() < end:
             for words in (["vm", "list"], ["why", "vm-web"], ["pool", "export", "-"]):
                 result = pool.holdfast(*words, on="lab2", check=False)
-                assert "no VM is registered" not in result.stdout and (result.returncode or "vm-web" in result.stdout), result.stdout
+                assert "the pool has no VM" not in result.stdout and (result.returncode or "vm-web" in result.stdout), result.stdout
         pool.wait_until_whole()
 
 
