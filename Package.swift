@@ -156,6 +156,7 @@ let package = Package(
         ),
         library("Shared/DaemonAPI", ["PoolModel"]),
         library("Shared/Dom0", ["ClusterStack", "LinuxPlatform", "PoolModel"]),
+        library("Shared/Health", ["DaemonAPI", "PoolModel"]),
         library("Shared/PoolChange", ["LivesetEngine", "PoolModel"]),
 
         library(
@@ -165,11 +166,7 @@ let package = Package(
         program("Daemon/holdfast-cluster-stack", ["ClusterStack", "Dom0", "LinuxPlatform", "PoolModel"]),
         library(
             "Daemon/DaemonRuntime",
-            [
-                "ByteFormat", "ClusterStack", "Config", "Control", "DaemonAPI", "DaemonRules", "Dom0",
-                "FlightFormat", "HeartbeatWire", "LinuxPlatform", "LivesetEngine", "MessageAuthentication",
-                "NodeRuntime", "PoolChange", "PoolModel", "Statefile", "StatefileLayout",
-            ]
+            ["ByteFormat", "ClusterStack", "Config", "Control", "DaemonAPI", "DaemonRules", "Dom0", "FlightFormat", "Health", "HeartbeatWire", "LinuxPlatform", "LivesetEngine", "MessageAuthentication", "NodeRuntime", "PoolChange", "PoolModel", "Statefile", "StatefileLayout"]
         ),
         program(
             "Daemon/holdfast-xapi-tool",
@@ -198,16 +195,11 @@ let package = Package(
             "Manager/Hypervisors",
             ["CLibvirt", "CXML", "CephAccess", "LinuxPlatform", "ManagerAPI", "Mounts", "PoolModel"]
         ),
-        library("Manager/ManagerAPI", ["DaemonAPI", "PoolModel"]),
-        library("Manager/ManagerCore", ["DaemonAPI", "FailoverPlanner", "ManagerAPI", "PoolModel"]),
+        library("Manager/ManagerAPI", ["DaemonAPI", "Health", "PoolModel"]),
+        library("Manager/ManagerCore", ["DaemonAPI", "FailoverPlanner", "Health", "ManagerAPI", "PoolModel"]),
         library(
             "Manager/ManagerRuntime",
-            [
-                "ByteFormat", "CLZ4", "CMicroHTTP", "CZstd", "RecordStorage", "Config", "Control",
-                "DaemonAPI", "FailoverPlanner",
-                "LinuxPlatform", "ManagerAPI", "ManagerCore", "MessageAuthentication", "Mounts", "PoolModel",
-                "Statefile", "StatefileLayout", logging,
-            ]
+            ["ByteFormat", "CLZ4", "CMicroHTTP", "CZstd", "Health", "RecordStorage", "Config", "Control", "DaemonAPI", "FailoverPlanner", "LinuxPlatform", "ManagerAPI", "ManagerCore", "MessageAuthentication", "Mounts", "PoolModel", "Statefile", "StatefileLayout", logging]
         ),
         library(
             "Manager/RecordStorage",
@@ -216,21 +208,12 @@ let package = Package(
         library("Manager/StorageAccess", ["LinuxPlatform", "ManagerAPI", "Mounts", "PoolModel"]),
         program(
             "Manager/holdfast-manager",
-            [
-                "CephAccess", "Config", "Control", "DaemonAPI", "FailoverPlanner", "Hypervisors",
-                "LinuxPlatform",
-                "ManagerAPI", "ManagerCore", "ManagerRuntime", "MessageAuthentication", "PoolChange",
-                "PoolModel", "Statefile", "StorageAccess", argumentParser, logging,
-            ]
+            ["CephAccess", "Config", "Control", "DaemonAPI", "FailoverPlanner", "Health", "Hypervisors", "LinuxPlatform", "ManagerAPI", "ManagerCore", "ManagerRuntime", "MessageAuthentication", "PoolChange", "PoolModel", "Statefile", "StorageAccess", argumentParser, logging]
         ),
 
         program(
             "CommandLine/holdfast",
-            [
-                "ByteFormat", "ClusterStack", "Config", "Control", "DaemonAPI", "Dom0", "FailoverPlanner",
-                "LinuxPlatform", "ManagerAPI", "MessageAuthentication", "Mounts", "NodeRuntime", "PoolChange",
-                "PoolModel", "Statefile", "StatefileLayout", "StorageAccess", argumentParser,
-            ]
+            ["ByteFormat", "ClusterStack", "Config", "Control", "DaemonAPI", "Dom0", "FailoverPlanner", "Health", "LinuxPlatform", "ManagerAPI", "MessageAuthentication", "Mounts", "NodeRuntime", "PoolChange", "PoolModel", "Statefile", "StatefileLayout", "StorageAccess", argumentParser]
         ),
 
         cLibrary("Proof/CAllocationCount"),
@@ -245,11 +228,7 @@ let package = Package(
         ),
         library(
             "Proof/Simulator",
-            [
-                "ByteFormat", "DaemonAPI", "DaemonRules", "FailoverPlanner", "HeartbeatWire", "LivesetEngine",
-                "ManagerAPI", "ManagerCore", "NodeRuntime", "PoolChange", "PoolModel", "RecordStorage",
-                "RuntimeFakes", "StatefileLayout",
-            ]
+            ["ByteFormat", "DaemonAPI", "DaemonRules", "FailoverPlanner", "Health", "HeartbeatWire", "LivesetEngine", "ManagerAPI", "ManagerCore", "NodeRuntime", "PoolChange", "PoolModel", "RecordStorage", "RuntimeFakes", "StatefileLayout"]
         ),
         library("Proof/SimulatorProof", ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios"]),
         library(
@@ -416,27 +395,15 @@ let package = Package(
         ),
         tests(
             "Manager/ManagerTests",
-            [
-                "ByteFormat", "Config", "Control", "DaemonAPI", "FailoverPlanner", "HypervisorContract",
-                "Hypervisors", "LinuxPlatform", "ManagerAPI", "ManagerCore", "ManagerRuntime",
-                "MessageAuthentication", "PoolModel", "RecordStorage", "RuntimeFakes", "SlowSuites",
-                "Statefile",
-                "StatefileLayout", logging,
-            ]
+            ["ByteFormat", "Config", "Control", "DaemonAPI", "FailoverPlanner", "Health", "HypervisorContract", "Hypervisors", "LinuxPlatform", "ManagerAPI", "ManagerCore", "ManagerRuntime", "MessageAuthentication", "PoolModel", "RecordStorage", "RuntimeFakes", "SlowSuites", "Statefile", "StatefileLayout", logging]
         ),
         tests(
             "Manager/MonitoringTests",
-            [
-                "Config", "DaemonAPI", "LinuxPlatform", "ManagerAPI", "ManagerCore", "ManagerRuntime",
-                "PoolChange", "PoolModel",
-            ]
+            ["Config", "DaemonAPI", "Health", "LinuxPlatform", "ManagerAPI", "ManagerCore", "ManagerRuntime", "PoolChange", "PoolModel"]
         ),
         tests(
             "CommandLine/HoldfastTests",
-            [
-                "Config", "Control", "DaemonAPI", "FailoverPlanner", "ManagerAPI", "MessageAuthentication",
-                "PoolChange", "PoolModel", "Statefile", "StatefileLayout", "holdfast", argumentParser,
-            ]
+            ["Config", "Control", "DaemonAPI", "FailoverPlanner", "Health", "ManagerAPI", "MessageAuthentication", "PoolChange", "PoolModel", "Statefile", "StatefileLayout", "holdfast", argumentParser]
         ),
         tests("Proof/ExplorerTests", ["Explorer", "LivesetEngine", "PoolModel", "SlowSuites"]),
         tests(

@@ -65,7 +65,7 @@ def test_an_upgrade_restarts_no_vm(programs, former_programs, lab_id):
         for step, (program, host) in enumerate(itertools.product(("holdfastd", "holdfast-manager"), pool.hosts)):
             pid = pool.pid(host, program)
             os.kill(pid, signal.SIGHUP if program == "holdfastd" else signal.SIGTERM)
-            within(60, "the new program runs", lambda: pool.pid(host, program) != pid and pool.holdfast("status", on=host))
+            within(60, "the new program runs", lambda: pool.pid(host, program) != pid and pool.finds_hosts_well(host))
             pool.holdfast("vm", "set", "vm7", f"order={step}", "--wait", 60, on="lab3")
         pool.expect_untouched(before)
         assert not any("damaged" in pool.log(host, "holdfast-manager") for host in pool.hosts)

@@ -185,7 +185,7 @@ def audit(site):
                                "oifname lab3 ip length > 1400 drop; }; }\n")
     # Audits within two seconds share their measurements.
     time.sleep(2)
-    finds("small-mtu", "lab1, lab2: packets of 1480 bytes do not reach lab3")
+    finds("small-path-mtu", "lab1, lab2: packets of 1480 bytes do not reach lab3")
     run(*nft, "delete", "table", "bridge", "narrow")
 
 

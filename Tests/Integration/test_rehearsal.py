@@ -48,7 +48,7 @@ def wait_until_rehearsing(pool):
 
 def wait_until_protected(pool):
     def is_protected():
-        return all(pool.holdfast("status", on=host) for host in pool.hosts) and all(
+        return all(pool.finds_hosts_well(host) for host in pool.hosts) and all(
             vm["state"] == "running" for vm in pool.vms() if vm["haRestartPriority"] == "restart")
     within(180, "all hosts and VMs are protected", is_protected, every=1)
 

@@ -77,7 +77,7 @@ def test_a_death_on_a_real_glusterfs(pool):
     of_three, audit = pool.check_statefile(), pool.holdfast("pool", "check", check=False).stdout
     for result in (of_two, of_three):
         print(*(f"  | {line}" for line in result.stdout.splitlines()[:3]), sep="\n")
-    before, victim = pool.guests(), pool.ask("status")["master"]
+    before, victim = pool.guests(), pool.master()
     expect(victim in [host for host, _ in before.values()], f"{victim} runs a VM")
     # The lab kills a host's processes before it removes the cables. Real power loss closes no connection.
     pool.fault("cut-network", victim, "--link", "stor", "--silent")

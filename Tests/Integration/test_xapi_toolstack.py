@@ -130,3 +130,14 @@ def test_lasting_toolstack(pool):
     within(90, "lab1 is fenced", lambda: pool.boots()["lab1"] != boots["lab1"])
     expect("XAPI did not end" in pool.log("lab1"), "the log has the reason")
     pool.wait_until_whole()
+
+
+def test_a_host_that_xapi_cannot_reach_is_reported(pool):
+    """A second heartbeat network keeps a host live whose management cable is out."""
+    for host in pool.hosts:
+        peers = ", ".join(f'{uuid_of(other)} = "10.77.1.{other[3:]}"' for other in pool.hosts if other != host)
+        pool.configure(f'[[heartbeat.network]]\nname = "storage"\nbind = "10.77.1.{host[3:]}"\npeers = {{ {peers} }}', host)
+    pool.enable()
+    pool.wait_until_whole()
+    pool.fault("cut-network", "lab3")
+    pool.expect_messages("CRITICAL_CONDITION", "Host lab3: this host runs, but is not heard over the management network")

@@ -15,7 +15,7 @@ enum Layers {
     /// The values, deciders and loops, which import only each other and `Synchronization`.
     static let core: Set<String> = [
         "PoolModel", "ByteFormat", "HeartbeatWire", "StatefileLayout", "FlightFormat", "LivesetEngine",
-        "NodeRuntime", "DaemonAPI", "PoolChange", "ClusterStack", "DaemonRules", "ManagerAPI",
+        "NodeRuntime", "DaemonAPI", "PoolChange", "ClusterStack", "Health", "DaemonRules", "ManagerAPI",
         "FailoverPlanner", "ManagerCore", "RecordStorage",
     ]
 

@@ -90,6 +90,15 @@ groups:
           summary: "The pool is over-committed"
           description: "It cannot tolerate the configured host failures. Run 'holdfast pool status'."
           runbook_url: file:///usr/share/holdfast/OPERATING.md#holdfastovercommitted
+      - alert: HoldfastCriticalCondition
+        # The codes that are left out have rules of their own.
+        expr: max by (job, pool, subject, code) (holdfast_condition{severity="critical", code!~"vm-.*|statefile-lost|cannot-fail-over|fence-agent-lied"}) == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.subject }} has the critical condition {{ $labels.code }}"
+          description: "A VM could stay down or run twice. Run 'holdfast status'."
+          runbook_url: file:///usr/share/holdfast/OPERATING.md#holdfastcriticalcondition
       - alert: HoldfastFenceAgentLied
         expr: max by (job, pool, subject) (holdfast_problem{kind="fence-agent-lied"}) == 1
         labels: {severity: critical}

@@ -2,6 +2,7 @@ import ArgumentParser
 import Control
 import DaemonAPI
 import FoundationEssentials
+import Health
 import PoolModel
 
 /// Which host's sockets a command talks to.

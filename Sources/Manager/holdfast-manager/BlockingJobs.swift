@@ -48,7 +48,9 @@ final class BlockingJobs: Sendable {
         case .takeOver(let target): return .takeOver(target, error: takeOver(target))
         case .survey(let withWatchdog):
             let obstacles = withWatchdog ? settings.watchdogObstacles(of: settings.fencing.watchdog) : nil
-            return .survey(HostFindings(nfsMounts: OwnMounts.read(), watchdogObstacles: obstacles))
+            var findings = HostFindings(nfsMounts: OwnMounts.read(), watchdogObstacles: obstacles)
+            if settings.manager.driver == .libvirt { findings.libvirt = HostProbes.libvirtFiles() }
+            return .survey(findings)
         case .cephDuty(let account, let statefile):
             do throws(CephError) { return .cephDuty(try cephDuty(account, statefile), error: nil) } catch {
                 return job.failure(error.description)

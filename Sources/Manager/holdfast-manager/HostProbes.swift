@@ -1,6 +1,8 @@
 import CephAccess
 import Config
 import DaemonAPI
+import FoundationEssentials
+import Health
 import Hypervisors
 import LinuxPlatform
 import ManagerAPI
@@ -29,7 +31,7 @@ final class HostProbes: Sendable {
         var audit = HostAudit()
         var own: OwnPorts?
         do throws(SystemError) { own = try OwnPorts() } catch {
-            audit.warnings["ports-unknown"] = [
+            audit.warnings[Condition.Code.portsUnknown.rawValue] = [
                 "\(error): cables and MTU were not checked; allow AF_NETLINK in holdfast-manager.service"
             ]
         }
@@ -105,7 +107,7 @@ final class HostProbes: Sendable {
     private func examineCeph(_ status: StatusReport, _ own: OwnPorts?, into audit: inout HostAudit) {
         guard let place = try? StatefileAddress(status.statefile.path) else { return }
         if status.statefile.isLive, let objection = StatefileSource(place).cephObjection {
-            audit.warnings["ceph-lock"] = [objection]
+            audit.warnings[Condition.Code.cephLock.rawValue] = [objection]
         }
         guard case .rados(let address) = place else { return }
         let survey: CephPoolSurvey.Answer
@@ -113,7 +115,7 @@ final class HostProbes: Sendable {
             survey = try CephPoolSurvey(login: address.login, pool: address.pool)
                 .run(until: BootClock().now() + HostProbes.cephTimeout)
         } catch {
-            audit.warnings["ceph-access"] = [error.description]
+            audit.warnings[Condition.Code.cephAccess.rawValue] = [error.description]
             return
         }
         var copies = HostAudit.CephCopies()
@@ -130,23 +132,34 @@ final class HostProbes: Sendable {
             hostCount: status.members.isEmpty ? status.hosts.count : status.members.count,
             extra: .milliseconds((survey.graceSeconds - CephPoolSurvey.usualGraceSeconds) * 1000)
         )
-        if !cover.isEnough, status.members.count != 1 { audit.warnings["storage-stall"] = ["\(cover)"] }
+        if !cover.isEnough, status.members.count != 1 { audit.warnings[Condition.Code.storageStall.rawValue] = ["\(cover)"] }
     }
 
-    private func libvirt(_ peers: [String: String]) -> HostAudit.Libvirt {
+    /// The part of the audit that needs no call to libvirtd.
+    static func libvirtFiles() -> HostAudit.Libvirt {
         var libvirt = HostAudit.Libvirt()
+        if !FileManager.default.isExecutableFile(atPath: StartHook.path) {
+            libvirt.hookError = "its file is missing or not executable"
+        }
         libvirt.startsGuestsAtBoot = ["/etc/default/libvirt-guests", "/etc/sysconfig/libvirt-guests"].first {
             let lines = String(decoding: (try? SmallFile.read($0)) ?? [], as: UTF8.self).split(
                 separator: "\n"
             )
             return lines.last { $0.hasPrefix("ON_BOOT=") }?.filter { !"\"' ".contains($0) } == "ON_BOOT=start"
         }
+        return libvirt
+    }
+
+    private func libvirt(_ peers: [String: String]) -> HostAudit.Libvirt {
+        var libvirt = HostProbes.libvirtFiles()
         let seen = visit(Set(peers.values).union([settings.manager.libvirtURI]))
         let silence = LibvirtVisit.failed("no answer within \(HostProbes.libvirtTimeout)")
         var ownUUID: String?
         switch seen[settings.manager.libvirtURI] ?? silence {
         case .answered(let uuid, let autostarted, let hookError):
-            (ownUUID, libvirt.autostarted, libvirt.hookError) = (uuid, autostarted, hookError)
+            ownUUID = uuid
+            libvirt.autostarted = autostarted
+            libvirt.hookError = libvirt.hookError ?? hookError
         case .failed(let reason): libvirt.error = reason
         }
         for (peer, uri) in peers {

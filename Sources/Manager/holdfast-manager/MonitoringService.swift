@@ -90,6 +90,7 @@ final class MonitoringService: Sendable {
         text.addManager(ReportBuilder(view).status(now: now))
         text.addFenceAgents(shared.agents)
         text.addReceivers(sender.receivers)
+        if let conditions = shared.services.conditions { text.addConditions(conditions) }
         if let problems = shared.services.problems {
             text.addProblems(problems.map { ($0.kind, $0.subject) })
         }

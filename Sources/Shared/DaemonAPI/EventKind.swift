@@ -144,6 +144,10 @@ package enum EventKind: String, Sendable, CaseIterable {
     case canFailOver = "can-fail-over"
     /// Fence agents were seen to switch their host off, or did not pass that test.
     case fenceAgentVerified = "fence-agent-verified"
+    /// A critical condition has lasted that has no event of its own; the field CODE names it.
+    case condition
+    /// That condition is over.
+    case conditionEnded = "condition-ended"
 
     /// The journal's MESSAGE_ID: 32 hex digits.
     package var messageID: String {
@@ -219,6 +223,8 @@ package enum EventKind: String, Sendable, CaseIterable {
         case .cannotFailOver: "6b0f3d92a7c14e58b1e4c07d95a2f836"
         case .canFailOver: "c3a97e1045bd4f62a8d05e7b19f6c24d"
         case .fenceAgentVerified: "91d84f2be6a0473c85f9b3a1d07e6c52"
+        case .condition: "5a0e7c94d3b14f6c8e21b9f04d6a37c8"
+        case .conditionEnded: "e3b8164fa07c4d25962f5c1d8b40a7e9"
         }
     }
 }

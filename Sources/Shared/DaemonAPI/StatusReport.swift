@@ -54,11 +54,7 @@ package struct StatusReport: Codable, Sendable, Equatable {
     package var rejections: [RejectionReport] = []
     /// What currently weakens protection here.
     package var warnings: [WarningReport] = []
-    /// What keeps managers from restarting VMs.
-    ///
-    /// The command line adds it; the daemon does not know.
-    package var managerFaults: [String]?
-    /// How many VMs are not protected, as a sentence; the command line adds it too.
+    /// How many VMs are not protected, as a sentence; the command line adds it.
     package var unprotected: String?
     /// True if XAPI restarts the VMs, so that there is no manager; absent otherwise.
     package var isUnderXAPI: Bool?

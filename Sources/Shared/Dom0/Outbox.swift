@@ -6,6 +6,7 @@ package struct XAPIMessage: Sendable {
         case hostFenced = "HOLDFAST_HOST_FENCED"
         case statefileLost = "HOLDFAST_STATEFILE_LOST"
         case coordinatorChanged = "HOLDFAST_COORDINATOR_CHANGED"
+        case condition = "HOLDFAST_CRITICAL_CONDITION"
         case haIsOff = "HOLDFAST_HA_IS_OFF"
         case notInUse = "HOLDFAST_NOT_IN_USE"
     }

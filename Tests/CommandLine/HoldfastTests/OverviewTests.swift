@@ -1,4 +1,5 @@
 import DaemonAPI
+import Health
 import ManagerAPI
 import Testing
 
@@ -14,6 +15,7 @@ struct OverviewTests {
         (web.name, web.state, web.host, web.haRestartPriority) = ("web", "running", "lab3", "restart")
         (pool.vms, pool.promise) = (VMListReport(), PromiseCommand.Reply())
         pool.vms?.vms = [web]
+        pool.managers = ConditionsCommand.Reply(conditions: [])
         pool.promise?.answer.maxFailures = 1
         // This host booted at 10:45:00.
         pool.events = [
@@ -31,7 +33,7 @@ struct OverviewTests {
     }
 
     private var overview: Overview { Overview(report, pool) }
-    private var details: String { StatusText(report: report, ink: Ink(isColoured: false)).text }
+    private var details: String { StatusText(report).text }
 
     @Test("a healthy pool takes four lines")
     func healthy() {
@@ -46,21 +48,65 @@ struct OverviewTests {
 
     @Test("what is not known is not called protected")
     mutating func unknown() {
+        pool.managers = nil
         pool.promise = nil
         #expect(overview.tone == .warning && overview.tolerance == nil)
-        (pool.managerAnswers, pool.managerFaults) = (false, [PoolWatch.managerIsSilent])
+        pool.managerAnswers = false
         #expect(overview.tone == .warning && overview.vms == "This host cannot say which VMs run.")
     }
 
     @Test("a VM without a priority is named, and so is one that no other host can run")
     mutating func unprotected() {
         pool.vms?.vms[0].haRestartPriority = ""
+        pool.managers?.conditions = [Condition(.noVMProtected)]
         #expect(
             overview.headline == "No VM is protected yet" && overview.vms.hasSuffix("Not protected: web.")
         )
         pool.vms?.vms[0].haRestartPriority = "restart"
-        pool.promise?.answer.notAgile = ["web"]
-        #expect(overview.problems == ["No other host would restart web."])
+        pool.managers?.conditions = [Condition(.vmAtRisk, .vm("web"), ["place": "lab3", "reason": "it is bound"])]
+        #expect(overview.problems == ["No other host would restart web if lab3 failed: it is bound."])
+        #expect(overview.vms.hasSuffix("Not protected: web.") && overview.tolerance == nil)
+    }
+
+    @Test("every condition that reduces protection changes the headline and the exit status", arguments: Condition.Code.allCases)
+    mutating func everyCode(code: Condition.Code) {
+        pool.managers?.conditions = [Condition(code, .host("lab2"))]
+        let reduces = code.kind.severity.reducesProtection
+        #expect(pool.conditions(with: report).isProtected == !reduces)
+        #expect((overview.headline == "Protected") == (!reduces && code != .noVMProtected))
+        #expect(code.kind.severity != .critical || overview.tone == .bad && overview.problems.count == 1)
+    }
+
+    @Test("an acknowledged warning leaves the first screen, and a critical one cannot")
+    mutating func acknowledged() throws {
+        report.warnings = [WarningReport(.softdog, message: "soft"), WarningReport(.maySleep, message: "sleepy")]
+        #expect(overview.warnings == ["soft."])
+        pool.managers?.acknowledged = [.softdog, .maySleep]
+        #expect(overview.warnings.isEmpty && overview.problems == ["sleepy."])
+        let settings = try RecordSettings().applying(["acknowledged-warnings": "softdog,one-network"])
+        #expect(settings.acknowledgedCodes == [.softdog, .oneNetwork])
+        for wrong in ["may-sleep", "softdgo"] {
+            #expect(throws: SettingError.self) { try RecordSettings().applying(["acknowledged-warnings": wrong]) }
+        }
+    }
+
+    @Test("of many VMs that are down, three are spelt out")
+    mutating func many() {
+        pool.managers?.conditions = (1...10).map { Condition(.vmDown, .vm("v\($0)"), ["state": "waits"]) }
+        #expect(overview.problems.count == 4 && overview.problems[3].hasSuffix("v4, v5, v6, v7, v8 and 2 more."))
+    }
+
+    @Test("a late heartbeat shows before the host is unheard, and a rehearsal says that nothing is armed")
+    mutating func lateAndRehearsing() {
+        report.hosts[2].heartbeatAgeMilliseconds = 1200
+        #expect(overview.problems == ["The heartbeats of lab3 have stopped."])
+        report.warnings = [WarningReport(.rehearsal, message: "it rehearses")]
+        #expect(overview.headline == "Rehearsal: nothing is armed")
+    }
+
+    @Test("text from another host cannot steer the terminal")
+    func controlCharacters() {
+        #expect(PlainWords.printable("one\u{1B}[2J\u{9B}") == "one [2J ")
     }
 
     @Test("a host that waits after its boot blames neither its storage nor the operator")

@@ -1,4 +1,5 @@
 import DaemonAPI
+import Health
 import ManagerAPI
 import Testing
 
@@ -22,7 +23,7 @@ struct PoolAuditTests {
 
     /// Audits three sound hosts after a change.
     private func audit(
-        state: PoolStateWord = .active,
+        ignoring codes: [Condition.Code] = [],
         hosts changeHosts: (inout [HostSummary]) -> Void = { _ in },
         results change: (inout [HostAudit]) -> Void = { _ in }
     ) -> AuditReport {
@@ -37,20 +38,14 @@ struct PoolAuditTests {
             return host
         }
         changeHosts(&list.hosts)
-        var report = AuditReport(
-            findings: PoolAudit(
-                list,
-                results: Dictionary(uniqueKeysWithValues: zip(names, results)),
-                state: state,
-                vms: ["web"]
-            ).findings
-        )
-        report.arrange(ignoring: [])
+        let audit = PoolAudit(list, results: Dictionary(uniqueKeysWithValues: zip(names, results)), vms: ["web"])
+        var report = AuditReport()
+        report.take(audit.conditions, ignoring: codes)
         return report
     }
 
     private func found(_ report: AuditReport) -> [String] {
-        report.findings.map { ([$0.code] + $0.hosts).joined(separator: " ") }
+        report.findings.map { ([$0.code.rawValue] + $0.hosts).joined(separator: " ") }
     }
 
     @Test("a sound pool has no finding, and a free row of the host table is no host")
@@ -66,12 +61,9 @@ struct PoolAuditTests {
         #expect(report.isOff)
     }
 
-    @Test("the pool's state, its size, absent hosts and clocks are judged")
+    @Test("the pool's size, its versions and its clocks are judged")
     func pool() {
-        #expect(found(audit(state: .disabled)) == ["pool-not-active"])
-        #expect(found(audit(hosts: { $0.removeLast(2) })) == ["one-host"])
         #expect(!audit(hosts: { $0.removeLast() }).isOff)
-        #expect(found(audit(hosts: { ($0[2].state, $0[2].facts) = ("lost", nil) })) == ["host-absent lab3"])
         #expect(found(audit(hosts: { $0[1].clockAheadSeconds = -90 })) == ["clock-apart lab2"])
         let mixed = audit(hosts: { hosts in for row in 0..<3 { hosts[row].facts?.version = "1.\(row)" } })
         #expect(found(mixed) == ["mixed-versions"])
@@ -85,20 +77,16 @@ struct PoolAuditTests {
             results[0].networks.removeLast()
             (results[0].networks[0].ports, results[0].storage.ports) = (["eth0", "eth1"], ["eth0", "eth1"])
         })
-        #expect(found(bond) == ["one-network lab1"])
+        #expect(found(bond).isEmpty)
     }
 
-    @Test("a peer that is lost on every network is critical, and on one network a warning")
+    @Test("a peer that is lost on one network is a warning; the status has one that is lost on all")
     func hearing() {
         let report = audit(results: { results in
             (results[0].networks[0].unheard, results[0].networks[1].unheard) = (["lab2", "lab3"], ["lab3"])
         })
-        #expect(report.findings.map(\.severity) == [.critical, .warning])
-        #expect(
-            report.findings.map(\.text) == [
-                "it does not hear lab3 on any network", "it does not hear lab2 on network a",
-            ]
-        )
+        #expect(report.findings.map(\.severity) == [.warning])
+        #expect(report.findings.map(\.text) == ["it does not hear lab2 on network a"])
     }
 
     @Test("a small MTU is blamed on the interface that has it, or else on the way between two hosts")
@@ -121,7 +109,7 @@ struct PoolAuditTests {
             (results[1].storage.transport, results[1].storage.pathCount) = ("block", 1)
             results[2].storage.failedPaths = ["10.0.0.1"]
         })
-        #expect(found(report) == ["slow-storage lab1", "one-path lab2", "path-failed lab3"])
+        #expect(found(report) == ["path-failed lab3", "one-path lab2", "slow-storage lab1"])
     }
 
     @Test("autostart is critical where it can start a second copy")
@@ -140,21 +128,22 @@ struct PoolAuditTests {
                 "softdog": ["long"], "softdog-allowed": ["long"], "new": ["what happened"],
             ]
         })
-        #expect(found(report) == ["new lab1", "softdog lab1"])
-        #expect(report.findings[0].text == "what happened")
+        #expect(found(report) == ["softdog lab1", "other-warning lab1"])
+        #expect(report.findings[1].text == "what happened")
     }
 
-    @Test("a disk that some hosts lack is a warning, and a VM that no host can start is critical")
+    @Test("a disk that some hosts lack differs from a VM that no host can start")
     func vms() {
         var check = PoolCheckReport()
         check.findings = ["web", "db"].map { .init(vm: $0, text: "lab2 lacks /disk", kind: .obstacle) }
         check.unstartable = ["db"]
-        #expect(AuditFinding.of(check).map(\.code) == ["vm-obstacle", "vm-cannot-start"])
+        #expect(check.conditions.map(\.code) == [.vmObstacle, .vmCannotStart])
     }
 
     @Test("hosts share a finding, and an ignored one is counted but changes no exit status")
     func text() {
-        var report = audit(results: { results in for host in 0..<3 { results[host].storage.pathCount = 1 } })
+        func change(_ results: inout [HostAudit]) { for host in 0..<3 { results[host].storage.pathCount = 1 } }
+        var report = audit(results: change)
         let lines = report.text(Ink(isColoured: false)).split(separator: "\n")
         #expect(
             lines.prefix(2) == [
@@ -162,7 +151,7 @@ struct PoolAuditTests {
             ]
         )
         #expect(lines[2].hasPrefix("  consequence: ") && lines[3].hasPrefix("  remedy: "))
-        report.arrange(ignoring: ["one-portal"])
+        report = audit(ignoring: [.onePortal], results: change)
         #expect(!report.isOff && report.ignoredCount == 1)
     }
 }

@@ -1,4 +1,7 @@
 import DaemonAPI
+import Health
+
+@testable import holdfast
 
 /// Reports as a daemon of a healthy pool of three gives them.
 enum SampleReports {
@@ -63,5 +66,12 @@ enum SampleReports {
         host.hears = names.filter { $0 != names[index] }
         host.slotVerdict = .valid
         return host
+    }
+}
+
+extension StatusText {
+    /// Without colours, and without a manager.
+    init(_ report: StatusReport) {
+        self.init(report: report, conditions: report.conditions(with: []), ink: Ink(isColoured: false))
     }
 }

@@ -1,4 +1,5 @@
 import DaemonAPI
+import Health
 import Testing
 
 @testable import holdfast
@@ -10,8 +11,8 @@ struct StatusTests {
     @Test("a healthy host is protected and nothing is missing")
     func healthy() {
         let report = SampleReports.healthy()
-        #expect(Protection(of: report).isFull)
-        let text = StatusText(report: report, ink: plain).text
+        #expect(report.conditions(with: []).isProtected)
+        let text = StatusText(report).text
         #expect(text.contains("protected: nothing is missing"))
         #expect(text.contains("by own statefile rounds, 3.6 s left"))
         #expect(text.contains("armed: /dev/watchdog, resets after 2.0 s"))
@@ -22,13 +23,10 @@ struct StatusTests {
     func weakened(weakness: Weakness) {
         var report = SampleReports.healthy()
         weakness.change(&report)
-        let protection = Protection(of: report)
-        #expect(!protection.isFull)
-        #expect(
-            protection.shortcomings.contains { $0.contains(weakness.words) },
-            "\(protection.shortcomings)"
-        )
-        #expect(StatusText(report: report, ink: plain).text.contains(weakness.words))
+        let conditions = report.conditions(with: [])
+        #expect(!conditions.isProtected)
+        #expect(conditions.contains { $0.message(for: "lab1").contains(weakness.words) }, "\(conditions)")
+        #expect(StatusText(report).text.contains(weakness.words))
     }
 
     struct Weakness: Sendable, CustomStringConvertible {
@@ -57,7 +55,7 @@ struct StatusTests {
             ($0.netOK, $0.networks[0].interfaces) = (false, ["eth0": false])
         },
         Weakness(words: "heartbeat network storage-a") { $0.networks[0].error = "eth0 has no carrier" },
-        Weakness(words: "out of the pool: lab3") { $0.hosts[2].standing = .removed },
+        Weakness(words: "lab3 is being stopped") { $0.hosts[2].standing = .removed },
         Weakness(words: "lab2 runs unguarded") { $0.hosts[1].phase = .unguarded },
         Weakness(words: "lab2 is not heard") { $0.hosts[1].isHeard = false },
         Weakness(words: "lab3 has lost its storage") { $0.hosts[2].isStorageLive = false },
@@ -72,7 +70,7 @@ struct StatusTests {
         var notSent = NotSentReport()
         notSent.noRoom = 12
         report.networks[0].notSent = notSent
-        let text = StatusText(report: report, ink: plain).text
+        let text = StatusText(report).text
         #expect(text.contains("12 heartbeats not sent: the send buffer was full"))
     }
 
@@ -83,18 +81,18 @@ struct StatusTests {
         report.epoch = 0
         report.poolState = .enabling
         report.hosts[1].epoch = 7
-        let text = StatusText(report: report, ink: plain).text
+        let text = StatusText(report).text
         #expect(text.contains("no view adopted here, the pool is at view 7"))
         #expect(!text.contains("enabling"))
-        #expect(!Protection(of: report).isFull)
+        #expect(!report.conditions(with: []).isProtected)
     }
 
     @Test("a warning of the daemon is shown and leaves the host protected")
     func warnings() {
         var report = SampleReports.healthy()
         report.warnings = [WarningReport(code: "softdog", message: "a hung kernel is not reset")]
-        #expect(Protection(of: report).isFull)
-        #expect(StatusText(report: report, ink: plain).text.contains("~ softdog: a hung kernel is not reset"))
+        #expect(report.conditions(with: []).isProtected)
+        #expect(StatusText(report).text.contains("~ softdog: a hung kernel is not reset"))
     }
 
     @Test("the matrix shows who hears whom, and a host that never spoke as unknown")

@@ -28,15 +28,16 @@ class LibvirtPool(Pool):
         within(10, "bindfs is mounted", self.shared.is_mount)
 
     def after_boot(self):
+        for host in self.hosts:
+            within(120, "libvirtd answers", lambda: self.virsh(host, "uri"))
+            self.hook(host).parent.mkdir(parents=True)
+            shutil.copy(TREE / "integrations/libvirt/holdfast", self.hook(host))
+            run("kill", "-HUP", self.pid(host, "libvirtd"))
         self.wait_until_whole()
         self.holdfast("pool", "set-master", "lab1")
         sector = bytearray((self.root / "lab1/run/boot/vm-db.img").read_bytes())
         sector[509] = self.ticks
         (self.shared / "boot.img").write_bytes(sector)
-        for host in self.hosts:
-            self.hook(host).parent.mkdir(parents=True)
-            shutil.copy(TREE / "integrations/libvirt/holdfast", self.hook(host))
-            run("kill", "-HUP", self.pid(host, "libvirtd"))
 
     def hook(self, host):
         return self.root / host / "state/libvirt/etc/hooks/qemu.d/holdfast"
@@ -49,7 +50,7 @@ class LibvirtPool(Pool):
     def is_whole(self):
         """Many cases have a VM that must stay down, so this asks only about the hosts."""
         for host in self.hosts:
-            self.holdfast("status", on=host)
+            self.finds_hosts_well(host)
             self.virsh(host, "uri")
         expect("objection" not in self.holdfast("host", "list", "--json").stdout, "every host takes VMs")
         return True

@@ -231,10 +231,17 @@ class Pool:
     def all_vms_run(self, on=None):
         return all(vm["state"] == "running" for vm in self.vms(on) if vm["isWantedOn"])
 
+    def finds_hosts_well(self, host):
+        """Fails on each condition that makes `holdfast status` exit with 3, but for those of VMs and of the room for them."""
+        faults = [one["text"] for one in self.status(host)["conditions"] if one["severity"] in ("critical", "error", "pending")
+                  and "vm" not in one and one["code"] not in ("one-host", "no-room", "over-committed")]
+        expect(not faults, f"{host} finds all hosts well, but: {faults}")
+        return True
+
     def is_whole(self):
         """Every host is protected and takes VMs, and every VM runs that should."""
         for host in self.hosts:
-            self.holdfast("status", on=host)
+            self.finds_hosts_well(host)
         expect("objection" not in self.holdfast("host", "list", "--json").stdout, "every host takes VMs")
         expect(self.all_vms_run(), "every VM runs")
         return True

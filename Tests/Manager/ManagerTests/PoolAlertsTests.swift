@@ -1,5 +1,7 @@
 import DaemonAPI
 import FailoverPlanner
+import FoundationEssentials
+import Health
 import ManagerAPI
 import PoolModel
 import Testing
@@ -14,15 +16,21 @@ struct PoolAlertsTests {
         var decider = RestartDecider()
         var status = StatusReport()
         var outlook: PoolOutlook?
-        private var alerts = PoolAlerts()
+        private var alerts = AlertDecider(host: "lab1", inherited: nil)
         private var seconds: Int64 = 100
-        var standing: [EventKind]? { alerts.standing?.map(\.kind) }
+        var standing: [EventKind]? { alerts.problems?.compactMap { EventKind(rawValue: $0.kind) } }
+        var problemCount: Int? { alerts.problems?.count }
+        var conditions: [Condition] { alerts.conditions ?? [] }
 
         init() {
             fixture.register("db", host: 1, with: &decider)
             fixture.obey()
             fixture.decide(&decider)
             (status.host, status.master, status.statefile.isLive) = ("lab1", "lab1", true)
+            status.phase = .member
+            status.poolState = .active
+            status.fencing.isArmed = true
+            status.lease.ground = .storage
             status.hosts = fixture.liveset.hosts.enumerated().map { row, name in
                 var host = HostReport()
                 (host.name, host.isOwn, host.standing, host.phase) = (name, row == 0, .member, .member)
@@ -43,17 +51,21 @@ struct PoolAlertsTests {
                 budget: RecordBudget(bytes: 1 << 18)
             )
             core.learn(fixture.liveset)
-            let payload = RecordPayload(
-                report: fixture.reports[0] ?? PoolFixture.report(0),
-                master: fixture.record
-            )
             let now = MonotonicInstant(nanoseconds: seconds * 1_000_000_000)
-            let areas = [AreaContent.payload(sequence: 1, payload)]
+            let areas = (0..<3).map { row in
+                let report = fixture.reports[row] ?? PoolFixture.report(row)
+                return AreaContent.payload(sequence: 1, RecordPayload(report: report, master: fixture.record))
+            }
             core.learn(AreaReading(number: core.beginReading(), areas: areas), now: now)
             var view = ManagerView(host: "lab1")
             (view.core, view.liveset, view.hosts) = (core, fixture.liveset, fixture.liveset.hosts)
             view.changeCount = Int(seconds)
-            return alerts.look(view, outlook, isDaemonMute ? nil : status, now: now)
+            view.readAt = now
+            var seen = ServiceSnapshot(view)
+            seen.outlook = outlook
+            seen.status = isDaemonMute ? nil : status
+            seen.now = now
+            return alerts.step(seen, agents: FenceListReport(levels: []), surveyed: [])
         }
     }
 
@@ -167,6 +179,40 @@ struct PoolAlertsTests {
         (watch.status.hosts[2].isStorageLive, watch.status.hosts[2].isHeard) = (false, false)
         _ = watch.look()
         #expect(watch.look(after: 60).isEmpty)
+    }
+
+    @Test("each critical condition of another host is alerted once when it has lasted", arguments: Condition.Kind.all.filter { $0.severity == .critical }.map(\.code))
+    func critical(code: Condition.Code) throws {
+        let (watch, condition) = (Watch(), Condition(code, .host("lab3")))
+        let alert = try #require(code.kind.alert)
+        var facts = HostFacts(watch.status, watchdogObstacles: [])
+        facts.conditions = [condition]
+        watch.fixture.reports[2]?.facts = facts
+        let found = watch.look() + watch.look(after: 31) + watch.look(after: 600)
+        #expect(watch.conditions.contains(condition) && !watch.conditions.isProtected)
+        // `FenceAgentDecider` sends the event about a lie.
+        #expect(found.map(\.kind) == (code == .fenceAgentLied ? [] : [alert.event]))
+        #expect(watch.problemCount == 1)
+        watch.fixture.reports[2]?.facts?.conditions = nil
+        let ends = watch.look() + watch.look(after: 6)
+        #expect(ends.map(\.kind) == [alert.end?.event].compactMap(\.self) && watch.problemCount == 0)
+    }
+
+    @Test("a host that dies without its storage is not said to have it back")
+    func deathIsNoRepair() {
+        let watch = Watch()
+        watch.status.hosts[1].isStorageLive = false
+        #expect((watch.look() + watch.look(after: 6)).map(\.kind) == [.hostStorageLost])
+        watch.status.hosts[1].isHeard = false
+        #expect((watch.look() + watch.look(after: 6)).isEmpty)
+    }
+
+    @Test("the table has one row for each code, and a code of a later version is not fine")
+    func table() throws {
+        #expect(Condition.Kind.all.map(\.code).sorted { $0.rawValue < $1.rawValue } == Condition.Code.allCases.sorted { $0.rawValue < $1.rawValue })
+        let text = #"{"code": "later", "subject": {"host": {"_0": "lab2"}}, "details": {}}"#
+        let condition = try JSONDecoder().decode(Condition.self, from: Data(text.utf8))
+        #expect(![condition].isProtected && condition.message().hasPrefix("lab2 reports a problem"))
     }
 
     @Test("a change of master is reported, but the state before the first poll is not")

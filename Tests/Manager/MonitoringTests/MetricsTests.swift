@@ -1,5 +1,6 @@
 import DaemonAPI
 import FoundationEssentials
+import Health
 import ManagerAPI
 import ManagerCore
 import ManagerRuntime
@@ -51,6 +52,7 @@ private func largestPool() -> String {
     text.addFenceAgents(FenceListReport(levels: [FenceListReport.Level(host: name(1), level: 1, agents: [])]))
     text.addReceivers([ReceiverReport()])
     text.addProblems(pool.vms.map { ("machine-down", $0.name) })
+    text.addConditions(pool.vms.map { Condition(.vmDown, .vm($0.name)) })
     text.addPool(pool, withEachVM: true)
     return text.complete
 }
@@ -135,17 +137,6 @@ struct MetricsTests {
         }
     }
 
-    @Test("only distrusted fence agents are a problem, once for each host")
-    func liars() {
-        let levels = [("a", FenceListReport.Level.State.distrusted), ("a", .distrusted), ("b", .failing)].map
-        {
-            var level = FenceListReport.Level(host: $0, level: 1, agents: [])
-            level.state = $1
-            return level
-        }
-        #expect(Problem.liars(in: FenceListReport(levels: levels)).map(\.subject) == ["a"])
-    }
-
     @Test("every problem has a rule, and every rule has its section of the runbook")
     func runbook() throws {
         let (rules, runbook) = (
@@ -161,10 +152,8 @@ struct MetricsTests {
             )
         }
         for (kind, (name, _)) in Problem.words {
-            #expect(
-                alerts.contains { $0.name == name && $0.rule.contains("kind=\"\(kind.rawValue)\"") },
-                "\(name)"
-            )
+            let selector = kind == .condition ? "severity=\"critical\"" : "kind=\"\(kind.rawValue)\""
+            #expect(alerts.contains { $0.name == name && $0.rule.contains(selector) }, "\(name)")
         }
     }
 }

@@ -42,6 +42,7 @@ function limit({ breach, not_restartable: unplaced }, memberCount) {
     if (!breach.is_proven) return "It may be more: the search for a plan reached its limit.";
     if (breach.hosts.length >= memberCount) return "Any one host has room for all protected VMs.";
     const cause = `If ${list(breach.hosts)} ${breach.hosts.length === 1 ? "fails" : "fail"}`;
+    if (breach.rule) return `${cause}, ${list(breach.vms)} would stay down: ${breach.rule}.`;
     if (!breach.vms.length) return `${cause}, a protected VM does not fit.`;
     const missing = breach.missing_bytes > 0 ? ` (${memory(Math.ceil(breach.missing_bytes / 1048576))} missing)` : "";
     return `${cause}, ${list(breach.vms)} ${breach.vms.length === 1 ? "does" : "do"} not fit${missing}.`;
@@ -50,7 +51,7 @@ function limit({ breach, not_restartable: unplaced }, memberCount) {
 export function promiseCard(report) {
     if (!state.promise) return card("promise", "Room for failures", null, h("p", { class: "faint" }, "Not known yet."));
     const { answer, failuresToTolerate: configured, failuresToTolerateNow: now, isOvercommitted } = state.promise;
-    const most = answer.max_failures;
+    const most = Math.min(answer.max_failures, Math.max(0, report.members.length - 1));
     const remedies = answer.breach?.remedies ?? [];
     const setting = `${count(configured ?? 0, "failure")} configured${now < configured ? `, ${now} during maintenance` : ""}`;
     return card("promise", "Room for failures", adminButton("Change", "failures to tolerate", changePromise),

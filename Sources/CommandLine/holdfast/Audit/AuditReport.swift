@@ -1,3 +1,5 @@
+import Health
+
 /// The result of `pool check`.
 struct AuditReport: Codable {
     /// How many VMs were checked.
@@ -6,15 +8,15 @@ struct AuditReport: Codable {
     var unstartable: [String] = []
     /// The members whose checks are missing.
     var unanswered: [String] = []
-    var findings: [AuditFinding] = []
-    /// How many findings `--ignore` has left out.
+    var findings: [ConditionReport] = []
+    /// How many findings were left out, because they are acknowledged or ignored.
     var ignoredCount = 0
 
-    var isOff: Bool { findings.contains { $0.severity != .note } }
+    var isOff: Bool { findings.contains { $0.severity != .note && $0.severity != .pending } }
 
-    /// Sorts the findings, and leaves out those with these codes.
-    mutating func arrange(ignoring codes: [String]) {
-        let all = findings.arranged
+    /// Takes the conditions as findings, and leaves out those with these codes.
+    mutating func take(_ conditions: [Condition], ignoring codes: [Condition.Code]) {
+        let all = ConditionReport.all(of: conditions)
         findings = all.filter { !codes.contains($0.code) }
         ignoredCount = all.count - findings.count
     }
@@ -24,15 +26,17 @@ struct AuditReport: Codable {
         var lines: [String] = []
         for (index, finding) in findings.enumerated() {
             if index == 0 || findings[index - 1].code != finding.code {
-                let paint = [.critical: ink.bad, .warning: ink.warning][finding.severity] ?? ink.faint
-                lines.append(paint(finding.severity.rawValue) + " " + ink.strong(finding.code))
+                let paint = [.critical: ink.bad, .error: ink.bad, .warning: ink.warning][finding.severity] ?? ink.faint
+                lines.append(paint(finding.severity.rawValue) + " " + ink.strong(finding.code.rawValue))
             }
-            lines.append("  " + finding.line)
+            lines.append("  " + PlainWords.printable(finding.line))
             if index + 1 == findings.count || findings[index + 1].code != finding.code {
-                lines += ["  consequence: " + finding.consequence, "  remedy: " + finding.remedy, ""]
+                let remedies = findings.filter { $0.code == finding.code }.map(\.remedy).uniqued.prefix(5)
+                lines.append("  consequence: " + finding.consequence)
+                lines += remedies.filter { !$0.isEmpty }.map { "  remedy: " + $0 } + [""]
             }
         }
-        let counts = AuditFinding.Severity.allCases.map { severity in
+        let counts = Condition.Severity.allCases.map { severity in
             "\(severity.rawValue) \(findings.count { $0.severity == severity })"
         }
         let ignored = ignoredCount > 0 ? ["ignored \(ignoredCount)"] : []

@@ -1,13 +1,14 @@
 import DaemonAPI
+import Health
 import ManagerAPI
 import Statefile
 
-/// Judges what the hosts have measured; it asks nothing itself.
+/// Turns what the hosts have measured for `pool check` into conditions; it asks nothing itself.
 struct PoolAudit {
     private let hosts: [HostSummary]
     /// The results that answer the request, by host.
     private let results: [String: HostAudit]
-    private(set) var findings: [AuditFinding] = []
+    private(set) var conditions: [Condition] = []
 
     /// The members that have not answered.
     var unanswered: [String] {
@@ -15,172 +16,114 @@ struct PoolAudit {
     }
 
     /// `vms` are the names of the pool's VMs.
-    init(_ list: HostListReport, results: [String: HostAudit], state: PoolStateWord, vms: Set<String>) {
+    init(_ list: HostListReport, results: [String: HostAudit], vms: Set<String>) {
         // A free row of the host table has no name.
         hosts = list.hosts.filter { !$0.name.isEmpty }
         self.results = results
-        judgePool(state)
+        judgePool()
         for host in hosts {
-            judge(host, state)
+            judge(host)
             guard let result = results[host.name] else { continue }
             judgeCables(host.name, result)
             judgeHearing(host.name, result.networks)
             for network in result.networks { judgeMTU(host.name, network) }
             judge(host.name, result.storage)
-            if let libvirt = result.libvirt { judge(host.name, libvirt, vms: vms) }
-            // `judgeCables` says more about one network.
-            for (code, messages) in result.warnings.sorted(by: { $0.key < $1.key })
-            where code != "one-network" {
-                if code == "softdog-allowed", result.warnings["softdog"] != nil { continue }
-                findings += WarningFindings.of(code, messages, host: host.name)
+            for (peer, error) in (result.libvirt?.unreachable ?? [:]).sorted(by: { $0.key < $1.key }) {
+                add(.noMigration, host.name, ["peer": peer, "error": error])
             }
+            let own = result.conditions(on: host.name)
+            let hasSoftdog = own.contains { $0.code == .softdog }
+            conditions += own.filter { $0.code != .softdogAllowed || !hasSoftdog }
         }
+        conditions += Condition.ofAutostarts(results.compactMapValues { $0.libvirt?.autostarted }, vms: vms)
     }
 
     /// Whether the statefile's Ceph pool still serves after these failures, or the loss of any one OSD.
-    func cephFindings(failuresToTolerate: Int) -> [AuditFinding] {
+    func cephConditions(failuresToTolerate: Int) -> [Condition] {
         let found = hosts.compactMap { results[$0.name]?.ceph }
         // A host that has not answered may run OSDs.
         let lost = max(1, min(failuresToTolerate, hosts.count - found.count { !$0.runsOSD }))
         guard let ceph = found.first, ceph.size - lost < ceph.minSize else { return [] }
-        let text =
-            "the Ceph pool \(ceph.pool) has size \(ceph.size) and min_size \(ceph.minSize), so it does not survive"
-            + " the loss of \(lost) of its hosts; that takes 'ceph osd pool set \(ceph.pool) size"
-            + " \(ceph.minSize + lost)'"
-        return [AuditFinding(.cephMinSize, text)]
+        let details = [
+            "pool": ceph.pool, "size": "\(ceph.size)", "min-size": "\(ceph.minSize)", "lost": "\(lost)",
+            "needed": "\(ceph.minSize + lost)",
+        ]
+        return [Condition(.cephMinSize, .pool, details)]
     }
 
-    private mutating func add(_ kind: AuditFinding.Kind, _ host: String?, _ text: String) {
-        findings.append(AuditFinding(kind, hosts: host.map { [$0] } ?? [], text))
+    private mutating func add(_ code: Condition.Code, _ host: String, _ details: [String: String] = [:]) {
+        conditions.append(Condition(code, .host(host), details))
     }
 
-    private mutating func judgePool(_ state: PoolStateWord) {
-        if state != .active { add(.poolNotActive, nil, "the pool is \(state.rawValue)") }
-        if hosts.count == 1 { add(.oneHost, nil, "the pool has one host") }
-        if hosts.count == 2 { add(.twoHosts, nil, "the pool has two hosts") }
+    private mutating func judgePool() {
+        if hosts.count == 2 { conditions.append(Condition(.twoHosts)) }
         let versions = Set(hosts.compactMap { $0.facts?.version }).subtracting([""]).sorted()
-        if versions.count > 1 { add(.mixedVersions, nil, "the hosts run the versions \(versions.listed)") }
-        for host in unanswered { add(.noAnswer, host, "its manager has not answered") }
+        if versions.count > 1 { conditions.append(Condition(.mixedVersions, .pool, ["versions": versions.listed])) }
+        for host in unanswered { add(.noAnswer, host) }
     }
 
-    private mutating func judge(_ host: HostSummary, _ state: PoolStateWord) {
-        if host.isInMaintenance {
-            add(.hostInMaintenance, host.name, "it is in maintenance")
-        } else if !["member", "silent"].contains(host.state), state == .active || host.facts == nil {
-            add(.hostAbsent, host.name, "it is not a member (\(host.state))")
-        }
+    private mutating func judge(_ host: HostSummary) {
         for obstacle in host.facts?.obstacles ?? [] where host.state != "left" {
-            add(.cannotArm, host.name, obstacle)
+            add(.cannotArm, host.name, ["message": obstacle])
         }
         if let ahead = host.clockAheadSeconds, abs(ahead) > EnableCheck.Host.clockSeconds {
-            add(
-                .clockApart,
-                host.name,
-                "its clock is \(abs(ahead)) s \(ahead > 0 ? "ahead of" : "behind") this host's"
-            )
+            add(.clockApart, host.name, ["seconds": "\(abs(ahead))", "direction": ahead > 0 ? "ahead of" : "behind"])
         }
     }
 
     private mutating func judgeCables(_ host: String, _ result: HostAudit) {
         let networks = result.networks
-        if networks.count == 1 {
-            add(.oneNetwork, host, "there is one heartbeat network, \(networks[0].name)")
-        }
         let ports = Set(networks.flatMap(\.ports))
-        guard networks.allSatisfy({ !$0.ports.isEmpty }) else { return }
-        if networks.count > 1, ports.count == 1 {
-            add(
-                .sharedPort,
-                host,
-                "the networks \(networks.map(\.name).listed) all use port \(ports.sorted().listed)"
-            )
-        }
-        if ports.count == 1, Set(result.storage.ports) == ports {
-            add(.oneCable, host, "all heartbeats and the statefile use port \(ports.sorted().listed)")
-        }
+        guard networks.allSatisfy({ !$0.ports.isEmpty }), ports.count == 1, let port = ports.first else { return }
+        if networks.count > 1 { add(.sharedPort, host, ["networks": networks.map(\.name).listed, "port": port]) }
+        if Set(result.storage.ports) == ports { add(.oneCable, host, ["port": port]) }
     }
 
+    /// `status` has the peers that a host hears on no network.
     private mutating func judgeHearing(_ host: String, _ networks: [HostAudit.Network]) {
-        let lost = (networks.first?.unheard ?? []).filter { peer in
-            networks.allSatisfy { $0.unheard.contains(peer) }
-        }
-        if !lost.isEmpty { add(.hostUnheard, host, "it does not hear \(lost.listed) on any network") }
         for network in networks {
-            let unheard = network.unheard.filter { !lost.contains($0) }
-            if unheard.isEmpty { continue }
-            add(.networkUnheard, host, "it does not hear \(unheard.listed) on network \(network.name)")
+            let unheard = network.unheard.filter { peer in networks.contains { !$0.unheard.contains(peer) } }
+            if !unheard.isEmpty { add(.networkUnheard, host, ["peers": unheard.listed, "network": network.name]) }
         }
     }
 
     private mutating func judgeMTU(_ host: String, _ network: HostAudit.Network) {
         let (name, needed) = (network.name, network.neededMTU)
         if let mtu = network.mtu, mtu < needed {
-            return add(.smallMTU, host, "network \(name) has an MTU of \(mtu), and 64 hosts need \(needed)")
+            return add(.smallMTU, host, ["network": name, "mtu": "\(mtu)", "needed": "\(needed)"])
         }
-        // A peer with a small MTU has its own finding.
+        // A peer with a small MTU has its own condition.
         let narrow = network.narrow.filter { peer in
             (results[peer]?.networks.first { $0.name == name }?.mtu ?? needed) >= needed
         }
         if !narrow.isEmpty {
-            add(
-                .smallMTU,
-                host,
-                "packets of \(needed) bytes do not reach \(narrow.listed) on network \(name)"
-            )
+            add(.smallPathMTU, host, ["network": name, "peers": narrow.listed, "needed": "\(needed)"])
         }
         if !network.unmeasured.isEmpty {
-            add(.mtuNotMeasured, host, "no echo came from \(network.unmeasured.listed) on network \(name)")
+            add(.mtuNotMeasured, host, ["network": name, "peers": network.unmeasured.listed])
         }
     }
 
     private mutating func judge(_ host: String, _ storage: HostAudit.Storage) {
-        if storage.pathCount == 1 {
-            switch storage.transport {
-            case "iscsi": add(.onePortal, host, "the statefile has one iSCSI portal")
-            case "nfs": add(.oneServer, host, "the statefile is behind one NFS address")
-            default: add(.onePath, host, "the statefile's device has one path")
-            }
-        }
-        for path in storage.failedPaths {
-            add(.pathFailed, host, "the path to the statefile over \(path) has failed")
-        }
+        if storage.pathCount == 1 { add(["iscsi": .onePortal, "nfs": .oneServer][storage.transport] ?? .onePath, host) }
+        for path in storage.failedPaths { add(.pathFailed, host, ["path": path]) }
         let allowed = storage.deadlineMilliseconds / SafeProfile.margin
-        if storage.longestMilliseconds > allowed {
-            add(
-                .slowStorage,
-                host,
-                "a statefile request took \(storage.longestMilliseconds) ms since the daemon's start; the profile's"
-                    + " deadline is \(storage.deadlineMilliseconds) ms, and \(allowed) ms leave a safe margin"
-            )
-        }
-    }
-
-    private mutating func judge(_ host: String, _ libvirt: HostAudit.Libvirt, vms: Set<String>) {
-        if let error = libvirt.error { add(.libvirtDown, host, "libvirtd cannot be used: \(error)") }
-        if let error = libvirt.hookError {
-            add(.noHook, host, "the libvirt hook has not refused a test start: \(error)")
-        }
-        if let file = libvirt.startsGuestsAtBoot {
-            add(.guestsStartAtBoot, host, "\(file) has ON_BOOT=start")
-        }
-        for domain in libvirt.autostarted {
-            let count = results.values.count { $0.libvirt?.autostarted.contains(domain) == true }
-            let kind: AuditFinding.Kind = vms.contains(domain) || count > 1 ? .autostartTwice : .autostart
-            add(kind, host, "libvirt starts '\(domain)' at boot")
-        }
-        for (peer, reason) in libvirt.unreachable.sorted(by: { $0.key < $1.key }) {
-            add(.noMigration, host, "it cannot migrate to \(peer): \(reason)")
-        }
+        guard storage.longestMilliseconds > allowed else { return }
+        let details = [
+            "longest": "\(storage.longestMilliseconds)", "deadline": "\(storage.deadlineMilliseconds)",
+            "allowed": "\(allowed)",
+        ]
+        add(.slowStorage, host, details)
     }
 }
 
-extension AuditFinding {
+extension PoolCheckReport {
     /// What keeps VMs from starting or migrating.
-    static func of(_ report: PoolCheckReport) -> [AuditFinding] {
-        mixed(report.versions ?? [:])
-            + (report.brokenRules ?? []).map { AuditFinding(.ruleBroken, $0.text) }
-            + report.findings.map { finding in
-                let kind: Kind =
+    var conditions: [Condition] {
+        let rules = (brokenRules ?? []).map { Condition(.ruleBroken, .rule($0.name), ["message": $0.text]) }
+        return mixedVersions + rules
+            + findings.map { finding in
+                let code: Condition.Code =
                     switch finding.kind {
                     case .doubt: .vmInDoubt
                     case .unprotected: .vmUnprotected
@@ -190,40 +133,29 @@ extension AuditFinding {
                     case .uplink: .deadUplink
                     case .nfs: .nfsMount
                     case .migration: .vmCannotMigrate
-                    case .obstacle, nil:
-                        report.unstartable.contains(finding.vm) ? .vmCannotStart : .vmObstacle
+                    case .obstacle, nil: unstartable.contains(finding.vm) ? .vmCannotStart : .vmObstacle
                     }
-                return AuditFinding(kind, vm: finding.vm, finding.text)
+                return Condition(code, .vm(finding.vm), ["message": finding.text])
             }
     }
 
     /// Patch releases do not count.
-    private static func mixed(_ versions: [String: HypervisorVersions]) -> [AuditFinding] {
-        guard Set(versions.values.map { [$0.libvirt.prefix(2), $0.qemu.prefix(2)] }).count > 1 else {
-            return []
-        }
+    private var mixedVersions: [Condition] {
+        let versions = versions ?? [:]
+        guard Set(versions.values.map { [$0.libvirt.prefix(2), $0.qemu.prefix(2)] }).count > 1 else { return [] }
         return versions.sorted { $0.key < $1.key }.map {
-            AuditFinding(.mixedHypervisors, hosts: [$0.key], "it has \($0.value)")
+            Condition(.mixedHypervisors, .host($0.key), ["versions": "\($0.value)"])
         }
     }
+}
 
-    /// What is wrong with the room for failures.
-    static func of(_ plan: PoolPlanReport, vmCount: Int) -> [AuditFinding] {
-        var findings = (plan.answer.rackLosses ?? [:]).filter { !$0.value.isEmpty }.sorted { $0.key < $1.key }
-            .map {
-                AuditFinding(
-                    .rackNotTolerated,
-                    "if the rack \($0.key) fails, \($0.value.prefix(8).joined(separator: ", ")) would stay down"
-                )
-            }
-        if plan.isOvercommitted {
-            findings.append(
-                AuditFinding(.overCommitted, "the pool cannot tolerate the configured host failures")
-            )
-        } else if vmCount > 0, plan.failuresToTolerate ?? 0 == 0 {
-            findings.append(AuditFinding(.noRoomReserved, "no memory is reserved for host failures"))
+extension PoolPlanReport {
+    /// The weak spots of the room for failures.
+    func conditions(vmCount: Int) -> [Condition] {
+        let racks = (answer.rackLosses ?? [:]).filter { !$0.value.isEmpty }.sorted { $0.key < $1.key }.map {
+            Condition(.rackNotTolerated, .pool, ["rack": $0.key, "vms": PlainWords.list($0.value)])
         }
-        return findings
+        return racks + (vmCount > 0 && failuresToTolerate ?? 0 == 0 ? [Condition(.noRoomReserved)] : [])
     }
 }
 

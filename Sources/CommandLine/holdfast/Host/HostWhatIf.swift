@@ -1,5 +1,6 @@
 import ArgumentParser
 import DaemonAPI
+import Health
 import ManagerAPI
 
 /// `holdfast host what-if`.

@@ -1,6 +1,7 @@
 import ArgumentParser
 import DaemonAPI
 import Glibc
+import Health
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
@@ -16,7 +17,8 @@ struct PoolCheck: ParsableCommand {
             heartbeats and migration. For each VM it checks disks, firmware state and the definition. This \
             changes nothing and is safe while VMs run.
 
-            A finding is critical, a warning or a note. The exit status is 3 if there is more than notes.
+            It also lists all that 'status' shows. The exit status is 3 for a critical finding, an error or a \
+            warning. To accept a warning for good, run 'holdfast pool set acknowledged-warnings=CODE,CODE'.
 
             EXAMPLE: holdfast pool check
             EXAMPLE: holdfast pool check --ignore one-portal --json
@@ -37,6 +39,11 @@ struct PoolCheck: ParsableCommand {
     /// How long the hosts may take, which is longer than all their probes together.
     private static let timeout = TimeSpan.seconds(30)
 
+    func validate() throws {
+        guard let word = ignore.first(where: { Condition.Code(rawValue: $0) == nil }) else { return }
+        throw ValidationError("--ignore \(word): there is no such code; 'holdfast reference' lists them")
+    }
+
     func run() throws {
         connection.noteBlindness(output)
         let report = try audit()
@@ -49,25 +56,27 @@ struct PoolCheck: ParsableCommand {
         let hosts = vms ? nil : try auditHosts(connection.ask(.manager, PoolAuditCommand()))
         let check = try connection.check(nil)
         var report = AuditReport(checkedCount: check.checkedCount, unstartable: check.unstartable)
-        report.findings = AuditFinding.of(check)
+        let managers = try connection.ask(.manager, ConditionsCommand())
+        var found = check.conditions
         if let hosts {
             report.unanswered = hosts.unanswered
-            report.findings += hosts.findings
+            found += try connection.ask(.daemon, StatusCommand()).conditions(with: managers.conditions)
+                .filter { $0.code != .softdogAllowed }
+            found += hosts.conditions
             for level in try connection.ask(.manager, FenceListCommand()).levels where !level.isVerified {
-                let text =
-                    "\(level.agents.joined(separator: " + ")) (level \(level.level)) was never seen to switch it off"
-                report.findings.append(AuditFinding(.agentNotVerified, hosts: [level.host], text))
+                let details = ["agents": level.agents.joined(separator: " + "), "level": "\(level.level)"]
+                found.append(Condition(.agentNotVerified, .host(level.host), details))
             }
             // A manager that has just started has no plan yet.
             let plan = try? connection.ask(.manager, PoolPlanCommand())
-            if let plan { report.findings += AuditFinding.of(plan, vmCount: check.checkedCount) }
-            report.findings += hosts.cephFindings(failuresToTolerate: plan?.failuresToTolerate ?? 0)
+            found += plan?.conditions(vmCount: check.checkedCount) ?? []
+            found += hosts.cephConditions(failuresToTolerate: plan?.failuresToTolerate ?? 0)
         }
         for host in check.unanswered where !report.unanswered.contains(host) {
             report.unanswered.append(host)
-            report.findings.append(AuditFinding(.noAnswer, hosts: [host], "it has not checked the VMs yet"))
+            found.append(Condition(.noAnswer, .host(host)))
         }
-        report.arrange(ignoring: ignore)
+        report.take(found, ignoring: managers.acknowledged + ignore.compactMap { Condition.Code(rawValue: $0) })
         return report
     }
 
@@ -90,7 +99,6 @@ struct PoolCheck: ParsableCommand {
         return PoolAudit(
             list,
             results: request.answers?.compactMapValues(\.audit) ?? [:],
-            state: try connection.ask(.daemon, StatusCommand()).poolState,
             vms: Set(try connection.ask(.manager, VMListCommand()).vms.map(\.name))
         )
     }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import DaemonAPI
+import Health
 import LinuxPlatform
 import ManagerAPI
 import PoolModel

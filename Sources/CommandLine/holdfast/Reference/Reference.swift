@@ -1,11 +1,12 @@
 import ArgumentParser
+import Health
 import LinuxPlatform
 import ManagerAPI
 
 /// `holdfast reference`.
 struct Reference: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Print every setting, command and exit status as Markdown.",
+        abstract: "Print every setting, condition, command and exit status as Markdown.",
         discussion: """
             The command needs neither root nor a pool. The documentation site is built from its output.
 
@@ -70,9 +71,28 @@ struct Reference: ParsableCommand {
         let helps = commands().map {
             "### holdfast \($0.words)\n\n```text\n\(Holdfast.helpMessage(for: $0.type, columns: 100))\n```"
         }
-        return ([head] + settings + ["## Exit status", ExitStatus.help, "## Commands"] + helps).joined(
+        return ([head] + settings + [conditions, "## Exit status", ExitStatus.help, "## Commands"] + helps).joined(
             separator: "\n\n"
         )
+    }
+
+    private static var conditions: String {
+        let rows = Condition.Severity.allCases.flatMap { severity in
+            Condition.Kind.all.filter { $0.severity == severity }.map { kind in
+                let texts = [kind.message, kind.consequence, kind.remedy].map { Template($0).filled { $0.uppercased() } }
+                let cells = ["`\(kind.code.rawValue)`", severity.rawValue, kind.alert?.event.rawValue ?? ""] + texts
+                return "| \(cells.joined(separator: " | ")) |"
+            }
+        }
+        return """
+            ## Conditions
+
+            `status` exits with 3 if a condition is critical, an error or pending. Capitals stand for values.
+
+            | code | severity | alert | message | consequence | remedy |
+            |---|---|---|---|---|---|
+            \(rows.joined(separator: "\n"))
+            """
     }
 
     private static func section(_ owner: String, _ tool: String, _ notes: [SettingNote]) -> String {

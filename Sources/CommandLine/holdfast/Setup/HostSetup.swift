@@ -3,6 +3,7 @@ import Config
 import DaemonAPI
 import FoundationEssentials
 import Glibc
+import Health
 import LinuxPlatform
 import ManagerAPI
 import MessageAuthentication

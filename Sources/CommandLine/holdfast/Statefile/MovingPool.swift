@@ -1,5 +1,6 @@
 import DaemonAPI
 import Glibc
+import Health
 import LinuxPlatform
 import ManagerAPI
 import PoolModel

@@ -1,4 +1,5 @@
 import DaemonAPI
+import Health
 import ManagerAPI
 
 /// The last loss of hosts, or of this host's statefile, in a few sentences.

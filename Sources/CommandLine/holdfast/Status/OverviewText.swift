@@ -1,4 +1,5 @@
 import DaemonAPI
+import Health
 
 /// The first screen of `holdfast status`.
 struct OverviewText {
@@ -36,16 +37,12 @@ struct OverviewText {
     }
 
     private var warnings: [String] {
-        let sentences = report.warnings.filter {
-            $0.code != RehearsalReport.warningCode && !WarningFindings.isNote($0.code)
-        }
-        .map { PlainWords.sentence($0.message) }.filter { !overview.problems.contains($0) }
-        return sentences.isEmpty ? [] : [ink.strong("Warnings")] + sentences.map { item("  ~ ", $0) }
+        overview.warnings.isEmpty ? [] : [ink.strong("Warnings")] + overview.warnings.map { item("  ~ ", $0) }
     }
 
     private func item(_ mark: String, _ text: String) -> String { mark + PlainWords.printable(text) }
 
-    private static func paint(_ tone: Overview.Tone, _ ink: Ink) -> (String) -> String {
+    private static func paint(_ tone: Headline.Tone, _ ink: Ink) -> (String) -> String {
         switch tone {
         case .good: ink.good
         case .info: { $0 }

@@ -2,15 +2,15 @@ import ArgumentParser
 import Control
 import DaemonAPI
 import Glibc
+import Health
 
 /// `holdfast status`: the pool as this host sees it.
 struct Status: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Show whether the VMs are protected, and what to do now.",
         discussion: """
-            The exit status is about the hosts. It is 0 when this host is armed in an active pool, and every \
-            host is there with working storage, links and manager. Otherwise it is 3, also while a host is in \
-            maintenance. 'holdfast pool check' has an exit status for the VMs.
+            The exit status is 3 if a host, a path or a protected VM is not as it should be, or if that is not \
+            known. It is also 3 while a host is in maintenance. Warnings about the set-up leave it at 0.
 
             EXAMPLE: holdfast status --watch
             EXAMPLE: holdfast status --json | jq -r .overview.headline
@@ -29,30 +29,29 @@ struct Status: ParsableCommand {
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
-    /// The daemon's report, with the overview as one more key.
+    /// The daemon's report, with the overview and the conditions as more keys.
     struct Answer: Codable {
         var report: StatusReport
-        /// `--watch --json` leaves it out.
+        /// `--watch --json` leaves these two out.
         var overview: Overview?
+        var conditions: [ConditionReport]?
 
-        private enum CodingKeys: CodingKey { case overview }
+        private enum CodingKeys: CodingKey { case overview, conditions }
 
-        init(_ report: StatusReport, _ overview: Overview?) {
-            (self.report, self.overview) = (report, overview)
-        }
+        init(_ report: StatusReport) { self.report = report }
 
         init(from decoder: any Decoder) throws {
             report = try StatusReport(from: decoder)
-            overview = try decoder.container(keyedBy: CodingKeys.self).decodeIfPresent(
-                Overview.self,
-                forKey: .overview
-            )
+            let fields = try decoder.container(keyedBy: CodingKeys.self)
+            overview = try fields.decodeIfPresent(Overview.self, forKey: .overview)
+            conditions = try fields.decodeIfPresent([ConditionReport].self, forKey: .conditions)
         }
 
         func encode(to encoder: any Encoder) throws {
             try report.encode(to: encoder)
             var fields = encoder.container(keyedBy: CodingKeys.self)
             try fields.encodeIfPresent(overview, forKey: .overview)
+            try fields.encodeIfPresent(conditions, forKey: .conditions)
         }
     }
 
@@ -70,35 +69,28 @@ struct Status: ParsableCommand {
         brief.timeout = min(connection.timeout, 2)
         var pool = PoolWatch(brief, listsOver: connection)
         guard !watch else { return try lookAgainAndAgain(&pool) }
-        let report = try show(connection.ask(.daemon, StatusCommand()), &pool)
-        guard Protection(of: report).isFull else { throw ExitCode(ExitStatus.reduced.rawValue) }
+        let report = try connection.ask(.daemon, StatusCommand())
+        try show(report, &pool)
+        guard pool.picture.conditions(with: report).isProtected else { throw ExitCode(ExitStatus.reduced.rawValue) }
     }
 
-    /// Prints the daemon's report with what the manager adds to it, and returns the two as one.
-    private func show(_ report: StatusReport, _ pool: inout PoolWatch) throws(CommandFailure) -> StatusReport
-    {
-        var report = report
-        let (hasManager, isStream) = (report.isUnderXAPI != true, watch && output.json)
-        if hasManager { pool.refreshManager() }
-        if hasManager, report.phase == .member {
-            (report.managerFaults, report.unprotected) = (
-                pool.picture.managerFaults, pool.picture.unprotected
-            )
-        }
-        guard !isStream else {
-            print(try Output.json(Answer(report, nil), isOneLine: true))
-            return report
-        }
+    /// Prints the daemon's report with what the manager adds to it.
+    private func show(_ report: StatusReport, _ pool: inout PoolWatch) throws(CommandFailure) {
+        var answer = Answer(report)
+        if report.isUnderXAPI != true { pool.refreshManager() }
+        if report.phase == .member { answer.report.unprotected = pool.picture.unprotected }
+        guard !watch || !output.json else { return print(try Output.json(answer, isOneLine: true)) }
         pool.refreshLists()
         pool.refreshEvents()
         let overview = Overview(report, pool.picture)
-        try output.show(Answer(report, overview)) { ink in
+        let conditions = pool.picture.conditions(with: report)
+        answer.overview = overview
+        answer.conditions = ConditionReport.all(of: conditions)
+        try output.show(answer) { ink in
             let first = OverviewText(overview: overview, report: report, ink: ink)
-            let lines =
-                verbose ? first.verdict + ["", StatusText(report: report, ink: ink).text] : first.lines
-            return lines.joined(separator: "\n")
+            let details = StatusText(report: answer.report, conditions: conditions, ink: ink)
+            return (verbose ? first.verdict + ["", details.text] : first.lines).joined(separator: "\n")
         }
-        return report
     }
 
     /// Prints one report after another.
@@ -108,7 +100,7 @@ struct Status: ParsableCommand {
         let client = connection.client(of: .daemon)
         while true {
             do throws(CommandFailure) {
-                _ = try show(client.ask(.daemon, StatusCommand()), &pool)
+                try show(client.ask(.daemon, StatusCommand()), &pool)
             } catch {
                 guard error.status != .forbidden, error.status != .badData else { throw error }
                 print(

@@ -1,8 +1,10 @@
 import DaemonAPI
+import Health
 
 /// The details that `status --verbose` adds.
 struct StatusText {
     let report: StatusReport
+    let conditions: [Condition]
     let ink: Ink
 
     var text: String {
@@ -185,13 +187,15 @@ struct StatusText {
     }
 
     private var findings: String {
-        let protection = Protection(of: report)
         let head =
-            protection.isFull
+            conditions.isProtected
             ? [ink.good("  protected: nothing is missing") + (report.unprotected.map { "; \($0)" } ?? "")]
             : []
-        let missing = protection.shortcomings.map { ink.bad("  ! ") + $0 }
-        let warnings = report.warnings.map { ink.warning("  ~ \($0.code): ") + $0.message }
-        return (head + missing + warnings).joined(separator: "\n")
+        let lines = conditions.map { condition in
+            let code = condition.code.rawValue
+            let mark = condition.severity.reducesProtection ? ink.bad("  ! \(code): ") : ink.warning("  ~ \(code): ")
+            return mark + PlainWords.printable(condition.message(for: report.host))
+        }
+        return (head + lines).joined(separator: "\n")
     }
 }

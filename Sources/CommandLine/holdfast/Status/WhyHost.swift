@@ -1,4 +1,5 @@
 import DaemonAPI
+import Health
 import ManagerAPI
 
 /// Explains one host's state from the reports of the local daemon and manager.
@@ -40,7 +41,7 @@ struct WhyHost {
         var explanation = Explanation(
             host: host,
             joinObstacle: host.isOwn ? report.joinObstacle : nil,
-            shortcomings: host.isOwn ? Protection(of: report).shortcomings : [],
+            shortcomings: ownFaults,
             events: events,
             vms: vms,
             managerError: failure
@@ -52,6 +53,12 @@ struct WhyHost {
         try output.show(explanation) { ink in
             labels.reduce(text(explanation, ink)) { $0.replacing($1.key, with: $1.value) } + advice
         }
+    }
+
+    /// What the daemon finds wrong; empty if the question is about a peer.
+    private var ownFaults: [String] {
+        guard host.isOwn else { return [] }
+        return report.conditions(with: []).filter(\.severity.reducesProtection).map { $0.message(for: report.host) }
     }
 
     /// Whether the event concerns the host.
@@ -68,9 +75,7 @@ struct WhyHost {
     func text(_ explanation: Explanation, _ ink: Ink) -> String {
         let events = explanation.events
         var lines = [ink.strong(standing)] + reasons
-        if host.isOwn {
-            lines += Protection(of: report).shortcomings.map { "  now: " + ink.bad(shown($0)) }
-        }
+        lines += ownFaults.map { "  now: " + ink.bad(shown($0)) }
         lines += vms(explanation, ink)
         if !isVerbose {
             lines.append(ink.faint(Why.hint))
@@ -202,7 +207,7 @@ struct WhyHost {
         var lines: [String] = []
         if report.isHeldOut(host) {
             lines.append(
-                "  It is on again. \(HoldOutWords.problem("It")); \(HoldOutWords.advice(on: host.name))."
+                "  It is on again. \(Condition(.hostHeldOut, .host(host.name)).alertText)"
             )
         }
         if let fence = host.lastFence {

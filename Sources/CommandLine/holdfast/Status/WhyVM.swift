@@ -1,4 +1,5 @@
 import DaemonAPI
+import Health
 import ManagerAPI
 
 /// Explains one VM's state from the local manager's report.

@@ -1,6 +1,6 @@
 /// The exit statuses of the command line.
 enum ExitStatus: Int32, CaseIterable {
-    /// Done; for `status`: this host is protected.
+    /// Done; for `status`: the pool is protected.
     case done = 0
     /// The daemon or the manager refused.
     case refused = 1
@@ -24,7 +24,7 @@ enum ExitStatus: Int32, CaseIterable {
     /// The meaning, for help texts and documents.
     var meaning: String {
         switch self {
-        case .done: "done; for 'status': this host is protected"
+        case .done: "done; for 'status': the pool is protected"
         case .refused: "refused by the daemon or the manager"
         case .reduced: "protection is reduced: 'status', 'pool check', 'vm protect' and other checks"
         case .usage: "wrong arguments, or a confirmation was not given"

@@ -1,5 +1,6 @@
 import Control
 import DaemonAPI
+import Health
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
@@ -20,8 +21,7 @@ struct PromiseCommand: AdminQuestion {
 ///
 /// A part is nil until it was first read.
 struct PoolPicture {
-    /// What keeps this host's manager, or another one, from restarting VMs.
-    var managerFaults: [String] = []
+    var managers: ConditionsCommand.Reply?
     /// False if the parts below are stale.
     var managerAnswers = true
     /// How many VMs are not protected, as a sentence.
@@ -35,6 +35,14 @@ struct PoolPicture {
     /// The newest loss of each host that this run of the daemon saw.
     var losses: [LossReport] = []
 
+    /// All conditions, with those of the daemon's `report`. What the manager has not said is one too.
+    func conditions(with report: StatusReport) -> [Condition] {
+        guard report.isUnderXAPI != true else { return report.conditions(with: []) }
+        if managerAnswers, let managers { return report.conditions(with: managers.conditions) }
+        let gap = managerAnswers ? Condition(.notChecked) : Condition(.managerDown, .host(report.host))
+        return report.conditions(with: report.isHAOff ? [] : [gap])
+    }
+
     func summary(of host: String) -> HostSummary? { hosts?.hosts.first { $0.name == host } }
 
     var incident: WatchedIncident? { WatchedIncident(events: events, ledger: ledger) }
@@ -42,9 +50,6 @@ struct PoolPicture {
 
 /// Keeps a `PoolPicture` current, and asks for the long lists only when they may have changed.
 struct PoolWatch {
-    static let managerIsSilent =
-        "the manager of this host does not answer, so no VM is started here; see"
-        + " 'systemctl status holdfast-manager'"
     private static let eventLimit = 1000
 
     private(set) var picture = PoolPicture()
@@ -69,7 +74,6 @@ struct PoolWatch {
     mutating func refreshManager() {
         let status = try? manager.call(ManagerStatusCommand())
         (picture.managerAnswers, picture.unprotected) = (status != nil, status?.unprotected)
-        picture.managerFaults = status.map { $0.faults ?? [] } ?? [Self.managerIsSilent]
         if status?.record != lastStatus?.record || status?.epoch != lastStatus?.epoch {
             changedAt = BootClock().now()
         }
@@ -82,6 +86,7 @@ struct PoolWatch {
     mutating func refreshLists(changed: (PoolPicture) -> Void = { _ in }) {
         guard lastStatus != nil, isTimeForLists() else { return }
         // Each is refused for a moment after the manager's start, and is unknown then.
+        picture.managers = try? lists.call(ConditionsCommand())
         picture.vms = try? lists.call(VMListCommand())
         changed(picture)
         picture.promise = try? lists.call(PromiseCommand())

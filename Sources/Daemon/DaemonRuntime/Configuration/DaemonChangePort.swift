@@ -2,6 +2,7 @@ import Config
 import Control
 import DaemonAPI
 import Glibc
+import Health
 import LinuxPlatform
 import LivesetEngine
 import MessageAuthentication
@@ -67,7 +68,7 @@ final class DaemonChangePort: ChangePort {
             state.inbox.removeFirst(taken.count)
             (state.openTickets, state.refusals) = (open, Dictionary(refusals) { $1 })
         }
-        let warnings = loop.error.map { [WarningReport(code: "pool-configuration", message: $0)] }
+        let warnings = loop.error.map { [WarningReport(.poolConfiguration, message: $0)] }
         _ = shared.replacePassing(warnings ?? [], of: .configuration)
         if next > now + .seconds(5) { directory = nil }
         return min(next, now + .seconds(3600))

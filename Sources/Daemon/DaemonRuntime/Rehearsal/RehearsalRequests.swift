@@ -1,6 +1,7 @@
 import Config
 package import DaemonAPI
 import DaemonRules
+import Health
 import LinuxPlatform
 import LivesetEngine
 import NodeRuntime
@@ -69,7 +70,7 @@ package final class RehearsalRequests: Sendable {
 // While a host rehearses, its reports say what is true of the pool: it is disabled and nobody is dead.
 extension RehearsalRequests {
     package static let warning = WarningReport(
-        code: RehearsalReport.warningCode,
+        .rehearsal,
         message: "the pool rehearses: no host is armed and no VM is restarted; see 'holdfast pool rehearsal'"
     )
 

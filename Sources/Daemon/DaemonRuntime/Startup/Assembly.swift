@@ -2,6 +2,7 @@ import Config
 import Control
 import DaemonAPI
 import DaemonRules
+import Health
 import HeartbeatWire
 import LinuxPlatform
 import LivesetEngine
@@ -355,7 +356,7 @@ struct Assembly {
         guard !found.facts.isDirect else { return }
         warn(
             WarningReport(
-                code: "no-direct-io",
+                .noDirectIO,
                 message:
                     "statefile \(shared.settings.statefile.path): its filesystem refuses O_DIRECT, so reads"
                     + " go through the page cache, which is dropped before each read; use a block device or"

@@ -1,6 +1,7 @@
 import Config
 import Control
 import DaemonAPI
+import Health
 import LinuxPlatform
 import PoolModel
 
@@ -36,7 +37,7 @@ struct NamedPorts {
                     ["REASON": "port-missing"]
                 )
                 let warnings = missing.map {
-                    WarningReport(code: "port-missing", message: "\(settings.file): \($0)")
+                    WarningReport(.portMissing, message: "\(settings.file): \($0)")
                 }
                 _ = shared.replacePassing(warnings, of: .links)
                 notice("STATUS=waits for a port: \(missing[0])", nil)

@@ -1,5 +1,6 @@
 import Control
 import DaemonAPI
+import Health
 import LivesetEngine
 import PoolModel
 
@@ -30,7 +31,7 @@ enum MachineTwins {
 
     private static func warning(_ names: [String]) -> WarningReport {
         WarningReport(
-            code: "same-machine-id",
+            .sameMachineID,
             message:
                 "this host has the same machine-id as \(names.joined(separator: ", ")): they are clones of"
                 + " one disk. systemd, DHCP and libvirt can mistake them for one machine. Give this host a"

@@ -2,6 +2,7 @@ import Config
 import Control
 import DaemonAPI
 import DaemonRules
+import Health
 import HeartbeatWire
 import LinuxPlatform
 import LivesetEngine
@@ -71,7 +72,7 @@ extension StatusReport {
         hold = engine.hold
         if !engine.elsewhere.isEmpty {
             let names = facts.names(engine.elsewhere).joined(separator: ", ")
-            warnings.append(WarningReport(code: "statefile-divided", message: DoubtSentence.divided(names)))
+            warnings.append(WarningReport(.statefileDivided, message: DoubtSentence.divided(names)))
         }
         if let warning = SafetyWarnings.storageStall(facts) { warnings.append(warning) }
         hosts = facts.hosts.enumerated().filter { !$0.element.isEmpty }.map(\.offset).map {

@@ -1,6 +1,7 @@
 import Config
 import Control
 import DaemonAPI
+import Health
 import LinuxPlatform
 import LivesetEngine
 import NodeRuntime
@@ -13,12 +14,12 @@ enum SafetyWarnings {
     /// The warnings that follow from the configuration alone.
     static func ofConfiguration(_ settings: DaemonSettings) -> [WarningReport] {
         var list: [WarningReport] = []
-        func warn(_ code: String, _ message: String) {
-            list.append(WarningReport(code: code, message: message))
+        func warn(_ code: Condition.Code, _ message: String) {
+            list.append(WarningReport(code, message: message))
         }
         if settings.policy.removalLimit == 0 {
             warn(
-                "removal-limit-off",
+                .removalLimitOff,
                 "policy.removal-limit = 0: a host that flaps is let in again and again, and its VMs are"
                     + " restarted"
                     + " each time [FAULT-7]"
@@ -26,20 +27,20 @@ enum SafetyWarnings {
         }
         if settings.policy.selfFenceLimit == 0 {
             warn(
-                "self-fence-limit-off",
+                .selfFenceLimitOff,
                 "policy.self-fence-limit = 0: a host that fences itself after each boot does so for ever"
                     + " [FAULT-8]"
             )
         }
         if settings.policy.crashLimit == 0 {
             warn(
-                "crash-limit-off",
+                .crashLimitOff,
                 "policy.crash-limit = 0: a host whose daemon keeps crashing is not fenced for that"
             )
         }
         if settings.fencing.allowSoftdog {
             warn(
-                "softdog-allowed",
+                .softdogAllowed,
                 "fencing.allow-softdog = true: the software watchdog does not reset a host whose kernel"
                     + " hangs, and its"
                     + " VMs may then run twice"
@@ -47,21 +48,21 @@ enum SafetyWarnings {
         }
         if settings.fencing.guestCgroup == nil, settings.xapi == nil {
             warn(
-                "no-guest-cgroup",
+                .noGuestCgroup,
                 "fencing.guest-cgroup is not set: a host that fences itself cannot prove that its guests have"
                     + " stopped, so its VMs restart as late as after a power loss"
             )
         }
         if settings.heartbeat.networks.count == 1 {
             warn(
-                "one-network",
+                .oneNetwork,
                 "one heartbeat network: a single switch or cable can partition the pool; configure a second"
                     + " one"
             )
         }
         if settings.heartbeat.networks.allSatisfy({ $0.interfaces.isEmpty && $0.pingTarget == nil }) {
             warn(
-                "no-link-evidence",
+                .noLinkEvidence,
                 "no network has interfaces or a ping target: a broken cable here cannot be distinguished from"
                     + " one at a peer"
             )
@@ -72,7 +73,7 @@ enum SafetyWarnings {
     /// A restart was requested, but the new daemon could not take over.
     static func restartWaits(_ obstacle: String) -> WarningReport {
         WarningReport(
-            code: "restart-waits",
+            .restartWaits,
             message:
                 "the requested restart waits, and this daemon keeps running, because the new daemon would"
                 + " fail: \(obstacle)"
@@ -82,7 +83,7 @@ enum SafetyWarnings {
     /// A port that `interfaces` names is not there, or not there any more.
     static func portMissing(_ port: String, _ network: HeartbeatNetwork, _ file: String) -> WarningReport {
         WarningReport(
-            code: "port-missing",
+            .portMissing,
             message:
                 "heartbeat network \(network.name): this host has no port \(port), so the state of that link"
                 + " is unknown and it does not count in a partition; repair the port, or correct 'interfaces'"
@@ -93,7 +94,7 @@ enum SafetyWarnings {
     /// A port that `interfaces` names was never connected.
     static func portUnused(_ port: String, _ network: HeartbeatNetwork, _ file: String) -> WarningReport {
         WarningReport(
-            code: "port-unused",
+            .portUnused,
             message:
                 "heartbeat network \(network.name): port \(port) has never had a carrier, so it does not"
                 + " count in a partition; connect it and turn it on, or correct 'interfaces' in \(file)"
@@ -106,7 +107,7 @@ enum SafetyWarnings {
         _ network: HeartbeatNetwork
     ) -> WarningReport {
         WarningReport(
-            code: "witness-unheard",
+            .witnessUnheard,
             message:
                 "heartbeat network \(network.name): ping target \(pingTarget) has not answered since the"
                 + " daemon's start, so it does not count in a partition; check whether it answers 'ping', or"
@@ -118,7 +119,7 @@ enum SafetyWarnings {
     static func otherTimes(_ own: TimingSettings, pool: TimingChoice) -> WarningReport? {
         guard own.choice != pool else { return nil }
         return WarningReport(
-            code: "other-times",
+            .otherTimes,
             message:
                 "the timing of this host is \(own.words), but the statefile was formatted for another choice:"
                 + " hosts that differ treat each other's heartbeats as late, and a healthy one can be fenced"
@@ -144,7 +145,7 @@ enum SafetyWarnings {
             ? "upgrade every host, then run 'xe pool-ha-disable' and 'xe pool-ha-enable'"
             : "upgrade every host, then run 'holdfast statefile move'"
         return WarningReport(
-            code: "other-majority-lease",
+            .otherMajorityLease,
             message:
                 "timing.majority-lease is \(wanted), but the statefile was formatted for \(stated)"
                 + (header.allowsMajorityLease ? "" : ", perhaps by an older version")
@@ -157,7 +158,7 @@ enum SafetyWarnings {
         guard let former = settings.statefile.movedFrom else { return nil }
         let line = StatefileSettings.line(naming: settings.statefile.source.address)
         return WarningReport(
-            code: "statefile-moved",
+            .statefileMoved,
             message:
                 "the pool's statefile is \(settings.statefile.path) now, and \(settings.file) still names \(former): a"
                 + " host that loses its state directory would look there; write '\(line)' into [statefile]"
@@ -173,7 +174,7 @@ enum SafetyWarnings {
     static func virtualHost(_ evidence: String?, watchdog: TimeSpan) -> WarningReport? {
         guard let evidence else { return nil }
         return WarningReport(
-            code: "virtual-host",
+            .virtualHost,
             message:
                 "this host is itself a virtual machine: \(evidence). Do not pause it, do not restore it from a snapshot"
                 + " with memory, and do not migrate it with a stop of more than \(watchdog): its clock does not count"
@@ -184,7 +185,7 @@ enum SafetyWarnings {
     /// The sleep ban could not be written.
     static func maySleep(_ error: SystemError) -> WarningReport {
         WarningReport(
-            code: "may-sleep",
+            .maySleep,
             message:
                 "\(error): systemd may suspend this host while it is armed, and its VMs may then run twice; run"
                 + " 'systemctl mask sleep.target'"
@@ -200,14 +201,14 @@ enum SafetyWarnings {
         case .wentBack:
             // The text has no figures, so repeated faults produce only one warning.
             return WarningReport(
-                code: "statefile-went-back",
+                .statefileWentBack,
                 message:
                     "the statefile went back to an older state since this daemon started: a snapshot was restored, or a"
                     + " replica fell back; see 'holdfast events', and check the array's replication"
             )
         case .otherWriter:
             let sentence = DoubtSentence.of(doubt, names: context.names, timing: context.timing)
-            return WarningReport(code: "host-name-twice", message: sentence)
+            return WarningReport(.hostNameTwice, message: sentence)
         }
     }
 
@@ -215,7 +216,7 @@ enum SafetyWarnings {
     static func repeatsDenied(_ statefile: StatefileSettings, _ facts: DeviceFacts) -> WarningReport? {
         guard facts.mayRepeatWrites, !statefile.pathMayRepeatWrites(facts) else { return nil }
         return WarningReport(
-            code: "multipath-repeats-denied",
+            .multipathRepeatsDenied,
             message:
                 "statefile \(statefile.path) is on multipath or NBD, which can repeat a write, but"
                 + " statefile.path-may-repeat-writes = false says that it does not: a late repetition can"
@@ -233,7 +234,7 @@ enum SafetyWarnings {
             majorityLease: min(facts.settings.timing.majorityLease, facts.header?.majorityLease ?? .zero),
             hostCount: members > 0 ? members : facts.hosts.count { !$0.isEmpty }
         )
-        return cover.isEnough ? nil : WarningReport(code: "storage-stall", message: "\(cover)")
+        return cover.isEnough ? nil : WarningReport(.storageStall, message: "\(cover)")
     }
 
     /// Datagrams queued for dead peers can fill the send buffer, so that live peers do not hear this host.
@@ -243,7 +244,7 @@ enum SafetyWarnings {
         let needed = peers * SendRoom.ofOneReceiver
         guard bytes < needed else { return nil }
         return WarningReport(
-            code: "small-send-buffer",
+            .smallSendBuffer,
             message:
                 "network \(network): its socket has a send buffer of \(bytes) bytes, and \(peers) peers need"
                 + " \(needed): while several of them are without power, the others may not hear this host for up"
@@ -254,7 +255,7 @@ enum SafetyWarnings {
     /// Memory that may be paged out.
     static func notLocked(_ error: SystemError) -> WarningReport {
         WarningReport(
-            code: "no-mlock",
+            .noMlock,
             message:
                 "memory is not locked (\(error)): under memory pressure a page fault can stop a loop and"
                 + " fence this"
@@ -266,14 +267,14 @@ enum SafetyWarnings {
     static func notRealtime(_ thread: String, _ grant: RealtimeGrant) -> WarningReport? {
         switch grant {
         case .granted, .ordinary: return nil
-        case .refused: return WarningReport(code: "no-realtime", message: "the \(thread) thread: \(grant)")
+        case .refused: return WarningReport(.noRealtime, message: "the \(thread) thread: \(grant)")
         }
     }
 
     /// No immediate reset by sysrq.
     static func noSysrq(_ path: String) -> WarningReport {
         WarningReport(
-            code: "no-sysrq",
+            .noSysrq,
             message: "\(path) cannot be written: this host is reset by its watchdog alone"
         )
     }
@@ -281,7 +282,7 @@ enum SafetyWarnings {
     /// The software watchdog is in use.
     static func softdog(_ facts: WatchdogFacts) -> WarningReport {
         WarningReport(
-            code: "softdog",
+            .softdog,
             message:
                 "watchdog \(facts.path) is the kernel's software watchdog: a hung kernel does not reset this"
                 + " host"
@@ -292,7 +293,7 @@ enum SafetyWarnings {
     static func resetsNothing(_ facts: WatchdogFacts, _ limit: WatchdogLimit?) -> WarningReport? {
         guard let limit else { return nil }
         return WarningReport(
-            code: "resets-nothing",
+            .resetsNothing,
             message:
                 "watchdog \(facts.path) does not protect this host: \(limit); its VMs may run twice. Move them"
                 + " away, leave the pool ('holdfast host leave') and load \(limit.found.module) without that"
@@ -304,7 +305,7 @@ enum SafetyWarnings {
     static func noWayOut(_ facts: WatchdogFacts) -> WarningReport? {
         guard facts.hasNoWayOut == true else { return nil }
         return WarningReport(
-            code: "nowayout",
+            .nowayout,
             message:
                 "watchdog \(facts.path) cannot be stopped once it is armed (nowayout): after a leave it is"
                 + " still fed, by this daemon or by a process that it leaves behind; killing both resets this host"
@@ -313,7 +314,7 @@ enum SafetyWarnings {
 
     /// A crash dump is configured, but no crash kernel is loaded.
     static let noCrashKernel = WarningReport(
-        code: "no-crash-kernel",
+        .noCrashKernel,
         message:
             "fencing.end = \"crash-dump\", but no crash kernel is loaded (kdump): this host is reset instead"
     )
@@ -322,7 +323,7 @@ enum SafetyWarnings {
     static func panicStandsStill(_ facts: WatchdogFacts, kernelPanic: String?) -> WarningReport? {
         guard facts.isSoftdog, kernelPanic == "0" else { return nil }
         return WarningReport(
-            code: "softdog-panic",
+            .softdogPanic,
             message:
                 "watchdog \(facts.path) does not fire after a kernel panic, and kernel.panic = 0: such a host"
                 + " hangs until somebody resets it; set kernel.panic = 5"
@@ -332,7 +333,7 @@ enum SafetyWarnings {
     /// The watchdog cannot warn the kernel before its timeout.
     static func noPretimeout(_ facts: WatchdogFacts) -> WarningReport {
         WarningReport(
-            code: "no-pretimeout",
+            .noPretimeout,
             message:
                 "fencing.watchdog-pretimeout is set, but watchdog \(facts.path) (\(facts.identity)) offers none:"
                 + " a host that it resets leaves no dump"

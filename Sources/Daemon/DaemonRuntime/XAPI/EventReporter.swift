@@ -3,11 +3,12 @@ import Config
 import Control
 import DaemonAPI
 import Dom0
+import Health
 import LinuxPlatform
 import LivesetEngine
 import PoolModel
 
-/// Turns the events of `EventRule` into messages for XAPI.
+/// Turns the events of `EventRule`, and critical conditions that last, into messages for XAPI.
 ///
 /// It has its own thread, because the local disk can hang with the storage. The command line makes the calls.
 struct EventReporter: ~Copyable {
@@ -17,8 +18,12 @@ struct EventReporter: ~Copyable {
     /// When the outbox is looked at next; an earlier run may have left messages there.
     private var sendAt = MonotonicInstant.distantPast
     private var hasFailed = false
+    private var timer = AlertTimer()
+    private var judgeAt = MonotonicInstant.distantPast
 
     private static let retryInterval = TimeSpan.seconds(10)
+    /// How often the conditions are judged; each time costs a whole status.
+    private static let judgeInterval = TimeSpan.seconds(5)
 
     init(service: StackService) {
         self.service = service
@@ -50,11 +55,32 @@ struct EventReporter: ~Copyable {
                 try Outbox.add(message)
                 sendAt = .distantPast
             }
+            for message in conditionMessages(now: status.takenAt) {
+                try Outbox.add(message)
+                sendAt = .distantPast
+            }
             if rule.memory != former { try Self.file(service.shared.settings).write(rule.memory.pairs) }
         } catch {
             complain(
                 "XAPI may miss a message, because \(Dom0.stateDirectory) cannot be written; check that disk"
             )
+        }
+    }
+
+    /// Each host reports its own conditions, and the holder of the master lock those of its peers too.
+    private mutating func conditionMessages(now: MonotonicInstant) -> [XAPIMessage] {
+        guard now >= judgeAt else { return [] }
+        judgeAt = now + Self.judgeInterval
+        let status = StatusReport(service.shared.facts())
+        // `EventRule` reports the storage. A coordinator that is gone reports nothing.
+        let conditions = status.conditions(with: []).filter {
+            $0.kind.alert?.event == .condition
+                && (status.master == status.host || $0.subject == .host(status.host) || $0.code == .coordinatorGone)
+        }
+        return timer.update(conditions, now: now).begun.map { condition in
+            let host = condition.subject.name
+            let text = "Host \(host): \(condition.text(for: host)). \(condition.kind.consequence)"
+            return XAPIMessage(.condition, host: host, text, wallSeconds: WallClock.secondsSince1970)
         }
     }
 

@@ -4,6 +4,7 @@ import Control
 import DaemonAPI
 import Dom0
 import Glibc
+import Health
 import LinuxPlatform
 import LivesetEngine
 import PoolModel
@@ -62,7 +63,7 @@ struct ToolstackWatch {
         }
         let warning = error.map {
             WarningReport(
-                code: "xapi-failed",
+                .xapiFailed,
                 message:
                     "XAPI does not answer on this host: \($0); VMs keep running; see /var/log/xensource.log"
             )

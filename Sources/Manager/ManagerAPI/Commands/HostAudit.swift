@@ -1,4 +1,5 @@
 import DaemonAPI
+package import Health
 
 /// `pool-audit`: asks every host to examine itself and its way to the others.
 ///
@@ -86,4 +87,36 @@ package struct HostAudit: Codable, Hashable, Sendable {
     package var warnings: [String: [String]] = [:]
 
     package init() {}
+}
+
+extension HostAudit {
+    /// What the host can tell from its own measurements, without those of its peers.
+    package func conditions(on host: String) -> [Condition] {
+        let own = warnings.sorted { $0.key < $1.key }.flatMap { code, messages in
+            messages.map { Condition(WarningReport(code: code, message: $0), on: host) }
+        }
+        return own + (libvirt?.conditions(on: host) ?? [])
+    }
+}
+
+extension HostAudit.Libvirt {
+    package func conditions(on host: String) -> [Condition] {
+        [
+            hookError.map { Condition(.noHook, .host(host), ["error": $0]) },
+            startsGuestsAtBoot.map { Condition(.guestsStartAtBoot, .host(host), ["file": $0]) },
+        ].compactMap(\.self)
+    }
+}
+
+extension Condition {
+    /// Judges the domains that each host starts at boot; `vms` are the names of the pool's VMs.
+    package static func ofAutostarts(_ domains: [String: [String]], vms: Set<String>) -> [Condition] {
+        let hostCounts = Dictionary(domains.values.joined().map { ($0, 1) }, uniquingKeysWith: +)
+        return domains.sorted { $0.key < $1.key }.flatMap { host, names in
+            names.map { name in
+                let canRunTwice = vms.contains(name) || hostCounts[name] != 1
+                return Condition(canRunTwice ? .autostartTwice : .autostart, .host(host), ["domain": name])
+            }
+        }
+    }
 }

@@ -1,4 +1,5 @@
 package import DaemonAPI
+package import Health
 
 /// What a manager reports about its host, for lists and for the check before high availability is enabled.
 ///
@@ -18,6 +19,8 @@ package struct HostFacts: Codable, Hashable, Sendable {
     package var watchdogError: String?
     /// What weakens protection there: the codes of its daemon's warnings.
     package var warnings: [String] = []
+    /// The critical conditions that only it can find; nil if it has none.
+    package var conditions: [Condition]?
     /// Where other hosts reach its libvirtd; nil with another driver.
     package var migrationURI: String?
     /// Nil unless it migrates over SSH with the pool's own keys.

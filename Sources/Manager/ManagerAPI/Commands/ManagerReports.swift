@@ -160,9 +160,6 @@ package struct ManagerStatusReport: Codable, Sendable, Equatable {
     package var writeAgeMilliseconds: Int64?
     /// Hosts whose manager is silent.
     package var silent: [String] = []
-    /// What keeps this manager or another member's from restarting VMs, and the broken rules.
-    package var faults: [String]?
-
     /// How many VMs of the pool's hosts are not protected, as a sentence; nil while that is not known.
     package var unprotected: String?
     /// What is wrong, as text; empty when all is well.

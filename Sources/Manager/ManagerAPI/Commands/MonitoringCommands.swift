@@ -1,4 +1,5 @@
 import DaemonAPI
+package import Health
 
 /// `metrics`: the manager's share of this host's metrics, as text.
 package struct MetricsCommand: AdminQuestion {
@@ -14,6 +15,22 @@ package struct MetricsCommand: AdminQuestion {
     package var isOpenMetrics: Bool
 
     package init(isOpenMetrics: Bool) { self.isOpenMetrics = isOpenMetrics }
+}
+
+/// `conditions`: what the manager finds wrong now, for `StatusReport.conditions(with:)`.
+package struct ConditionsCommand: AdminQuestion {
+    package struct Reply: Codable, Sendable, Equatable {
+        package var conditions: [Condition]
+        /// The warnings that the operator has accepted.
+        package var acknowledged: [Condition.Code]
+
+        package init(conditions: [Condition], acknowledged: [Condition.Code] = []) {
+            self.conditions = conditions
+            self.acknowledged = acknowledged
+        }
+    }
+    package static let name = "conditions"
+    package init() {}
 }
 
 /// `alerts-status`: the open incident, and how each receiver fares.

@@ -120,6 +120,8 @@ package struct StartAttempt: Codable, Hashable, Sendable {
 
 /// The libvirt hook, which asks the manager before each emulator begins.
 package enum StartHook {
+    /// Where libvirt looks for it.
+    package static let path = "/etc/libvirt/hooks/qemu.d/holdfast"
     /// What the hook shares with the manager and `vm allow-start` during one boot.
     package static let folder = "/run/libvirt/holdfast"
     /// The manager refuses what it has not admitted by then.

@@ -1,3 +1,5 @@
+package import Health
+
 /// What a member's manager knows of the pool, from a current pool record.
 package struct PoolFigures: Sendable {
     package struct Host: Sendable {
@@ -26,15 +28,18 @@ extension MetricsText {
     package mutating func addManager(_ status: ManagerStatusReport) {
         gauge("manager_acting", "Whether this manager decides for the pool.", status.role == "acting")
         gauge(
-            "manager_faults",
-            "What keeps this or another manager from restarting VMs.",
-            status.faults?.count ?? 0
-        )
-        gauge(
             "manager_record_age_seconds",
             "How long ago the pool record was read.",
             Double(milliseconds: status.readAgeMilliseconds)
         )
+    }
+
+    /// Writes what `holdfast status` shows on this host, apart from notes.
+    package mutating func addConditions(_ conditions: [Condition]) {
+        gauge("condition", "Something that is wrong or not known, with the host or VM that it is about.")
+        for one in conditions.map({ Condition($0.code, $0.subject) }).uniqued where one.severity != .note {
+            add(["code": one.code.rawValue, "severity": one.severity.rawValue, "subject": one.subject.name], 1)
+        }
     }
 
     /// Writes the alerts whose conditions last.

@@ -1,3 +1,5 @@
+package import Health
+
 /// The pool's settings that only managers read.
 ///
 /// They are in the pool record, so a change needs no view and restarts nothing.
@@ -32,6 +34,8 @@ package struct RecordSettings: Codable, Hashable, Sendable {
     package var shutdownLimitSeconds: Int?
     /// Protected VMs stay on a host whose network for them has lost its cable.
     package var staysWithoutUplink: Bool?
+    /// The codes of the warnings that the operator has accepted, with commas between them.
+    package var acknowledged: String?
     package var rules: [PlacementRule]?
     /// By the host's name.
     package var hosts: [String: HostSpec]?
@@ -50,6 +54,10 @@ package struct RecordSettings: Codable, Hashable, Sendable {
     }
     /// systemd forces a reboot after 30 minutes, and guests must have stopped well before.
     package var shutdownMigrationLimit: Int { min(migrationLimit, 1400 - stopGraceSeconds) }
+
+    package var acknowledgedCodes: [Condition.Code] {
+        (acknowledged ?? "").split(separator: ",").compactMap { Condition.Code(rawValue: String($0)) }
+    }
 
     package init() {}
 
@@ -74,6 +82,7 @@ package struct RecordSettings: Codable, Hashable, Sendable {
         try read(.alerts, into: &alerts)
         try read(.shutdownLimitSeconds, into: &shutdownLimitSeconds)
         try read(.staysWithoutUplink, into: &staysWithoutUplink)
+        try read(.acknowledged, into: &acknowledged)
         try read(.rules, into: &rules)
         try read(.hosts, into: &hosts)
     }
@@ -156,6 +165,16 @@ extension RecordSettings: SettingsTable {
             \.trialDelaySeconds,
             SettingKind.seconds(1...86_400).or("never", for: 0).optional(default: defaultTrialDelaySeconds),
             "How long after a change of a libvirt VM or a host the pool tries the VM with a stand-in."
+        ),
+        SettingRow(
+            "acknowledged-warnings",
+            \.acknowledged,
+            SettingKind.text("a list of the codes of warnings, such as softdog,one-network") { text in
+                text.split(separator: ",").allSatisfy {
+                    Condition.Code(rawValue: String($0))?.kind.severity == .warning
+                }
+            }.optional(),
+            "These warnings leave the first screen, and do not make 'pool check' fail."
         ),
     ]
 

@@ -19,9 +19,6 @@ struct StartWatch {
 
     private var starts: [StartOrderID: Start] = [:]
 
-    /// How the reason of an order begins that waits for a dead host's lock.
-    static let lockWords = "its disk is still locked for"
-
     private static let lockInterval = TimeSpan.seconds(2)
     /// Linux nfsd held a lock for 104 s with its default lease, the longest that was measured for NFSv4.
     private static let lockSeconds: Int64 = 105
@@ -57,7 +54,7 @@ struct StartWatch {
             wallSeconds <= end
             ? "an NFSv4 server lets go by \(clock) UTC"
             : "the server has not let go by \(clock) UTC, and NFSv3 may keep the lock until \(owner) boots"
-        let text = "\(StartWatch.lockWords) \(owner), which is certified dead; \(outlook); trying every 2 s"
+        let text = "its disk is still locked for \(owner), which is certified dead; \(outlook); trying every 2 s"
         // The driver reports a try's failure at the next call, which starts nothing. So try again at once.
         starts[order.orderID] = Start(since: now, lock: text)
         return true

@@ -1,4 +1,5 @@
 package import DaemonAPI
+import Health
 import PoolModel
 
 /// An event that operators must learn of even if nobody reads the logs.
@@ -10,16 +11,36 @@ package struct PoolAlert: Hashable, Sendable {
     package var sentence: String
     /// The identity of the VM that it is about.
     package var uuid: String?
+    /// The code of the condition that begins or ends; nil for a single event.
+    package var code: String?
 
     init(_ kind: EventKind, _ subject: String, _ sentence: String) {
         (self.kind, self.subject, self.sentence) = (kind, subject, sentence)
+    }
+
+    /// The alert for a condition that has lasted; nil if its kind has none.
+    init?(_ condition: Condition) {
+        guard let alert = condition.kind.alert else { return nil }
+        self.init(alert.event, about: condition, condition.alertText)
+    }
+
+    /// The alert for the end of a condition; nil if its kind has none.
+    init?(endOf condition: Condition) {
+        guard let event = condition.kind.alert?.end?.event, let text = condition.endText else { return nil }
+        self.init(event, about: condition, text)
+    }
+
+    private init(_ kind: EventKind, about condition: Condition, _ sentence: String) {
+        self.init(kind, condition.subject.name, sentence)
+        uuid = condition.details["uuid"]
+        code = condition.code.rawValue
     }
 
     package var level: EventLevel { PoolAlert.levels[kind] ?? .notice }
 
     private static let levels: [EventKind: EventLevel] = [
         .statefileLost: .critical, .vmTwice: .critical, .fenceAgentLied: .critical,
-        .cannotFailOver: .critical,
+        .cannotFailOver: .critical, .condition: .critical,
         .hostLost: .error, .hostFenced: .error, .hostStorageLost: .error, .vmDown: .error,
         .managerSilent: .error,
         .vmCutOff: .error, .ruleBroken: .warning, .vmAtRisk: .warning, .checkpointsLost: .warning,
@@ -43,30 +64,5 @@ struct Debounced<Value: Equatable & Sendable>: Sendable {
         guard candidate != value, now - since >= span else { return nil }
         defer { value = candidate }
         return value
-    }
-}
-
-/// Conditions that are reported once, after they have lasted for a while.
-struct OngoingCondition: Sendable {
-    private var since: [String: MonotonicInstant] = [:]
-    private var reported: Set<String> = []
-
-    /// Records that a condition persists; true if it has lasted for `span` and was not yet reported.
-    mutating func isNews(_ name: String, after span: TimeSpan, now: MonotonicInstant) -> Bool {
-        let begin = since[name] ?? now
-        since[name] = begin
-        return now - begin >= span && reported.insert(name).inserted
-    }
-
-    /// Some condition has not lasted long enough to be reported.
-    var isPending: Bool { since.count > reported.count }
-
-    func wasReported(_ name: String) -> Bool { reported.contains(name) }
-
-    /// Ends a condition and returns whether it was reported.
-    @discardableResult
-    mutating func end(_ name: String) -> Bool {
-        since[name] = nil
-        return reported.remove(name) != nil
     }
 }

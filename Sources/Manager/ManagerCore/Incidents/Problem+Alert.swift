@@ -1,5 +1,5 @@
 package import DaemonAPI
-package import ManagerAPI
+import ManagerAPI
 
 extension Problem {
     /// The problem that `alert` reports; nil if it reports an end or a single event.
@@ -8,27 +8,13 @@ extension Problem {
             let level = AlertLevel(rawValue: alert.level.rawValue)
         else { return nil }
         self.init(
-            kind: alert.kind.rawValue,
+            kind: alert.kind == .condition ? alert.code ?? "" : alert.kind.rawValue,
             alertName: name,
             subject: alert.subject,
             level: level,
             title: alert.subject.isEmpty ? words : "\(alert.subject) \(words)",
             sentence: alert.sentence
         )
-    }
-
-    /// One problem for each host whose fence agents said *off* while it ran.
-    package static func liars(in agents: FenceListReport) -> [Problem] {
-        Set(agents.levels.filter { $0.state == .distrusted }.map(\.host)).sorted().map { host in
-            Problem(
-                kind: "fence-agent-lied",
-                alertName: "HoldfastFenceAgentLied",
-                subject: host,
-                level: .critical,
-                title: "A fence agent of \(host) has lied",
-                sentence: "a fence agent said that \(host) was off while it ran; see 'holdfast fence list'"
-            )
-        }
     }
 
     /// The kinds of alerts that are problems: the name in the runbook and the shipped rules, and the title.
@@ -45,5 +31,12 @@ extension Problem {
         .managerSilent: ("HoldfastManagerSilent", "has a silent manager"),
         .overcommitted: ("HoldfastOvercommitted", "The pool is over-committed"),
         .cannotFailOver: ("HoldfastCannotFailOver", "This pool cannot fail over"),
+        .fenceAgentLied: ("HoldfastFenceAgentLied", "has a fence agent that has lied"),
+        .condition: ("HoldfastCriticalCondition", "has a critical condition"),
     ]
+}
+
+extension EventKind {
+    /// It reports something that lasts, not its end or a single event.
+    var isProblem: Bool { Problem.words[self] != nil }
 }

@@ -106,28 +106,6 @@ extension ReportBuilder {
         }
     }
 
-    static func silence(of host: String) -> String {
-        "the manager of \(host) is silent: nothing is started or restarted there, and changes of its VMs may be"
-            + " missed; see 'systemctl status holdfast-manager' on \(host)"
-    }
-
-    /// What keeps this manager or another member's from restarting VMs.
-    func faults(now: MonotonicInstant) -> [String] {
-        var faults = ["record-opening", "record-writing", "local-copy", "hypervisor"].compactMap {
-            view.errors[$0]
-        }
-        if let turnedAt = view.turnedAt, now - turnedAt > ManagerState.silence {
-            faults.append(ReportBuilder.silence(of: view.host))
-        }
-        let silent = (view.core?.silentHosts ?? []).filter(liveset.canReport)
-        var locks: [String] = []
-        for (row, payload) in view.core?.payloads ?? [:] where liveset.members[row] != nil {
-            let locked = payload.report.waiting.filter { $0.value.hasPrefix(StartWatch.lockWords) }
-            locks += locked.map { "'\($0.key)' waits on \(name(row)): \($0.value)" }
-        }
-        return faults + locks.sorted().prefix(5) + silent.sorted().map { ReportBuilder.silence(of: name($0)) }
-    }
-
     /// What a shutdown of its host would do to a VM that finds `target`, or none.
     func atShutdown(_ vm: VMEntry, from row: Int, target: Int?, _ transaction: RecordTransaction) -> String {
         if vm.migratesAtShutdown, let target { return "migrates to \(name(target))" }

@@ -259,15 +259,11 @@ package struct ReportBuilder {
         report.daemonAgeMilliseconds = age(view.daemonAnsweredAt)
         report.readAgeMilliseconds = age(view.readAt)
         report.writeAgeMilliseconds = age(view.writtenAt)
-        report.faults = faults(now: now)
         if let record {
             var list = VMListReport()
             list.vms = record.vms.filter { $0.spec.priority == .unprotected }.map(vm)
             (list.outside, list.unlistedHosts) = (outside, unlistedHosts)
             report.unprotected = list.unprotectedWords
-            if record.settings.rules != nil {
-                report.faults? += transaction(record).brokenRules.prefix(5).map(\.text)
-            }
         }
         report.warnings = warnings()
         guard let core = view.core else { return report }

@@ -1,12 +1,21 @@
 import DaemonAPI
+import Health
 import ManagerAPI
 import PoolModel
 
 /// Turns what this host sees into alerts, the pool's problems and incidents.
 struct AlertDecider {
-    private var alerts = PoolAlerts()
-    private var failover = FailoverWatch()
-    private var departures = DepartureAlerts()
+    private var events = PoolEvents()
+    private var failover = FailoverMonitor()
+    private var timer = AlertTimer()
+    /// `ReportBuilder.vmConditions`, and what it was made from.
+    private var vms: (changeCount: Int, liveset: LivesetSnapshot?, conditions: [Condition])?
+    /// An alert has stood since high availability went off, so somebody must send its end too.
+    private var hasAlertedWhileOff = false
+    /// The conditions that only the service loop can find.
+    private(set) var ownConditions: [Condition] = []
+    /// All conditions at the last step; nil while the daemon does not answer.
+    private(set) var conditions: [Condition]?
     private(set) var book: IncidentBook
     /// Nil while this host cannot judge the pool.
     private(set) var problems: [Problem]?
@@ -17,25 +26,17 @@ struct AlertDecider {
     /// `inherited` is the mark that the previous manager of this host left.
     init(host: String, inherited: IncidentMark?) { book = IncidentBook(host: host, inherited: inherited) }
 
-    /// Returns the alerts that are new.
-    mutating func step(_ seen: ServiceSnapshot, agents: FenceListReport) -> [PoolAlert] {
-        let news =
-            alerts.look(seen.view, seen.outlook, seen.status, now: seen.now)
-            + failover.look(seen.view, seen.status, now: seen.now)
-            + departures.update(seen.view, now: seen.now)
-        (speaks, problems) = (false, nil)
-        if let liveset = seen.view.liveset, let status = seen.status {
-            speaks = liveset.isActingMaster || liveset.master == liveset.own && !status.statefile.isLive
-            problems = alerts.standing.map { $0.compactMap { Problem($0) } + Problem.liars(in: agents) }
-        }
-        let standsIn = departures.sender(seen.view).map { $0 == seen.view.liveset?.own } == true
-        if standsIn { speaks = true }
-        if standsIn || !departures.standing.isEmpty {
-            problems = (problems ?? []) + departures.standing.compactMap { Problem($0) }
-        }
-        if let problem = failover.standing.flatMap({ Problem($0) }) {
-            (speaks, problems) = (speaks || failover.speaks(seen.status), [problem] + (problems ?? []))
-        }
+    /// Returns the alerts that are new; `surveyed` are the conditions that this host has found on itself.
+    mutating func step(_ seen: ServiceSnapshot, agents: FenceListReport, surveyed: [Condition]) -> [PoolAlert] {
+        failover.update(seen.view, seen.status, now: seen.now)
+        let liars = Set(agents.levels.filter { $0.state == .distrusted }.map(\.host)).sorted()
+        ownConditions =
+            surveyed + liars.map { Condition(.fenceAgentLied, .host($0)) } + [failover.standing].compactMap(\.self)
+        conditions = seen.status.map { $0.conditions(with: managersConditions(seen)) }
+        // What happens while the daemon is slow to answer is reported once it does.
+        let happened = seen.status.map { events.update(seen.view, seen.outlook, $0, now: seen.now) } ?? []
+        let news = happened + changes(seen)
+        findProblems(seen)
         guard seen.hasReceivers || book.mark != nil else {
             ledgerCount = nil
             return news
@@ -53,10 +54,72 @@ struct AlertDecider {
         return news
     }
 
+    private mutating func managersConditions(_ seen: ServiceSnapshot) -> [Condition] {
+        let (view, builder) = (seen.view, ReportBuilder(seen.view))
+        if vms?.changeCount != view.changeCount || vms?.liveset != view.liveset {
+            vms = (view.changeCount, view.liveset, builder.vmConditions)
+        }
+        return ownConditions + (vms?.conditions ?? []) + builder.poolConditions(seen.outlook, now: seen.now)
+    }
+
+    /// The alerts for the conditions that have now lasted, or have ended.
+    private mutating func changes(_ seen: ServiceSnapshot) -> [PoolAlert] {
+        let present =
+            conditions?.filter { canJudge($0, seen) }
+            ?? timer.standing.filter { $0.code != .cannotFailOver } + [failover.standing].compactMap(\.self)
+        let (begun, ended) = timer.update(present, now: seen.now)
+        // `FenceAgentDecider` announces a lie itself, with its evidence.
+        return begun.filter { $0.code != .fenceAgentLied }.compactMap { PoolAlert($0) }
+            + ended.filter { isRepaired($0, seen) }.compactMap { PoolAlert(endOf: $0) }
+    }
+
+    /// A host outside the pool cannot judge it. The hook refuses a missing VM also while high availability is off.
+    private func canJudge(_ condition: Condition, _ seen: ServiceSnapshot) -> Bool {
+        if condition.code == .cannotFailOver || events.standing != nil { return true }
+        return seen.view.liveset?.poolState == .disabled && [.vmMissing, .vmMayRunTwice].contains(condition.code)
+    }
+
+    /// A condition also vanishes when this host can no longer see it, or when a worse one takes its place.
+    private func isRepaired(_ condition: Condition, _ seen: ServiceSnapshot) -> Bool {
+        guard let status = seen.status, canJudge(condition, seen) else { return false }
+        switch condition.code {
+        case .cannotFailOver: return status.phase == .member && status.poolState == .active
+        case .storageLost, .statefileUnusable:
+            let host = status.hosts.first { $0.name == condition.subject.name }
+            return status.statefile.isLive && (host?.isOwn == true || host?.isStorageLive == true)
+        case .managerSilent:
+            let row = seen.view.hosts.firstIndex(of: condition.subject.name)
+            return row.map { seen.view.core?.silentHosts.contains($0) == false } ?? false
+        default: return true
+        }
+    }
+
+    /// Sets `problems` and `speaks`.
+    private mutating func findProblems(_ seen: ServiceSnapshot) {
+        let lasting = timer.standing.compactMap { PoolAlert($0) }
+        let isOff = seen.view.liveset?.poolState == .disabled
+        hasAlertedWhileOff = isOff && (hasAlertedWhileOff || lasting.contains { $0.kind != .cannotFailOver })
+        let standsIn = standIn(seen.view).map { $0 == seen.view.liveset?.own } == true
+        speaks = standsIn || failover.speaks(seen.status)
+        if let liveset = seen.view.liveset, let status = seen.status {
+            speaks = speaks || liveset.isActingMaster || liveset.master == liveset.own && !status.statefile.isLive
+        }
+        let losses = seen.status == nil ? nil : events.standing
+        let isKnown = losses != nil || standsIn || failover.standing != nil || isOff && !lasting.isEmpty
+        problems = isKnown ? ((losses ?? []) + lasting).compactMap { Problem($0) } : nil
+    }
+
+    /// The host that sends in place of a master: the first one whose manager works; nil if none has to.
+    private func standIn(_ view: ManagerView) -> Int? {
+        guard hasAlertedWhileOff, let core = view.core, let liveset = view.liveset else { return nil }
+        let working = Set(core.payloads.keys).subtracting(core.silentHosts)
+        return liveset.rows.first { $0 == liveset.own || working.contains($0) }
+    }
+
     private func role(_ view: ManagerView) -> IncidentBook.Role {
         if speaks, let problems { return .sender(problems) }
         guard let liveset = view.liveset,
-            let master = liveset.isMember ? liveset.master : departures.sender(view),
+            let master = liveset.isMember ? liveset.master : standIn(view),
             master != liveset.own, let facts = view.core?.payloads[master]?.report.facts
         else { return .undecided }
         return .follower(facts.incident)

@@ -1,4 +1,5 @@
 import DaemonAPI
+import Health
 package import ManagerAPI
 import PoolModel
 
@@ -7,6 +8,8 @@ package struct HostFindings: Sendable {
     package var nfsMounts: [NFSMount]?
     /// What keeps the daemon from its watchdog; nil if that was not asked.
     package var watchdogObstacles: [String]?
+    /// What libvirt's files show; nil with another driver.
+    package var libvirt: HostAudit.Libvirt?
 
     package init(nfsMounts: [NFSMount]?, watchdogObstacles: [String]?) {
         (self.nfsMounts, self.watchdogObstacles) = (nfsMounts, watchdogObstacles)
@@ -24,11 +27,18 @@ struct HostSurvey {
     /// Each look at the watchdog scans every process.
     private static let interval = TimeSpan.seconds(10)
 
+    /// A repair is to show soon.
+    private static let repairInterval = TimeSpan.seconds(2)
+
+    func conditions(on host: String) -> [Condition] { found?.libvirt?.conditions(on: host) ?? [] }
+
     mutating func step(_ seen: ServiceSnapshot, into orders: inout [ServiceOrder]) {
         let isUnarmed = seen.status?.fencing.isArmed == false
         let isKnown = isUnarmed ? found?.watchdogObstacles != nil : found != nil
         if !isBusy, !isKnown || seen.now >= dueAt {
-            (isBusy, dueAt) = (true, seen.now + HostSurvey.interval)
+            let isWell = conditions(on: seen.view.host).isEmpty
+            isBusy = true
+            dueAt = seen.now + (isWell ? HostSurvey.interval : HostSurvey.repairInterval)
             orders.append(.begin(.survey(withWatchdog: isUnarmed)))
         }
         guard isKnown else { return }
@@ -45,5 +55,6 @@ struct HostSurvey {
         guard let findings else { return false }
         defer { found = findings }
         return found == nil || found?.watchdogObstacles != findings.watchdogObstacles
+            || found?.libvirt != findings.libvirt
     }
 }

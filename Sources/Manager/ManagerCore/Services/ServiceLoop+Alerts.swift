@@ -1,11 +1,12 @@
 import DaemonAPI
+import Health
 import PoolModel
 
 // Brings alerts to the history, the journal, the hooks and the receivers.
 extension ServiceLoop {
-    func raiseAlerts() {
+    func raiseAlerts(surveyed: [Condition]) {
         (seen.hasReceivers, seen.resolveAfter) = (alertPort.hasReceivers, alertPort.resolveAfter)
-        let found = alerts.step(seen, agents: agents.report(now: seen.now)).map(makeEvent)
+        let found = alerts.step(seen, agents: agents.report(now: seen.now), surveyed: surveyed).map(makeEvent)
         found.forEach(alertPort.show)
         owed.add(found, now: seen.now)
         if alerts.speaks { owed.takeAll().forEach(send) }
@@ -39,6 +40,7 @@ extension ServiceLoop {
         var fields = ["HOST": settings.host]
         if !alert.subject.isEmpty { fields["SUBJECT"] = alert.subject }
         fields["UUID"] = alert.uuid
+        fields["CODE"] = alert.code
         return EventReport(
             sequence: 0,
             atNanoseconds: work.now().nanoseconds,

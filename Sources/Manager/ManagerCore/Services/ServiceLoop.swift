@@ -1,4 +1,5 @@
 import DaemonAPI
+import Health
 package import ManagerAPI
 package import PoolModel
 
@@ -150,13 +151,20 @@ package final class ServiceLoop {
         )
         lookedAt = seen.now
         let mark = alerts.book.mark
-        raiseAlerts()
+        raiseAlerts(surveyed: surveyed)
         judging.ran(from: seen.now, to: work.now())
         if alerts.book.mark != mark { busyAt = seen.now }
         survey.step(seen, into: &orders)
         ceph.step(seen, into: &orders)
         rearming.step(seen, into: &orders)
         if seen.status != nil { followDaemonEvents() }
+    }
+
+    /// The critical conditions of this host that its peers cannot see.
+    private var surveyed: [Condition] {
+        let warnings = (seen.status?.warnings ?? []).map { Condition($0, on: settings.host) }
+        let found = warnings + survey.conditions(on: settings.host) + tasks.conditions
+        return found.filter { $0.severity == .critical }.ranked
     }
 
     private func take(_ result: ServiceJob.Result) {
@@ -168,7 +176,9 @@ package final class ServiceLoop {
             }
         case .survey(let findings): if survey.ended(findings) { lookedAt = .distantPast }
         case .cephDuty(let duty, let error): ceph.ended(duty, error: error, now: work.now())
-        case .audit(let audit): tasks.ended(audit)
+        case .audit(let audit):
+            tasks.ended(audit, on: settings.host, now: work.now())
+            lookedAt = .distantPast
         case .trial(let id, let error): tasks.ended(id, error: error)
         case .save(let file, let error):
             saving.remove(file.name)
@@ -208,6 +218,8 @@ package final class ServiceLoop {
     private func publish() {
         var view = ServiceView()
         view.facts = survey.facts
+        let surveyed = surveyed
+        view.facts?.conditions = surveyed.isEmpty ? nil : surveyed
         view.facts?.cephDuty = ceph.duty
         view.facts?.migrationURI = settings.migrationURI
         view.facts?.sshKeys = settings.sshKeys
@@ -215,6 +227,8 @@ package final class ServiceLoop {
         view.facts?.incident = alerts.book.mark
         (view.answers, view.problems) = (tasks.answers, alerts.problems)
         (view.agents, view.livesError) = (agents, livesError)
+        view.ownConditions = alerts.ownConditions
+        view.conditions = alerts.conditions
         shared.publish(view)
     }
 }

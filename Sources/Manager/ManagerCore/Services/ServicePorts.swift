@@ -1,5 +1,6 @@
 package import DaemonAPI
 package import FailoverPlanner
+package import Health
 package import ManagerAPI
 package import PoolModel
 
@@ -79,6 +80,10 @@ package struct ServiceView: Sendable {
     package var livesError: String?
     /// The pool's problems; nil while this host cannot judge it.
     package var problems: [Problem]?
+    /// The conditions that only the service loop can find.
+    package var ownConditions: [Condition] = []
+    /// All conditions that this host knew of a moment ago; nil while its daemon does not answer.
+    package var conditions: [Condition]?
 
     package init() {}
 }

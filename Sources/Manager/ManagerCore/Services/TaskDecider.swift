@@ -1,5 +1,7 @@
 import DaemonAPI
+import Health
 import ManagerAPI
+import PoolModel
 
 /// Carries out the requests that ask this host for an audit or a trial, and keeps its answers.
 ///
@@ -9,6 +11,12 @@ struct TaskDecider {
     private var begun: Set<String> = []
     /// The requests that the running audit answers, all seen before it began; nil if none runs.
     private var audited: [String]?
+
+    /// The critical conditions that the last audit has found; it is repeated until they are gone.
+    private(set) var conditions: [Condition] = []
+    private var repeatAt = MonotonicInstant.distantFuture
+
+    private static let repeatInterval = TimeSpan.seconds(20)
 
     var answers: [HostAnswer] { results.values.sorted { $0.id < $1.id } }
 
@@ -31,7 +39,7 @@ struct TaskDecider {
             case .protection, .standIn, .handStart: break
             }
         }
-        guard !audits.isEmpty, audited == nil else { return }
+        guard !audits.isEmpty || seen.now >= repeatAt, audited == nil else { return }
         begun.formUnion(audits)
         guard let status = seen.status else {
             return audits.forEach { ended($0, error: "its daemon does not answer: \(seen.statusError)") }
@@ -51,7 +59,9 @@ struct TaskDecider {
     }
 
     /// `audit` is nil if the host could not be measured.
-    mutating func ended(_ audit: HostAudit?) {
+    mutating func ended(_ audit: HostAudit?, on host: String, now: MonotonicInstant) {
+        conditions = audit?.conditions(on: host).filter { $0.severity == .critical } ?? conditions
+        repeatAt = conditions.isEmpty ? .distantFuture : now + TaskDecider.repeatInterval
         for id in audited.take() ?? [] {
             ended(id, error: audit == nil ? "its manager cannot start a thread" : nil)
             results[id]?.audit = audit

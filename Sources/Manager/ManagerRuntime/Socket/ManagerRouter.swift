@@ -67,6 +67,14 @@ package enum ManagerRouter {
         router.on(LedgerCommand.self) { command, _ throws(AdminFailure) in
             try reports(shared).ledger(vm: command.vm, since: command.since ?? 0)
         }
+        router.on(ConditionsCommand.self) { _, _ in
+            let (view, builder) = (shared.view, ReportBuilder(shared.view))
+            return ConditionsCommand.Reply(
+                conditions: shared.services.ownConditions + builder.vmConditions
+                    + builder.poolConditions(shared.outlook, now: BootClock().now()),
+                acknowledged: view.record?.settings.acknowledgedCodes ?? []
+            )
+        }
         router.on(ManagerStatusCommand.self) { _, _ in
             ReportBuilder(shared.view).status(now: BootClock().now())
         }

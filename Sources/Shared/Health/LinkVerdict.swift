@@ -1,9 +1,9 @@
-import DaemonAPI
+package import DaemonAPI
 
 /// What this host knows of a host's heartbeat links.
 ///
 /// `netOK` alone does not say it: that stays false for a while after the links have come up ([FAULT-3]).
-enum LinkVerdict: String {
+package enum LinkVerdict: String {
     case ok
     /// They work, but have not done so for long enough to count in a partition.
     case settling
@@ -11,7 +11,7 @@ enum LinkVerdict: String {
     case unproved
     case down
 
-    init(of host: HostReport, in report: StatusReport) {
+    package init(of host: HostReport, in report: StatusReport) {
         guard !host.isOwn else {
             self.init(ownIn: report)
             return
@@ -23,7 +23,7 @@ enum LinkVerdict: String {
         self = host.netOK ? .ok : !carries ? .down : pings ? .unproved : .settling
     }
 
-    init(ownIn report: StatusReport) {
+    package init(ownIn report: StatusReport) {
         let isUp = report.networks.allSatisfy {
             $0.isOpen && $0.pingTargetAnswers != false
                 && ($0.interfaces.isEmpty || $0.interfaces.values.contains(true))
@@ -34,7 +34,7 @@ enum LinkVerdict: String {
 
 extension TimingReport {
     /// The age of a heartbeat at which two in a row are missing.
-    var lateHeartbeatMilliseconds: Int { 2 * heartbeatIntervalMilliseconds }
+    package var lateHeartbeatMilliseconds: Int { 2 * heartbeatIntervalMilliseconds }
 
     /// How long links must work before they count; `Timing.netOKDelay`.
     var settlingSeconds: Int { (2 * networkTimeoutMilliseconds + 2 * heartbeatIntervalMilliseconds) / 1000 }

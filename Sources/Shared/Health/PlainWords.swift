@@ -1,25 +1,25 @@
 /// Pieces of sentences for the first screen.
-enum PlainWords {
+package enum PlainWords {
     /// Replaces control characters by spaces, so that text from another host cannot steer the terminal.
-    static func printable(_ text: String) -> String {
+    package static func printable(_ text: String) -> String {
         let scalars = text.unicodeScalars.map { $0.properties.generalCategory == .control ? " " : $0 }
         return String(String.UnicodeScalarView(scalars))
     }
 
     /// `a, b, c, d, e and 7 more`.
-    static func list(_ names: [String]) -> String {
+    package static func list(_ names: [String]) -> String {
         names.prefix(5).joined(separator: ", ") + (names.count > 5 ? " and \(names.count - 5) more" : "")
     }
 
     /// `1 VM`, `2 VMs`.
-    static func count(_ number: Int, _ noun: String) -> String {
+    package static func count(_ number: Int, _ noun: String) -> String {
         "\(number) \(noun)\(number == 1 ? "" : "s")"
     }
 
     /// A message of the log as a sentence: without clause ids, and with a full stop.
     ///
     /// Names of hosts, VMs and settings keep their spelling, so only common first words get a capital.
-    static func sentence(_ message: String) -> String {
+    package static func sentence(_ message: String) -> String {
         var text = withoutClauses(message)
         let common: Set<Substring> = [
             "a", "the", "this", "no", "one", "high", "heartbeat", "watchdog", "statefile",
@@ -28,7 +28,7 @@ enum PlainWords {
         return text.hasSuffix(".") ? text : text + "."
     }
 
-    static func withoutClauses(_ message: String) -> String {
+    package static func withoutClauses(_ message: String) -> String {
         var text = message
         for piece in message.split(separator: "[").dropFirst() {
             let id = piece.prefix { $0 != "]" }
@@ -37,5 +37,5 @@ enum PlainWords {
         return text
     }
 
-    static func capital(_ text: String) -> String { text.prefix(1).uppercased() + text.dropFirst() }
+    package static func capital(_ text: String) -> String { text.prefix(1).uppercased() + text.dropFirst() }
 }

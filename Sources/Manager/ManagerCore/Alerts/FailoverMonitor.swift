@@ -1,33 +1,28 @@
 import DaemonAPI
+import Health
 import ManagerAPI
 import PoolModel
 
 /// Finds out when the pool would not restart the VMs of a host that fails, whatever the cause.
 ///
 /// Unlike the other alerts it needs neither a view nor the pool record, because their lack is such a cause.
-struct FailoverWatch: Sendable {
-    /// The alert, while it lasts.
-    private(set) var standing: PoolAlert?
+struct FailoverMonitor: Sendable {
+    /// The condition, once it has lasted longer than it does in a healthy pool.
+    private(set) var standing: Condition?
     private var since: MonotonicInstant?
 
-    /// Returns the alert when it begins, and its counterpart when it ends.
-    mutating func look(_ view: ManagerView, _ status: StatusReport?, now: MonotonicInstant) -> [PoolAlert] {
-        let cause = if let status { FailoverWatch.cause(view, status) } else { FailoverWatch.noDaemon(view) }
+    mutating func update(_ view: ManagerView, _ status: StatusReport?, now: MonotonicInstant) {
+        let cause = if let status { FailoverMonitor.cause(view, status) } else { FailoverMonitor.noDaemon(view) }
         // A daemon that restarts ends nothing.
-        if status == nil, cause == nil, standing != nil, !FailoverWatch.knowsWorkingHost(view) { return [] }
+        if status == nil, cause == nil, standing != nil, !FailoverMonitor.knowsWorkingHost(view) { return }
         guard let cause else {
-            since = nil
-            guard standing.take() != nil, status?.phase == .member, status?.poolState == .active else {
-                return []
-            }
-            return [PoolAlert(.canFailOver, "", "the pool can fail over again")]
+            self = FailoverMonitor()
+            return
         }
-        let (begun, isNews) = (since ?? now, standing == nil)
+        let begun = since ?? now
         since = begun
-        guard !isNews || now - begun >= cause.after else { return [] }
-        let alert = PoolAlert(.cannotFailOver, "", "this pool cannot fail over: \(cause.text)")
-        standing = alert
-        return isNews ? [alert] : []
+        guard standing != nil || now - begun >= cause.after else { return }
+        standing = Condition(.cannotFailOver, .pool, ["cause": cause.text])
     }
 
     /// Whether this host has to send the alert, because the pool has no acting master to do that.
@@ -44,7 +39,7 @@ struct FailoverWatch: Sendable {
         let isOff = status.poolState == .disabled || status.joinObstacle?.obstacle == .poolDisabled
         guard !isOff || status.isRecovering == true, !status.isRehearsing else { return nil }
         // A certificate, and so a cold start, can take this long.
-        let proof = PoolAlerts.timeout + .milliseconds(status.timing.certainlyDeadMilliseconds)
+        let proof = Condition.Alert.timeout + .milliseconds(status.timing.certainlyDeadMilliseconds)
         guard status.phase == .member || status.phase == .leaving, status.poolState == .active else {
             let isWorking = status.hosts.contains {
                 !$0.isOwn && $0.phase == .member && ($0.isHeard || $0.isStorageLive)
@@ -54,7 +49,7 @@ struct FailoverWatch: Sendable {
             return (whyNoPool(status), proof)
         }
         if let text = unproved(status) { return (text, proof) }
-        return (ownFault(view, status) ?? noRefuge(view, status)).map { ($0, PoolAlerts.timeout) }
+        return (ownFault(view, status) ?? noRefuge(view, status)).map { ($0, Condition.Alert.timeout) }
     }
 
     /// Protected VMs should run, this host's daemon is down, and no other host is known to be a member.
@@ -67,7 +62,7 @@ struct FailoverWatch: Sendable {
         let text =
             "holdfastd does not answer on \(view.host), which knows of no host that is armed; see 'systemctl status"
             + " holdfastd' on each host"
-        return (text, PoolAlerts.timeout * 2)
+        return (text, Condition.Alert.timeout * 2)
     }
 
     private static func knowsWorkingHost(_ view: ManagerView) -> Bool {

@@ -1,0 +1,42 @@
+import DaemonAPI
+
+/// Finds new masters and self-fences in the status of a member's daemon.
+struct HostEvents: Sendable {
+    /// One host as it was last seen.
+    private struct Life {
+        var number: UInt32
+        var selfFences: Int
+        var isFenceReported = false
+    }
+    private var master: String?
+    private var lives: [String: Life] = [:]
+
+    /// What is new in `status`.
+    mutating func update(_ status: StatusReport) -> [PoolAlert] {
+        masterChange(status) + status.hosts.filter { !$0.isOwn }.compactMap { fence(of: $0) }
+    }
+
+    private mutating func masterChange(_ status: StatusReport) -> [PoolAlert] {
+        guard let present = status.master, present != master else { return [] }
+        defer { master = present }
+        let before = master.map { "after \($0)" } ?? "before there was none"
+        return [PoolAlert(.masterChanged, present, "\(present) is the pool's master now, \(before)")]
+    }
+
+    /// A host records a self-fence in its slot, or in its next life if it had no time.
+    private mutating func fence(of host: HostReport) -> PoolAlert? {
+        var life = Life(number: host.incarnation.number, selfFences: host.selfFences)
+        let former = lives[host.name]
+        let isSameLife = former?.number == life.number
+        life.isFenceReported = isSameLife && former?.isFenceReported == true
+        let hasFencedBefore = former.map {
+            !isSameLife && !$0.isFenceReported && life.selfFences > $0.selfFences
+        }
+        defer { lives[host.name] = life }
+        guard host.phase == .fenced || hasFencedBefore == true, !life.isFenceReported else { return nil }
+        life.isFenceReported = host.phase == .fenced
+        let reason = host.lastFence.map { " (\($0.rawValue))" } ?? ""
+        let words = host.lastWords.isEmpty ? "" : ": \(host.lastWords)"
+        return PoolAlert(.hostFenced, host.name, "\(host.name) has stopped itself\(reason)\(words)")
+    }
+}

@@ -1,0 +1,133 @@
+import DaemonAPI
+package import FailoverPlanner
+package import Health
+import ManagerAPI
+package import PoolModel
+
+/// The conditions that only a manager can find.
+extension ReportBuilder {
+    /// Those of the VMs.
+    ///
+    /// It goes through all VMs. The result changes only with `ManagerView.changeCount` and the liveset.
+    package var vmConditions: [Condition] {
+        guard let record, liveset.isMember || liveset.poolState == .disabled else { return [] }
+        let departures = record.vms.filter(\.hasLeft).map(departure)
+        guard liveset.isMember else { return departures }
+        let transaction = transaction(record)
+        let users = DiskUsers(transaction, vms: record.vms)
+        var found = departures + record.vms.flatMap { $0.hasLeft ? [] : conditions(of: $0, transaction, users) }
+        found += transaction.brokenRules.map { Condition(.ruleBroken, .rule($0.name), ["message": $0.text]) }
+        if record.vms.allSatisfy({ $0.spec.priority == .unprotected }) { found.append(Condition(.noVMProtected)) }
+        return found + autostarts(record)
+    }
+
+    /// Those of the managers and their hosts, and of the room for failures.
+    ///
+    /// `outlook` is nil before the planner's first answer.
+    package func poolConditions(_ outlook: PoolOutlook?, now: MonotonicInstant) -> [Condition] {
+        let silent = view.core?.silentHosts ?? []
+        var found = (record?.maintenance ?? []).filter { liveset.hasHost($0.host) }.map {
+            Condition(.hostInMaintenance, .host(name($0.host)))
+        }
+        for row in liveset.rows where row != liveset.own && !silent.contains(row) {
+            guard liveset.members[row] != nil || liveset.poolState == .disabled else { continue }
+            found += reports[row]?.facts?.conditions ?? []
+            if reports[row]?.hypervisor?.isDown == true {
+                found.append(Condition(.libvirtDown, .host(name(row)), ["error": "it does not answer"]))
+            }
+        }
+        guard liveset.poolState != .disabled else { return found }
+        found += silent.filter(liveset.canReport).sorted().map { Condition(.managerSilent, .host(name($0))) }
+        return found + ownFaults(now: now) + room(outlook)
+    }
+
+    private func ownFaults(now: MonotonicInstant) -> [Condition] {
+        let own = Condition.Subject.host(view.host)
+        var found = ["record-opening", "record-writing", "local-copy"].compactMap { part in
+            view.errors[part].map { Condition(.managerFailed, own, ["message": $0]) }
+        }
+        if let error = view.errors["hypervisor"] { found.append(Condition(.libvirtDown, own, ["error": error])) }
+        if let turnedAt = view.turnedAt, now - turnedAt > ManagerState.silence {
+            found.append(Condition(.managerSilent, own))
+        }
+        return found
+    }
+
+    private func room(_ outlook: PoolOutlook?) -> [Condition] {
+        guard let outlook, record != nil, view.hasReadAreas, liveset.isMember else { return [Condition(.notChecked)] }
+        let answer = outlook.answer
+        if outlook.isOvercommitted {
+            let details = [
+                "most": PoolAnswer.Explanation.words(answer.maxFailures),
+                "wanted": "\(outlook.failuresToTolerate ?? 0)", "reason": answer.breach.map { ": \($0.sentence)" } ?? "",
+            ]
+            return [Condition(.overCommitted, .pool, details)]
+        }
+        let isFull = answer.breach != nil && (answer.maxFailures == 0 || liveset.members.count == 1)
+        return isFull && liveset.rows.count > 1 ? [Condition(.noRoom)] : []
+    }
+
+    private func departure(of vm: VMEntry) -> Condition {
+        guard !vm.mayRunTwice else { return vm.condition(.vmMayRunTwice, ["reason": vm.holds.reason ?? ""]) }
+        let protection = vm.spec.priority == .restart ? "is protected and " : ""
+        return vm.condition(.vmMissing, ["state": protection + vm.holdSentence(name)])
+    }
+
+    private func conditions(of vm: VMEntry, _ transaction: RecordTransaction, _ users: DiskUsers) -> [Condition] {
+        var found: [Condition] = []
+        let hosts = Set(vm.startOrders.filter(\.isRunning).map(\.host)).sorted()
+        if hosts.count > 1 {
+            found.append(vm.condition(.vmTwice, ["hosts": hosts.map(name).joined(separator: " and on ")]))
+        }
+        if vm.isWantedOn, vm.spec.priority != .unprotected, let outage = outage(of: vm, transaction) {
+            found.append(outage)
+        }
+        guard vm.spec.priority == .restart else { return found }
+        if let order = vm.startOrders.first, order.isRunning,
+            let reason = users.rival(of: vm) ?? transaction.risk(of: vm, on: order.host)
+        {
+            found.append(vm.condition(.vmAtRisk, ["place": name(order.host), "reason": reason]))
+        }
+        if let host = transaction.places(of: vm.name).first?.row,
+            let network = transaction.fitness.deadUplink(of: vm, on: host)
+        {
+            found.append(vm.condition(.vmCutOff, ["place": name(host), "network": network]))
+        }
+        return found
+    }
+
+    /// Nil if a current report shows that the VM runs.
+    private func outage(of vm: VMEntry, _ transaction: RecordTransaction) -> Condition? {
+        if vm.spec.priority == .restart {
+            if let error = transaction.evidence.guest(of: vm)?.error { return vm.condition(.vmHalted, ["state": error]) }
+            if !vm.startOrders.contains(where: \.isRunning) {
+                guard vm.holds.isEmpty else { return vm.condition(.vmHalted, ["state": vm.holdSentence(name)]) }
+                return vm.condition(.vmDown, ["state": vm.note])
+            }
+        }
+        var state = vm.note
+        switch vm.startOrders.first.map({ transaction.evidence.standing(of: $0, on: vm) }) {
+        case .running(let guest) where guest.state == .running || guest.state == .leaving: return nil
+        case .unknown(let reason): state = reason
+        default: break
+        }
+        return vm.condition(.vmNotRunning, ["state": state])
+    }
+
+    /// Only those that can start a second copy; `pool check` names the others.
+    private func autostarts(_ record: PoolRecord) -> [Condition] {
+        var domains: [String: [String]] = [:]
+        for row in liveset.members.keys {
+            domains[name(row)] = reports[row]?.homes?.others?.filter(\.autostarts).map(\.name)
+        }
+        return Condition.ofAutostarts(domains, vms: Set(record.vms.map(\.name))).filter { $0.code == .autostartTwice }
+    }
+}
+
+extension VMEntry {
+    fileprivate func condition(_ code: Condition.Code, _ details: [String: String]) -> Condition {
+        var condition = Condition(code, .vm(name), details)
+        condition.details["uuid"] = uuid
+        return condition
+    }
+}

@@ -1,0 +1,108 @@
+package import DaemonAPI
+package import PoolModel
+
+extension Condition {
+    /// One row of the table of conditions.
+    package struct Kind: Sendable {
+        package let code: Code
+        package let severity: Severity
+        /// A `Template` for `Condition.text`.
+        package let message: String
+        /// What follows from it, as whole sentences.
+        package let consequence: String
+        /// A `Template` for `Condition.remedy`.
+        package let remedy: String
+        /// It replaces the usual headline if this is the gravest condition.
+        package let headline: Headline?
+        /// Nil if it is not alerted. Every critical condition is.
+        package let alert: Alert?
+
+        init(
+            _ code: Code,
+            _ severity: Severity,
+            _ message: String = "{message}",
+            consequence: String,
+            remedy: String,
+            headline: Headline? = nil,
+            alert: Alert? = nil
+        ) {
+            self.code = code
+            self.severity = severity
+            self.message = message
+            self.consequence = consequence
+            self.remedy = remedy
+            self.headline = headline
+            self.alert = alert ?? (severity == .critical ? .general : nil)
+        }
+
+        /// Whether the message says which host or VM it is about.
+        package var namesSubject: Bool { Template(message).hasSubject }
+
+        fileprivate static let byCode = Dictionary(uniqueKeysWithValues: all.map { ($0.code, $0) })
+    }
+
+    /// How a condition that lasts is reported.
+    package struct Alert: Sendable {
+        package let event: EventKind
+        /// How long the condition must last.
+        package let delay: TimeSpan
+        /// The event for its end, and a `Template` for that event's sentence; nil if there is none.
+        package let end: (event: EventKind, message: String)?
+        /// How long the condition must be gone before it counts as ended.
+        package let endDelay: TimeSpan
+
+        /// Conditions shorter than this are not reported.
+        package static let settling = TimeSpan.seconds(5)
+        /// An ordinary restart or repair is over by then.
+        package static let timeout = TimeSpan.seconds(30)
+
+        /// For the critical conditions that have no event of their own.
+        static let general = Alert(
+            .condition,
+            after: timeout,
+            end: (.conditionEnded, "this is over: {message}"),
+            endDelay: settling
+        )
+
+        init(
+            _ event: EventKind,
+            after delay: TimeSpan = settling,
+            end: (EventKind, String)? = nil,
+            endDelay: TimeSpan = .zero
+        ) {
+            self.event = event
+            self.delay = delay
+            self.end = end
+            self.endDelay = endDelay
+        }
+    }
+
+    /// A warning of the daemon; a code that this version lacks becomes `otherWarning`.
+    package init(_ warning: WarningReport, on host: String) {
+        self.init(Code(rawValue: warning.code) ?? .otherWarning, .host(host), ["message": warning.message])
+    }
+
+    /// The sentence of the event for its end; nil if there is none.
+    package var endText: String? {
+        guard let end = kind.alert?.end else { return nil }
+        var ended = self
+        ended.details["message"] = message()
+        return ended.fill(end.message, subject.name)
+    }
+}
+
+extension Condition.Code {
+    package var kind: Condition.Kind {
+        guard let kind = Condition.Kind.byCode[self] else { preconditionFailure("\(self) has no row") }
+        return kind
+    }
+
+    /// Reads the code of a later version as `unknown`, so that the report of its host stays readable.
+    package init(from decoder: any Decoder) throws {
+        self = Condition.Code(rawValue: try decoder.singleValueContainer().decode(String.self)) ?? .unknown
+    }
+}
+
+extension WarningReport {
+    package init(_ code: Condition.Code, message: String) { self.init(code: code.rawValue, message: message) }
+}
