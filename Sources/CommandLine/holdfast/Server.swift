@@ -34,9 +34,7 @@ enum Server: String {
             // In these two cases the units do not start.
             guard SmallFile.exists(DaemonSettings.defaultFile) else { return Self.noPool }
             do { _ = try DaemonSettings(contentsOf: DaemonSettings.defaultFile) } catch {
-                if error.description.hasSuffix(ConfigurationFolder.removal) {
-                    return ConfigurationFolder.removal
-                }
+                if error.isRemoved { return ConfigurationFolder.removal }
             }
         }
         let consequence =

@@ -26,6 +26,8 @@ package struct ConfigError: Error, Equatable, Sendable, CustomStringConvertible 
     package var file: String
     /// The mistakes in the order of the file's sections.
     package var mistakes: [ConfigMistake]
+    /// The file is sound, but this host was removed from its pool.
+    package var isRemoved = false
 
     package init(file: String, mistakes: [ConfigMistake]) {
         self.file = file

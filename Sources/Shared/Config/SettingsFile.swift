@@ -17,7 +17,11 @@ extension DaemonSettings {
         else {
             try self.init(toml: text, file: path)
             do throws(ConfigError) { self = try with(try configurations.current()) } catch {
-                if configurations.isRetired { throw ConfigError(path, ConfigurationFolder.removal) }
+                if configurations.isRetired {
+                    var removal = ConfigError(path, ConfigurationFolder.removal)
+                    removal.isRemoved = true
+                    throw removal
+                }
                 if !mayLackPool { throw error }
             }
             return

@@ -82,7 +82,7 @@ struct TextTests {
             path: "/run/x.sock",
             reason: "connect: No such file or directory"
         )
-        let denied = AdminClientError.cannotConnect(path: "/run/x.sock", reason: "connect: Permission denied")
+        let denied = AdminClientError.forbidden(path: "/run/x.sock")
         let refused = AdminClientError.refused(AdminFailure(.guestsRun, "2 guests run here"))
         let unknown = AdminClientError.refused(AdminFailure(.unknownHost, "no host lab9"))
         #expect(CommandFailure(gone, server: .daemon).status == .unreachable)

@@ -28,11 +28,8 @@ extension CommandFailure {
     /// Describes a failed call to the control socket of `server`.
     init(_ error: AdminClientError, server: Server) {
         switch error {
-        case .cannotConnect(let path, let reason) where reason.contains("ermission denied"):
-            self.init(
-                .forbidden,
-                "\(path) is for root and, read-only, for the group holdfast (\(reason)); run it again with sudo"
-            )
+        case .forbidden:
+            self.init(.forbidden, "\(error)")
         case .cannotConnect(let path, let reason):
             self.init(.unreachable, server.unreachable(path: path, reason: reason))
         case .timedOut:

@@ -33,9 +33,9 @@ struct VMTestFailover: ParsableCommand {
         for host in hosts {
             var outcome = status.answers?[host]?.trial ?? TrialOutcome(.notTried, "has not answered")
             // A stand-in does not need the VM's disks and firmware state, so the other checks count too.
-            let found = check.findings.first { $0.kind == .obstacle && $0.text.hasPrefix(host + " ") }
-            if let found, outcome.result != .failed {
-                (outcome.result, outcome.text) = (.failed, String(found.text.dropFirst(host.count + 1)))
+            if let reason = check.findings.first(where: { $0.host == host })?.reason, outcome.result != .failed {
+                outcome.result = .failed
+                outcome.text = reason
             }
             outcomes[host] = outcome
         }

@@ -27,6 +27,9 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
         package var text: String
         /// Nil from a manager of an earlier version.
         package var kind: Kind?
+        /// Set if one host cannot start the VM: that host, and the rest of `text` after its name.
+        package var host: String?
+        package var reason: String?
 
         package enum Kind: String, Codable, Sendable, CaseIterable {
             /// One host could not start the VM.

@@ -18,6 +18,8 @@ package struct RunningGuest: Codable, Hashable, Sendable {
     package var pause: Guest.Pause?
     /// Why it does not serve, although it exists; the text continues a sentence about the VM.
     package var error: String?
+    /// Its emulator has ended, but its last writes may not have; nil if not.
+    package var hasLateWrites: Bool?
     /// Its readiness check has not passed yet, so later restart groups wait.
     package var awaitsReadiness: Bool?
     /// As in `Guest`.

@@ -62,13 +62,9 @@ struct PoolEvents: Sendable {
 
     private mutating func ledgerEvents(_ record: PoolRecord) -> [PoolAlert] {
         defer { ledgerCount = record.ledger.count }
-        let kinds: [String: EventKind] = [
-            PoolRecord.lostCheckpointWords: .checkpointsLost,
-            RecordTransaction.missingMediumWords: .mediumMissing,
-        ]
         return record.ledger.entries.reversed().prefix { $0.number > ledgerCount }
             .compactMap { line in
-                let kind = kinds.first { line.text.hasPrefix($0.key) }?.value
+                let kind = line.event.flatMap(EventKind.init)
                 return kind.map { PoolAlert($0, line.vm, "\(line.vm): \(line.text)") }
             }
     }

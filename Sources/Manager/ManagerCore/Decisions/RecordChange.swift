@@ -1,3 +1,4 @@
+import DaemonAPI
 package import ManagerAPI
 
 /// One change of the pool record, decided by the acting master.
@@ -107,9 +108,11 @@ extension PoolRecord {
         case .homeChange(let host, let change, let isAccepted):
             take(change, of: host, named: name(host), isAccepted: isAccepted, wallSeconds: wallSeconds)
         case .amend(let entry, let text):
+            let lacksMedium = entry.missingMedia != nil && entry.missingMedia != vm(entry.name)?.missingMedia
             update(entry.name) { $0 = entry }
             if let text {
-                ledger.add(.found, vm: entry.name, host: nil, text: text, wallSeconds: wallSeconds)
+                let event: EventKind? = lacksMedium ? .mediumMissing : nil
+                ledger.add(.found, vm: entry.name, host: nil, text: text, event: event, wallSeconds: wallSeconds)
             }
         }
     }

@@ -1,9 +1,6 @@
 import ManagerAPI
 
 extension RecordTransaction {
-    /// How the ledger's line about a medium that was left out begins.
-    static let missingMediumWords = "runs without its medium"
-
     /// Notes which media the running VMs lack.
     mutating func followMedia() {
         for vm in record.vms {
@@ -15,7 +12,7 @@ extension RecordTransaction {
             var text: String?
             if let missing, let order {
                 text =
-                    "\(RecordTransaction.missingMediumWords) \(missing) on \(name(order.host));"
+                    "runs without its medium \(missing) on \(name(order.host));"
                     + " it stays in the definition, and is put back as soon as that host can read it"
             } else if let former = vm.missingMedia, let order, evidence.guest(of: vm)?.state == .running {
                 text = "no longer lacks its medium \(former) on \(name(order.host))"

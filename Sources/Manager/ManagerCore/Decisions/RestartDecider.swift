@@ -201,7 +201,7 @@ package struct RestartDecider: Sendable {
                 ordering.reasons[vm.name].map { "; it cannot leave: \($0)" }
                 ?? ordering.delays[vm.name].map { "; it is to move, and waits: \($0)" } ?? ""
             switch guest.state {
-            case .stopping where guest.error?.hasPrefix(GuestSupervisor.unsentWrites) == true:
+            case .stopping where guest.hasLateWrites == true:
                 return "\(guest.error ?? "") (from \(host))"
             case .stopping: return "is being stopped on \(host)"
             case .starting:

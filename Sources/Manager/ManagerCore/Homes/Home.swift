@@ -1,3 +1,4 @@
+import DaemonAPI
 package import ManagerAPI
 
 /// The one host whose hypervisor keeps a VM's definition ([OWN-1]).
@@ -168,9 +169,6 @@ extension AgentReport {
 }
 
 extension PoolRecord {
-    /// How the ledger's line about dropped checkpoints begins.
-    static let lostCheckpointWords = "its next backup must be a full one"
-
     func hasTaken(_ change: HomeChange, of host: Int) -> Bool { change.number <= takenChanges?[host] ?? 0 }
 
     /// Carries out a host's change, or only notes it as taken.
@@ -184,8 +182,8 @@ extension PoolRecord {
         takenChanges = (takenChanges ?? [:]).merging([host: change.number], uniquingKeysWith: max)
         guard isAccepted else { return }
         let name = vm(uuid: change.uuid)?.name ?? ""
-        func log(_ text: String) {
-            ledger.add(.found, vm: name, host: host, text: text, wallSeconds: wallSeconds)
+        func log(_ text: String, event: EventKind? = nil) {
+            ledger.add(.found, vm: name, host: host, text: text, event: event, wallSeconds: wallSeconds)
         }
         switch change.kind {
         case .protect(let registration):
@@ -216,8 +214,9 @@ extension PoolRecord {
         case .autostart: update(name) { $0.autostarts = true }
         case .lostCheckpoints(let names):
             log(
-                "\(PoolRecord.lostCheckpointWords): the checkpoints \(names.prefix(10).joined(separator: ", ")) did not"
-                    + " survive the end of its emulator, and were dropped"
+                "its next backup must be a full one: the checkpoints \(names.prefix(10).joined(separator: ", ")) did"
+                    + " not survive the end of its emulator, and were dropped",
+                event: .checkpointsLost
             )
         }
     }

@@ -46,6 +46,7 @@ extension ManagerLoop {
             guard let index = guest.orderID.flatMap({ digest.ownIndex[$0] }) else { return listed }
             let state = listed.guest.orderID.flatMap { supervisor.states[$0] }
             listed.guest.error = state?.error
+            if guest.lateWrites != nil, state?.error != nil { listed.guest.hasLateWrites = true }
             if state?.awaitsReadiness
                 ?? supervisor.awaitsReadiness(digest.own[index].vm, digest.own[index].order)
             {

@@ -27,6 +27,7 @@ package struct Ledger: Codable, Hashable, Sendable {
         orderID: StartOrderID? = nil,
         proofs: [CertificateReport] = [],
         text: String,
+        event: EventKind? = nil,
         wallSeconds: Int64
     ) {
         count += 1
@@ -42,6 +43,7 @@ package struct Ledger: Codable, Hashable, Sendable {
                 text: text
             )
         )
+        entries[entries.count - 1].event = event?.rawValue
         dropSuperseded()
         shorten(to: Ledger.limit)
     }

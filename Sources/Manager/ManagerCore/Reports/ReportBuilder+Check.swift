@@ -89,7 +89,8 @@ extension ReportBuilder {
         let most = hosts.compactMap { reports[$0]?.totalMiB }.max() ?? 0
         let isTooLarge = most > 0 && vm.spec.memoryMiB > most
         if isTooLarge {
-            obstacles.append("it needs \(vm.spec.memoryMiB) MiB, and the largest host has \(most) MiB")
+            let text = "it needs \(vm.spec.memoryMiB) MiB, and the largest host has \(most) MiB"
+            obstacles.append(PoolCheckReport.Finding(vm: vm.name, text: text, kind: .obstacle))
         }
         if !hosts.isEmpty, isTooLarge || hosts.allSatisfy({ transaction.fitness.obstacle(vm, on: $0) != nil })
         {
@@ -100,7 +101,7 @@ extension ReportBuilder {
         {
             report.bound = (report.bound ?? []) + [vm.name]
         }
-        report.findings += obstacles.map { PoolCheckReport.Finding(vm: vm.name, text: $0, kind: .obstacle) }
+        report.findings += obstacles
         report.findings += transaction.deadUplinks(of: vm, on: hosts).map {
             PoolCheckReport.Finding(vm: vm.name, text: $0, kind: .uplink)
         }
@@ -120,25 +121,27 @@ extension ReportBuilder {
 }
 
 extension RecordTransaction {
-    /// One sentence for each of `hosts` that could not start the VM.
+    /// One finding for each of `hosts` that could not start the VM.
     ///
     /// What the operator has ruled out is no fault, as long as another host is left.
-    fileprivate func obstacles(to vm: VMEntry, on hosts: [Int]) -> [String] {
-        var sentences = hosts.filter { fitness.restriction(of: vm, on: $0) == nil }.compactMap { row in
-            (fitness.obstacle(vm, on: row)
-                ?? fitness.rules.conflict(of: vm.name, on: HostIndex(row), onlyClaims: true, places)).map {
-                    "\(name(row)) \($0)"
-                }
+    fileprivate func obstacles(to vm: VMEntry, on hosts: [Int]) -> [PoolCheckReport.Finding] {
+        var findings: [PoolCheckReport.Finding] = []
+        for row in hosts where fitness.restriction(of: vm, on: row) == nil {
+            let reason =
+                fitness.obstacle(vm, on: row)
+                ?? fitness.rules.conflict(of: vm.name, on: HostIndex(row), onlyClaims: true, places)
+            guard let reason else { continue }
+            var finding = PoolCheckReport.Finding(vm: vm.name, text: "\(name(row)) \(reason)", kind: .obstacle)
+            finding.host = name(row)
+            finding.reason = reason
+            findings.append(finding)
         }
         let own = vm.boundHost ?? -1
-        if sentences.isEmpty, vm.holds.isEmpty, vm.spec.priority != .unprotected || own < 0,
+        guard findings.isEmpty, vm.holds.isEmpty, vm.spec.priority != .unprotected || own < 0,
             let risk = risk(of: vm, on: own)
-        {
-            sentences = [
-                (own < 0 ? "it cannot start: " : "it stays down while \(name(own)) is down: ") + risk
-            ]
-        }
-        return sentences
+        else { return findings }
+        let text = (own < 0 ? "it cannot start: " : "it stays down while \(name(own)) is down: ") + risk
+        return [PoolCheckReport.Finding(vm: vm.name, text: text, kind: .obstacle)]
     }
 
     fileprivate func deadUplinks(of vm: VMEntry, on hosts: [Int]) -> [String] {

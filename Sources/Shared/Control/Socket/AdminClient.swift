@@ -4,8 +4,10 @@ package import PoolModel
 
 /// Why a call over a control socket gave no result.
 package enum AdminClientError: Error, Sendable, CustomStringConvertible {
-    /// Nobody listens at the path, or the caller may not connect.
+    /// Nobody listens at the path.
     case cannotConnect(path: String, reason: String)
+    /// The caller may not connect.
+    case forbidden(path: String)
     /// No reply within the time given.
     case timedOut(path: String, command: String, after: TimeSpan)
     /// The server closed the connection, or it broke.
@@ -19,7 +21,9 @@ package enum AdminClientError: Error, Sendable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .cannotConnect(let path, let reason):
-            "cannot connect to \(path) (\(reason)); is the daemon running, and are you root?"
+            "cannot connect to \(path) (\(reason)); is the daemon running?"
+        case .forbidden(let path):
+            "\(path) is for root and, read-only, for the group holdfast; run it again with sudo"
         case .timedOut(let path, let command, let after):
             "'\(command)' got no reply from \(path) within \(after); the daemon may be hung or the host"
                 + " overloaded"
@@ -106,6 +110,7 @@ package final class AdminClient {
             stream = made
             return made
         } catch {
+            if error.isDenial { throw .forbidden(path: path) }
             throw .cannotConnect(path: path, reason: error.description)
         }
     }
