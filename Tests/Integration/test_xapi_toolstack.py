@@ -7,6 +7,7 @@ import pytest
 
 from lab import expect, within
 from lab.xapi.pool import LONGER_THAN_D, XAPIPool
+from lab.xapi.shared import uuid_of
 
 pytestmark = [pytest.mark.xapi, pytest.mark.pool(kind=XAPIPool)]
 

@@ -62,6 +62,10 @@ struct Holdfast: ParsableCommand {
             {
                 CommandFailure(.usage, "there is no such command; did you mean 'holdfast \(near)'?").exit()
             }
+            if Output.isJSONWanted, !(error is ExitCode), exitCode(for: error) != .success {
+                let isUsage = exitCode(for: error) == .validationFailure
+                CommandFailure(isUsage ? .usage : .refused, message(for: error)).exit()
+            }
             exit(withError: error)
         }
     }

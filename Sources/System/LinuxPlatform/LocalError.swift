@@ -18,6 +18,9 @@ package struct LocalError: Error, Hashable, Sendable, CustomStringConvertible {
     /// Whether the call would have blocked, because a queue is full or no data has arrived.
     package var wouldWait: Bool { code == 11 }
 
+    /// Whether the caller lacks the permission (EACCES).
+    package var isDenial: Bool { code == 13 }
+
     /// `connect: No such file or directory (ENOENT)`.
     package var description: String {
         var text = [UInt8](repeating: 0, count: 160)

@@ -90,6 +90,9 @@ struct TextTests {
         #expect(CommandFailure(gone, server: .manager).message.contains("systemctl start holdfast-manager"))
         #expect(CommandFailure(denied, server: .daemon).status == .forbidden)
         #expect(CommandFailure(refused, server: .daemon).status == .refused)
+        let line = CommandFailure(refused, server: .daemon).line(isJSON: true)
+        #expect(line == #"{"error":{"code":"guests-run","message":"2 guests run here"}}"#)
+        #expect(CommandFailure(.timedOut, "late").code == "timed-out")
         #expect(CommandFailure(refused, server: .daemon).message == "2 guests run here")
         #expect(CommandFailure(unknown, server: .daemon).status == .missing)
     }

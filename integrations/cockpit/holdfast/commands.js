@@ -12,7 +12,10 @@ function line(command, options, names) {
 
 export function reasonOf(error) {
     if (error.problem === "not-found") return "The program holdfast is not installed on this host.";
-    return (error.message || String(error)).replace(/^(holdfast|Error): /, "").replace(/\nHelp: [^]*|\nUsage: [^]*/, "");
+    const text = error.message || String(error);
+    // Warnings can come before the command's own failure.
+    const failure = text.split("\n").find(one => one.startsWith('{"error":'));
+    return failure ? JSON.parse(failure).error.message : text.replace(/^Error: /, "");
 }
 
 /** Asks a question. An exit status other than 0 is part of the answer if there is a report. */

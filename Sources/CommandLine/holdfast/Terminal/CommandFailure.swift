@@ -7,18 +7,33 @@ import ManagerAPI
 struct CommandFailure: Error {
     let status: ExitStatus
     let message: String
+    /// The word for programs: that of the daemon's or the manager's refusal, or else that of the status.
+    let code: String
 
-    init(_ status: ExitStatus, _ message: String) {
-        self.status = status
-        self.message = message
+    /// What `--json` prints in place of the message.
+    private struct Document: Encodable {
+        let code: String
+        let message: String
     }
 
-    /// Prints the message to standard error and exits.
+    init(_ status: ExitStatus, _ message: String, code: String? = nil) {
+        self.status = status
+        self.message = message
+        self.code = code ?? status.code
+    }
+
+    /// The line for standard error.
+    func line(isJSON: Bool) -> String {
+        let document = ["error": Document(code: code, message: message)]
+        return (isJSON ? try? Output.json(document, isOneLine: true) : nil) ?? "holdfast: \(message)"
+    }
+
+    /// Prints the failure to standard error and exits.
     func exit() -> Never {
         fflush(nil)
         // From here on standard output is standard error, and `print` needs no unsafe handle to reach it.
         dup2(STDERR_FILENO, STDOUT_FILENO)
-        if !message.isEmpty { print("holdfast: \(message)") }
+        if !message.isEmpty { print(line(isJSON: Output.isJSONWanted)) }
         fflush(nil)
         Glibc.exit(status.rawValue)
     }
@@ -42,7 +57,7 @@ extension CommandFailure {
         case .malformedReply:
             self.init(.badData, "\(error)")
         case .refused(let failure):
-            self.init(ExitStatus(refusal: failure.code), failure.message)
+            self.init(ExitStatus(refusal: failure.code), failure.message, code: failure.code.rawValue)
         }
     }
 }

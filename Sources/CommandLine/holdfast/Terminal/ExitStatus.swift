@@ -21,6 +21,9 @@ enum ExitStatus: Int32, CaseIterable {
     /// Not allowed.
     case forbidden = 77
 
+    /// The name of the case as one word: `timed-out`.
+    var code: String { "\(self)".map { $0.isUppercase ? "-" + $0.lowercased() : String($0) }.joined() }
+
     /// The meaning, for help texts and documents.
     var meaning: String {
         switch self {

@@ -24,6 +24,9 @@ struct Output: ParsableArguments {
     )
     var color = Colour.auto
 
+    /// Whether the command line has `--json`; it is known also if the other arguments are wrong.
+    static var isJSONWanted: Bool { CommandLine.arguments.prefix { $0 != "--" }.contains("--json") }
+
     var ink: Ink {
         switch color {
         case .always: return Ink(isColoured: true)
