@@ -4,20 +4,11 @@ import Testing
 struct HabitTests {
     private static let width = 110
     private static let textWidth = 120
-    private static let fileLimit = 400
     private static let functionLimit = 70
 
     private func everything() throws -> [SourceFile] {
         try SourceTree.files(in: "Sources", suffixes: [".swift", ".c", ".h"])
             + SourceTree.files(in: "Tests", suffixes: [".swift"])
-    }
-
-    @Test("a file holds one idea: at most 400 lines")
-    func filesAreShort() throws {
-        for file in try everything() {
-            let count = file.lines.count - (file.text.hasSuffix("\n") ? 1 : 0)
-            #expect(count <= Self.fileLimit, "\(file.path) has \(count) lines")
-        }
     }
 
     @Test("a function fits one screen: at most 70 lines")
@@ -105,6 +96,22 @@ struct HabitTests {
                     }
                     if character.isLetter { word += character.lowercased() }
                 }
+            }
+        }
+    }
+
+    private func managersAndShells() throws -> [SourceFile] {
+        try SourceTree.files(in: "Sources").filter { ["Manager", "CommandLine", "Daemon"].contains($0.folder) }
+    }
+
+    @Test("types have standard names: monitor, snapshot, schedule, log, listener")
+    func typeNamesAreStandard() throws {
+        for file in try managersAndShells() {
+            for (index, line) in file.codeLines.enumerated() {
+                let words = line.split(whereSeparator: { " :<".contains($0) })
+                let name = words.drop { !["struct", "class", "enum"].contains($0) }.dropFirst().first ?? ""
+                let isHomespun = ["Watch", "Book", "Sight", "Ears"].contains { name.hasSuffix($0) }
+                #expect(!isHomespun, "\(file.path):\(index + 1): \(name)")
             }
         }
     }

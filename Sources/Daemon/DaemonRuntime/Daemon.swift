@@ -267,7 +267,7 @@ package struct Daemon {
         }
         var poller = try poller(waker)
         var reported: String?
-        var ears = RecoveryEars(settings, keys: keys, mailbox: recovery?.mailbox)
+        var ears = RecoveryListener(settings, keys: keys, mailbox: recovery?.mailbox)
         while true {
             switch reading.current {
             case .found(let found): return found

@@ -7,7 +7,7 @@ package import PoolModel
 /// broken by VM name and host row. The planner never moves or stops a running VM.
 package struct FailoverPlanner {
     package var hosts: [PlannerHost]
-    package var rules = RuleBook()
+    package var rules = PlacementRules()
     /// The hosts that run each VM of a rule, or are about to.
     package var places: [String: [HostIndex]] = [:]
     package var failures = 0

@@ -40,10 +40,10 @@ struct HoldfastManager: ParsableCommand {
             }
         }
         let settings: DaemonSettings
-        let watch: ConfigurationWatch
+        let watch: ConfigurationMonitor
         do throws(ConfigError) {
             settings = try DaemonSettings(contentsOf: config)
-            watch = try ConfigurationWatch(settings)
+            watch = try ConfigurationMonitor(settings)
         } catch {
             try end(.configuration, error.description)
         }

@@ -19,7 +19,7 @@ import Synchronization
 /// The manager's loop runs on the main thread. docs/ARCHITECTURE.md lists the other threads.
 final class ManagerService {
     let settings: DaemonSettings
-    private let watch: ConfigurationWatch
+    private let watch: ConfigurationMonitor
     private var keys: RecordKeys { watch.keys }
     private let signals: StopSignals
     let log: ManagerLog
@@ -34,7 +34,7 @@ final class ManagerService {
         let text = Mutex<String?>(nil)
     }
 
-    init(settings: DaemonSettings, watch: ConfigurationWatch) throws(ManagerFailure) {
+    init(settings: DaemonSettings, watch: ConfigurationMonitor) throws(ManagerFailure) {
         self.settings = settings
         self.watch = watch
         Heap.shareBetweenThreads()

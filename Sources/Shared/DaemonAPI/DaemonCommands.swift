@@ -4,7 +4,6 @@ package import PoolModel
 package struct StatusCommand: AdminQuestion {
     /// The whole report.
     package typealias Reply = StatusReport
-    /// The command name on the wire.
     package static let name = "status"
     /// Asks for the report.
     package init() {}
@@ -14,7 +13,6 @@ package struct StatusCommand: AdminQuestion {
 package struct EventsCommand: AdminQuestion {
     /// Events from the asked sequence on.
     package typealias Reply = EventsReport
-    /// The command name on the wire.
     package static let name = "events"
     /// The first sequence wanted; 0 for all that are kept.
     package var since: UInt64
@@ -30,9 +28,7 @@ package struct EventsCommand: AdminQuestion {
 
 /// `fence` ([FAULT-6]): have the pool remove a host.
 package struct FenceCommand: AdminCommand {
-    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The command name on the wire.
     package static let name = "fence"
     /// The host, by its name in the host table.
     package var host: String
@@ -48,9 +44,7 @@ package struct FenceCommand: AdminCommand {
 
 /// `confirm-off` ([DEAD-4]): a fence agent or the storage target confirmed that a host is off.
 package struct ConfirmOffCommand: AdminCommand {
-    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The command name on the wire.
     package static let name = "confirm-off"
     /// The host, by its name in the host table.
     package var host: String
@@ -66,9 +60,7 @@ package struct ConfirmOffCommand: AdminCommand {
 
 /// `confirm-dead` ([DEAD-5]): the operator guarantees that a host is dead.
 package struct ConfirmDeadCommand: AdminCommand {
-    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The command name on the wire.
     package static let name = "confirm-dead"
     /// The host, by its name in the host table.
     package var host: String
@@ -84,9 +76,7 @@ package struct ConfirmDeadCommand: AdminCommand {
 
 /// `leave` ([LEAVE-1]): this host leaves cleanly; refused while guests run here.
 package struct LeaveCommand: AdminCommand {
-    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The command name on the wire.
     package static let name = "leave"
     /// The operator, for the log.
     package var by: String?
@@ -96,9 +86,7 @@ package struct LeaveCommand: AdminCommand {
 
 /// `stay`: cancels a `leave`.
 package struct StayCommand: AdminCommand {
-    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The command name on the wire.
     package static let name = "stay"
     /// The operator, for the log.
     package var by: String?
@@ -108,9 +96,7 @@ package struct StayCommand: AdminCommand {
 
 /// `rejoin`: a host that has left joins again, in a new run of its daemon.
 package struct RejoinCommand: AdminCommand {
-    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The command name on the wire.
     package static let name = "rejoin"
     /// The operator, for the log.
     package var by: String?
@@ -120,9 +106,7 @@ package struct RejoinCommand: AdminCommand {
 
 /// `move-master`: make another host the master.
 package struct MoveMasterCommand: AdminCommand {
-    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The command name on the wire.
     package static let name = "move-master"
     /// The host, by its name in the host table.
     package var host: String
@@ -138,9 +122,7 @@ package struct MoveMasterCommand: AdminCommand {
 
 /// `disable` ([LEAVE-2]): high availability off for the whole pool.
 package struct DisableCommand: AdminCommand {
-    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The command name on the wire.
     package static let name = "disable"
     /// The operator, for the log.
     package var by: String?
@@ -150,9 +132,7 @@ package struct DisableCommand: AdminCommand {
 
 /// `enable` ([JOIN-3]): high availability on again for a disabled pool.
 package struct EnableCommand: AdminCommand {
-    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The command name on the wire.
     package static let name = "enable"
     /// The operator, for the log.
     package var by: String?
@@ -162,9 +142,7 @@ package struct EnableCommand: AdminCommand {
 
 /// `emergency-disable` ([LEAVE-2]): disarms this host alone, without the statefile.
 package struct EmergencyDisableCommand: AdminCommand {
-    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The command name on the wire.
     package static let name = "emergency-disable"
     /// Must be true: the operator accepts that this host's VMs are not restarted until it is confirmed dead.
     package var isConfirmed: Bool
@@ -180,9 +158,7 @@ package struct EmergencyDisableCommand: AdminCommand {
 
 /// `clear-hold-out` ([FAULT-7], [FAULT-8]): let this host join in spite of its flapping or boot loop.
 package struct ClearHoldOutCommand: AdminCommand {
-    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The command name on the wire.
     package static let name = "clear-hold-out"
     /// The operator, for the log.
     package var by: String?
@@ -192,9 +168,7 @@ package struct ClearHoldOutCommand: AdminCommand {
 
 /// `force-form` ([JOIN-4]): form the liveset although members of the last view are not certified dead.
 package struct ForceFormCommand: AdminCommand {
-    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The command name on the wire.
     package static let name = "force-form"
     /// Must be true: the operator guarantees that no other member of the last view runs anything.
     package var isConfirmed: Bool
@@ -212,9 +186,7 @@ package struct ForceFormCommand: AdminCommand {
 package struct FlightSaveCommand: AdminCommand {
     /// Where it is.
     package typealias Reply = FlightSaved
-    /// The command name on the wire.
     package static let name = "flight-save"
-    /// Creates the command.
     package init() {}
 }
 
@@ -239,7 +211,6 @@ package struct FlightSaved: Codable, Sendable, Equatable {
 package struct LivesetCommand: AdminQuestion {
     /// The small report.
     package typealias Reply = LivesetReport
-    /// The command name on the wire.
     package static let name = "liveset"
     /// Asks for the report.
     package init() {}
@@ -247,9 +218,7 @@ package struct LivesetCommand: AdminQuestion {
 
 /// `guests`: the manager reports whether any guest runs on this host.
 package struct GuestsCommand: AdminCommand {
-    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The command name on the wire.
     package static let name = "guests"
     /// Whether any guest runs, is being started, or may be running.
     package var running: Bool
@@ -278,7 +247,6 @@ package struct WakeCommand: AdminCommand {
 package struct PermitStartCommand: AdminCommand {
     /// The permit and its deadline.
     package typealias Reply = StartPermit
-    /// The command name on the wire.
     package static let name = "permit-start"
     /// The epoch that the order carries.
     package var epoch: UInt64

@@ -3,7 +3,6 @@
 /// It is not part of `status`, which an idle manager asks for all the time.
 package struct FiguresCommand: AdminQuestion {
     package typealias Reply = FiguresReport
-    /// The command name on the wire.
     package static let name = "figures"
     package init() {}
 }

@@ -50,6 +50,5 @@ package struct HostReport: Codable, Sendable, Equatable {
     /// Its last words.
     package var lastWords = ""
 
-    /// Creates an empty value.
     package init() {}
 }

@@ -2,7 +2,6 @@
 package struct LivesCommand: AdminQuestion {
     /// The report.
     package typealias Reply = IncarnationsReport
-    /// The command name on the wire.
     package static let name = "lives"
     /// Asks for the report.
     package init() {}
@@ -57,7 +56,6 @@ package struct IncarnationsReport: Codable, Sendable, Equatable {
     /// D; nil from an earlier version.
     package var certainlyDeadMilliseconds: Int?
 
-    /// Creates an empty value.
     package init() {}
 }
 
@@ -76,9 +74,7 @@ extension IncarnationsReport.Host {
 
 /// `confirm-removed-off` ([DEAD-4]): fence agents confirmed that the life which a view removed is off.
 package struct ConfirmRemovedOffCommand: AdminCommand, Equatable {
-    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The command name on the wire.
     package static let name = "confirm-removed-off"
     /// The host, by its name in the host table.
     package var host: String

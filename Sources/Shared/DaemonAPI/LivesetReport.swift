@@ -63,7 +63,6 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     /// The lives that a view removed as failed, and that are not certified dead yet; nil for none.
     package var failed: [FailedLife]?
 
-    /// Creates an empty value.
     package init() {}
 }
 

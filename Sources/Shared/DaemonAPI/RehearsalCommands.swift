@@ -1,8 +1,6 @@
 /// `rehearsal-begin`: this host begins a rehearsal, and the other hosts follow it.
 package struct RehearsalBeginCommand: AdminCommand {
-    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The command name on the wire.
     package static let name = "rehearsal-begin"
     /// The operator, for the log.
     package var by: String?
@@ -11,9 +9,7 @@ package struct RehearsalBeginCommand: AdminCommand {
 
 /// `rehearsal-end`: this host ends the rehearsal, and the other hosts follow it.
 package struct RehearsalEndCommand: AdminCommand {
-    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The command name on the wire.
     package static let name = "rehearsal-end"
     /// The operator, for the log.
     package var by: String?
@@ -24,7 +20,6 @@ package struct RehearsalEndCommand: AdminCommand {
 package struct RehearsalCommand: AdminQuestion {
     /// The findings.
     package typealias Reply = RehearsalReport
-    /// The command name on the wire.
     package static let name = "rehearsal"
     package init() {}
 }

@@ -63,7 +63,6 @@ package struct StatusReport: Codable, Sendable, Equatable {
     /// `pool recover` has made a new statefile, and the pool has not been active since.
     package var isRecovering: Bool?
 
-    /// Creates an empty value.
     package init() {}
 }
 
@@ -127,7 +126,6 @@ package struct StatefileReport: Codable, Sendable, Equatable {
     /// What keeps this run of the daemon from taking part in decisions; nil if nothing does.
     package var quarantine: String?
 
-    /// Creates an empty value.
     package init() {}
 }
 
@@ -146,7 +144,6 @@ package struct StatefilePathReport: Codable, Sendable, Equatable {
     /// How often it failed since the daemon's start.
     package var failureCount: UInt64 = 0
 
-    /// Creates an empty value.
     package init() {}
 }
 
@@ -173,7 +170,6 @@ package struct NetworkReport: Codable, Sendable, Equatable {
     /// daemons that do not report it.
     package var notSent: NotSentReport?
 
-    /// Creates an empty value.
     package init() {}
 }
 

@@ -22,7 +22,7 @@ struct IncidentStepsTests {
     @Test("the last incident is the newest series of faults, with the restarts that followed")
     func incident() throws {
         let start = [event(1, "warning", "weakened-safety"), event(2, "notice", "view-adopted")]
-        #expect(WatchedIncident(events: start, ledger: nil) == nil)
+        #expect(IncidentSteps(events: start, ledger: nil) == nil)
         let events = [
             event(100, "error", "storage-lost"), event(1000, "warning", "peer-unheard"),
             event(1005, "notice", "view-adopted"), event(1016, "error", "host-lost"),
@@ -46,7 +46,7 @@ struct IncidentStepsTests {
                 text: ""
             )
         }
-        let incident = try #require(WatchedIncident(events: start + events, ledger: ledger))
+        let incident = try #require(IncidentSteps(events: start + events, ledger: ledger))
         #expect(
             incident.steps.map(\.sentence) == [
                 "peer-unheard at 1000", "view-adopted at 1005", "host-lost at 1016", "restarted: db on lab3",

@@ -99,13 +99,13 @@ import Testing
     }
 }
 
-@Suite struct RejectionWatchTests {
+@Suite struct RejectionSummaryTests {
     private func counter(_ count: UInt64) -> RejectionReport {
         RejectionReport(place: "heartbeat", cause: "wrong-code", count: count)
     }
 
     @Test func refusalsAreReportedOnceAMinuteWithTheirNumbers() {
-        var watch = RejectionWatch()
+        var watch = RejectionSummary()
         let start = StatusFixture.now
         #expect(watch.news([], now: start) == nil)
         #expect(

@@ -92,7 +92,7 @@ struct ToleranceBruteForceTests {
                 isRequired: random.below(6) > 0
             )
         }
-        let book = RuleBook(rules, hosts: names, racks: names.map { _ in "rack\(random.below(3))" })
+        let book = PlacementRules(rules, hosts: names, racks: names.map { _ in "rack\(random.below(3))" })
         let anchor = HostIndex(random.below(hosts))
         return PoolLoad(
             alive: alive,

@@ -9,7 +9,7 @@ final class DiskRegisterTests {
     private let root = FileManager.default.temporaryDirectory.path + "/holdfast-disks-\(UUID().uuidString)"
     private let (db, web) = (UUID().uuidString.lowercased(), UUID().uuidString.lowercased())
     private let connection: LibvirtConnection
-    private let watch: LibvirtWatch
+    private let watch: LibvirtMonitor
     private let inspector: Inspector
     private var pool = PoolDisks()
 
@@ -17,10 +17,10 @@ final class DiskRegisterTests {
         try FileManager.default.createDirectory(atPath: root + "/vms", withIntermediateDirectories: true)
         connection = try LibvirtConnection(uri: "test:///default")
         // This watch never connects, so the inspector's own thread inspects nothing.
-        watch = try LibvirtWatch(LibvirtAddress(uri: "none:///", runDirectory: nil, migrationURI: "")) {}
+        watch = try LibvirtMonitor(LibvirtAddress(uri: "none:///", runDirectory: nil, migrationURI: "")) {}
         inspector = try Inspector(
             watch: watch,
-            rbd: RBDWatch(watch: watch) {},
+            rbd: RBDMonitor(watch: watch) {},
             DriverSettings(boot: "", directory: root, guestCgroup: nil, totalMiB: 0),
             runDirectory: nil
         )

@@ -6,9 +6,9 @@ import Testing
 
 @Suite("A host's view of RBD disks")
 struct RBDTests {
-    private var book = RBDBook()
+    private var book = RBDSchedule()
     private var now = MonotonicInstant(nanoseconds: 0)
-    private var run = RBDBook.Run(pid: 10, disks: ["rbd:///rbd/a"])
+    private var run = RBDSchedule.Run(pid: 10, disks: ["rbd:///rbd/a"])
 
     private static func disks(_ devices: String, pool: XMLTree? = nil) throws -> [RBDDisk] {
         let head = "<name>a</name><uuid>\(String(repeating: "1", count: 32))</uuid><memory>1</memory>"

@@ -10,8 +10,8 @@ struct OverloadTests {
 
     @Test("waiting for a VM or for the daemon is no change, so nothing is planned again")
     func waiting() {
-        var watch = RestWatch()
-        var inputs = RestWatch.Inputs(
+        var watch = IdleMonitor()
+        var inputs = IdleMonitor.Inputs(
             guests: [],
             answers: [],
             hypervisor: HypervisorReport(),

@@ -93,8 +93,8 @@ struct SupervisionTests {
     }
 
     @Test func anOrderIsGivenBackUnlessADeadHostHoldsTheLock() {
-        var watch = StartWatch()
-        func steps(_ instants: Double...) -> [StartWatch.Step] {
+        var watch = StartTimer()
+        func steps(_ instants: Double...) -> [StartTimer.Step] {
             instants.map { watch.step(seen.order.orderID, hasBegun: false, now: time($0)) }
         }
         #expect(steps(0, 44, 45) == [.attempt, .attempt, .giveUp(afterSeconds: 45)])

@@ -17,7 +17,7 @@ func problem(_ subject: String, _ level: AlertLevel = .error) -> Problem {
 
 /// One host's book and one receiver, second by second.
 private struct Sender {
-    var book: IncidentBook
+    var book: IncidentLog
     var schedule: ReceiverSchedule
     var seconds = 0
     var isReachable = true
@@ -26,13 +26,13 @@ private struct Sender {
     var story: [String] { messages.map { "\($0.at) \($0.incident.state) \($0.incident.lasting.count)" } }
 
     init(_ host: String = "lab1", pace: AlertPace = AlertPace()) {
-        book = IncidentBook(host: host, inherited: nil)
+        book = IncidentLog(host: host, inherited: nil)
         schedule = ReceiverSchedule(pace, since: MonotonicInstant(nanoseconds: 0))
     }
 
     mutating func run(_ count: Int, _ problems: Problem...) { run(count, as: .sender(problems)) }
 
-    mutating func run(_ count: Int, as role: IncidentBook.Role, notes: [IncidentNote] = []) {
+    mutating func run(_ count: Int, as role: IncidentLog.Role, notes: [IncidentNote] = []) {
         for step in 0..<count {
             defer { seconds += 1 }
             let now = MonotonicInstant(nanoseconds: Int64(seconds) * 1_000_000_000)

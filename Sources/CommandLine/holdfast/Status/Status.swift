@@ -67,7 +67,7 @@ struct Status: ParsableCommand {
     func run() throws {
         var brief = connection
         brief.timeout = min(connection.timeout, 2)
-        var pool = PoolWatch(brief, listsOver: connection)
+        var pool = PoolPoller(brief, listsOver: connection)
         guard !watch else { return try lookAgainAndAgain(&pool) }
         let report = try connection.ask(.daemon, StatusCommand())
         try show(report, &pool)
@@ -75,7 +75,7 @@ struct Status: ParsableCommand {
     }
 
     /// Prints the daemon's report with what the manager adds to it.
-    private func show(_ report: StatusReport, _ pool: inout PoolWatch) throws(CommandFailure) {
+    private func show(_ report: StatusReport, _ pool: inout PoolPoller) throws(CommandFailure) {
         var answer = Answer(report)
         if report.isUnderXAPI != true { pool.refreshManager() }
         if report.phase == .member { answer.report.unprotected = pool.picture.unprotected }
@@ -96,7 +96,7 @@ struct Status: ParsableCommand {
     /// Prints one report after another.
     ///
     /// If the daemon does not answer, it shows the error and retries.
-    private func lookAgainAndAgain(_ pool: inout PoolWatch) throws {
+    private func lookAgainAndAgain(_ pool: inout PoolPoller) throws {
         let client = connection.client(of: .daemon)
         while true {
             do throws(CommandFailure) {

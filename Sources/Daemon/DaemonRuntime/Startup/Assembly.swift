@@ -156,7 +156,7 @@ struct Assembly {
         shared.begin(parts)
         try threads.startEngine(engineParts, waker: wakers.engine)
         if shared.settings.xapi == nil {
-            try MoveWatch(shared: shared, log: log, keys: keys).start(parts, switchesOn: found.switchesOn)
+            try MoveMonitor(shared: shared, log: log, keys: keys).start(parts, switchesOn: found.switchesOn)
         }
         reportGrants(threads)
         reportSendRoom(parts.counters)

@@ -38,7 +38,7 @@ struct Bridge {
     private var storedName: String?
     private var sleepBan = SleepBan(OwnProcess.environment)
     private var lostAnnouncements = 0
-    private var rejections = RejectionWatch()
+    private var rejections = RejectionSummary()
     private var stop = StopRequest()
     /// What the manager was last woken for.
     var shownToManager: (epoch: Epoch, liveset: HostSet, isActing: Bool)?

@@ -50,7 +50,7 @@ final class StackService: Sendable {
             // memory.
             _ = try PlatformThread.start(name: "hf-scripts", stackByteCount: 4 << 20) { self.serve(listener) }
             _ = try PlatformThread.start(name: "hf-toolstack", stackByteCount: 4 << 20) {
-                ToolstackWatch(service: self).run()
+                ToolstackMonitor(service: self).run()
             }
             _ = try PlatformThread.start(name: "hf-messages", stackByteCount: 4 << 20) {
                 var reporter = EventReporter(service: self)

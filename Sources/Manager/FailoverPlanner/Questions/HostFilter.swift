@@ -12,12 +12,12 @@ package struct HostFilter {
         var networks: Set<String>?
     }
     private let offers: [Offer]
-    let rules: RuleBook
+    let rules: PlacementRules
     /// The protected VMs that cannot leave their hosts, and must run together with others.
     private var anchors: Set<String> = []
 
     package init(_ pool: SavedPool) {
-        rules = RuleBook(pool.rules ?? [], hosts: pool.hosts.map(\.id), racks: pool.hosts.map(\.rack))
+        rules = PlacementRules(pool.rules ?? [], hosts: pool.hosts.map(\.id), racks: pool.hosts.map(\.rack))
         offers = pool.hosts.map { host in
             Offer(
                 name: host.id,

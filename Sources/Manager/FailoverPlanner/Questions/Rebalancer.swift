@@ -49,7 +49,7 @@ struct Rebalancer {
     private let vms: [String: SavedPool.VM]
     /// The running VMs that avoid some host.
     private let choosy: [SavedPool.VM]
-    private var rules: RuleBook { pool.filter.rules }
+    private var rules: PlacementRules { pool.filter.rules }
 
     /// The work of one search for a sequence, in the units of `ToleranceSearch`; it takes about a second.
     private static let work = 6_000_000

@@ -120,7 +120,7 @@ extension PoolLoad {
                 for host in open {
                     let near = places.count(where: bonds.domain(of: host, in: bond).contains)
                     let away = places.count - near + (places.isEmpty && free[host.row] < waiting ? 1 : 0)
-                    costs[host.row] += RuleBook.breachPenalty * (bond.kind == .together ? away : near)
+                    costs[host.row] += PlacementRules.breachPenalty * (bond.kind == .together ? away : near)
                 }
             }
         }

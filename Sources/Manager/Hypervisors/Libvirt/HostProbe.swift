@@ -87,7 +87,7 @@ struct HostProbe: Sendable {
                     stamp: value.flatMap { keyedDigest?(Array("secret \(name) ".utf8) + $0) } ?? ""
                 )
             } catch { return Outcome(lack: "cannot read the secret \(name): \(error)") }
-        // Only `NeedWatch` knows the other domains.
+        // Only `NeedMonitor` knows the other domains.
         case .claim: return Outcome()
         case .device(let device): return Outcome(lack: HostProbe.lack(of: device))
         case .processor(let number):

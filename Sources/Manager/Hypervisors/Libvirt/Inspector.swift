@@ -37,10 +37,10 @@ final class Inspector: Sendable {
     private let shared = Mutex(SharedState())
     /// Held while new VMs are registered, so that a second caller waits for them too.
     private let registering = Mutex(())
-    let needWatch: NeedWatch
-    private let rbd: RBDWatch
+    let needWatch: NeedMonitor
+    private let rbd: RBDMonitor
     private let waker: Waker
-    private let watch: LibvirtWatch
+    private let watch: LibvirtMonitor
     private let ownStore: String
     private let runDirectory: String?
 
@@ -50,12 +50,12 @@ final class Inspector: Sendable {
     /// One VM's dead file server must not keep the others from starting.
     private static let registerTimeout = TimeSpan.seconds(3)
 
-    init(watch: LibvirtWatch, rbd: RBDWatch, _ settings: DriverSettings, runDirectory: String?)
+    init(watch: LibvirtMonitor, rbd: RBDMonitor, _ settings: DriverSettings, runDirectory: String?)
         throws(SystemError)
     {
         self.rbd = rbd
         (self.watch, self.ownStore, self.runDirectory) = (watch, settings.directory, runDirectory)
-        needWatch = NeedWatch(watch: watch, keyedDigest: settings.keyedDigest)
+        needWatch = NeedMonitor(watch: watch, keyedDigest: settings.keyedDigest)
         waker = try Waker()
         _ = try PlatformThread.start(name: "hf-inspect") { [self] in
             while !shared.withLock({ $0.isClosed }) {

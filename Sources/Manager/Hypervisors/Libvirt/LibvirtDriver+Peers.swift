@@ -9,7 +9,7 @@ extension LibvirtDriver {
             peers.removeValue(forKey: address)?.close()
         }
         for address in addresses {
-            if peers[address] == nil { peers[address] = try? PeerWatch(uri: address) }
+            if peers[address] == nil { peers[address] = try? PeerMonitor(uri: address) }
             peers[address]?.set(polls: polling.contains(address))
         }
         let now = clock.now()
@@ -27,7 +27,7 @@ extension LibvirtDriver {
         return live
     }
 
-    private func definition(of guest: PeerGuest, _ seen: PeerWatch.Seen, recorded: String) -> LiveDefinition?
+    private func definition(of guest: PeerGuest, _ seen: PeerMonitor.Seen, recorded: String) -> LiveDefinition?
     {
         guard seen.listedAt > guest.reportedAt else { return nil }
         let now = clock.now()

@@ -42,7 +42,7 @@ extension LibvirtDriver {
     }
 
     /// Updates a domain's state from its timeouts and libvirt's newest list.
-    func follow(_ run: DomainRun, _ sight: Sight?, _ now: MonotonicInstant) {
+    func follow(_ run: DomainRun, _ sight: LibvirtSnapshot?, _ now: MonotonicInstant) {
         if run.step == .parked, now - run.askedAt > LibvirtDriver.parkingLimit { run.step = .leaving }
         if let killAt = run.killAt, now >= killAt {
             (run.killAt, run.pressedAt) = (nil, .distantPast)
@@ -76,7 +76,7 @@ extension LibvirtDriver {
         if now - run.pressedAt > LibvirtDriver.pressInterval { press(run, now) }
     }
 
-    private func noteWatch(_ run: DomainRun, _ sight: Sight) {
+    private func noteWatch(_ run: DomainRun, _ sight: LibvirtSnapshot) {
         if sight.domain(run.record.uuid) != nil {
             (run.watchedAt, run.hasEndedUnwatched) = (sight.confirmed, nil)
         } else if run.hasEndedUnwatched == nil, run.record.phase == .running {
@@ -110,7 +110,7 @@ extension LibvirtDriver {
     }
 
     /// Nothing of it is left: libvirt does not list it, and its emulator has ended.
-    func isGone(_ run: DomainRun, _ sight: Sight?) -> Bool {
+    func isGone(_ run: DomainRun, _ sight: LibvirtSnapshot?) -> Bool {
         if hasDiedInSilence(run, clock.now()) { return true }
         guard !run.isAwaited, let sight, sight.begun > run.changedAt else { return false }
         // One that is expected may not have come yet.

@@ -150,7 +150,7 @@ extension LibvirtDriver: DefinitionStore {
     }
 
     /// Checks the checkpoints once in each run of a VM's emulator.
-    func checkCheckpoints(_ sight: Sight) {
+    func checkCheckpoints(_ sight: LibvirtSnapshot) {
         checkedRuns = checkedRuns.filter { sight.domain($0.key)?.id == $0.value }
         for domain in sight.domains where domain.state == .running && checkedRuns[domain.uuid] == nil {
             guard guarded?.contains(domain.uuid) == true, let stored = sight.stored[domain.uuid],

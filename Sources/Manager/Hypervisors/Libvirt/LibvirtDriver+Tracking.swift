@@ -80,11 +80,11 @@ extension LibvirtDriver: GuestTracker {
     package var volumes: [String: VolumePlace] { inspector.volumes }
     package var hasInspectedAll: Bool { inspector.hasInspectedAll }
 
-    func rbdRun(_ uuid: String) -> RBDBook.Run? {
+    func rbdRun(_ uuid: String) -> RBDSchedule.Run? {
         guard let run = runs[uuid], run.record.phase == .running, let process = run.record.process,
             let state = lives[uuid]?.state
         else { return nil }
-        var found = RBDBook.Run(pid: process.pid, disks: Set(state.neededLayers.compactMap(\.identity)))
+        var found = RBDSchedule.Run(pid: process.pid, disks: Set(state.neededLayers.compactMap(\.identity)))
         found.hasDiskError = run.pause == .diskError
         return found
     }
@@ -139,7 +139,7 @@ extension LibvirtDriver: GuestTracker {
     }
 
     /// Notes the definitions in `sight`, and tells the carrier which firmware files are in use.
-    func followDefinitions(_ sight: Sight?, _ now: MonotonicInstant) {
+    func followDefinitions(_ sight: LibvirtSnapshot?, _ now: MonotonicInstant) {
         var jobs: [FirmwareCarrier.Job: Int] = [:]
         lives = lives.filter { known?[$0.key] != nil || runs[$0.key] != nil }
         for uuid in Set(runs.keys).union(known?.keys.map(\.self) ?? []) {

@@ -8,7 +8,7 @@ import PoolModel
 /// destroy its disks.
 extension LibvirtDriver {
     /// Finds libvirt's domains that have no start order.
-    func findUnmanaged(_ sight: Sight?, _ now: MonotonicInstant) {
+    func findUnmanaged(_ sight: LibvirtSnapshot?, _ now: MonotonicInstant) {
         for domain in sight?.domains ?? [] where !domain.isIncoming {
             // Drop the entry that libvirt's files gave without a UUID.
             if runs[domain.name]?.record.uuid == "" { runs[domain.name] = nil }
@@ -19,7 +19,7 @@ extension LibvirtDriver {
     }
 
     /// Notes their disks, so that no host starts a VM on one of them.
-    func noteUnmanagedDisks(_ sight: Sight?) {
+    func noteUnmanagedDisks(_ sight: LibvirtSnapshot?) {
         let former = exchange(&unmanaged, with: [:])
         for (uuid, texts) in sight?.texts ?? [:] where runs[uuid]?.isUnmanaged == true {
             if let known = former[uuid], known.text == texts.state {

@@ -14,7 +14,7 @@ package final class LibvirtDriver: HypervisorDriver {
     let settings: DriverSettings
     let files: DomainFiles
     let emulator: Emulator
-    let watch: LibvirtWatch
+    let watch: LibvirtMonitor
     let queue: CallQueue
     let clock = BootClock()
     /// For calls that must neither wait for starts and migrations, nor hold them up.
@@ -23,11 +23,11 @@ package final class LibvirtDriver: HypervisorDriver {
     let diskChecks: DiskChecks
     let carrier: FirmwareCarrier
     let trials: TrialRunner
-    let media: MediaWatch
-    let rbd: RBDWatch
+    let media: MediaMonitor
+    let rbd: RBDMonitor
     let chores = Chores()
     /// The list that `runs` reflects, and its domains.
-    var sight: Sight?
+    var sight: LibvirtSnapshot?
     var known: [String: KnownDomain]?
     /// The VMs for which the hook asks, and when their list may be written again after a failure.
     var guarded: Set<String>?
@@ -40,7 +40,7 @@ package final class LibvirtDriver: HypervisorDriver {
     /// By UUID.
     var lives: [String: LiveDomain] = [:]
     /// By the other host's address.
-    var peers: [String: PeerWatch] = [:]
+    var peers: [String: PeerMonitor] = [:]
     /// The guests of other hosts that this host reports, by UUID.
     var peerLives: [String: (live: LiveDomain, askedAt: MonotonicInstant)] = [:]
     /// When the list that `runs` reflects was asked for.
@@ -87,11 +87,11 @@ package final class LibvirtDriver: HypervisorDriver {
         files = DomainFiles(directory: settings.directory)
         emulator = Emulator(runDirectory: address.runDirectory, guestCgroup: settings.guestCgroup)
         do throws(SystemError) {
-            watch = try LibvirtWatch(address, changed: changed)
+            watch = try LibvirtMonitor(address, changed: changed)
             // One thread for each of the most starts that `parallel-starts` allows.
             queue = try CallQueue(threadCount: 16)
             sideQueue = try CallQueue(threadCount: 4)
-            rbd = try RBDWatch(watch: watch, changed: changed)
+            rbd = try RBDMonitor(watch: watch, changed: changed)
             inspector = try Inspector(
                 watch: watch,
                 rbd: rbd,
@@ -105,7 +105,7 @@ package final class LibvirtDriver: HypervisorDriver {
                 inspector: inspector,
                 directory: settings.directory
             )
-            media = try MediaWatch(watch: watch, needs: inspector.needWatch)
+            media = try MediaMonitor(watch: watch, needs: inspector.needWatch)
             carrier = try FirmwareCarrier { [inspector] in inspector.checkAgain($0) }
         } catch {
             throw .unusable("no threads for libvirt: \(error)")

@@ -52,7 +52,7 @@ final class LiveDomain {
     private func work(out inputs: Inputs) -> LiveDefinition? {
         let former = RecordedDomain(text: inputs.query.former)
         missingMedia = former.flatMap {
-            MediaWatch.names(of: state?.tree.missingMedia(recorded: $0.next) ?? [])
+            MediaMonitor.names(of: state?.tree.missingMedia(recorded: $0.next) ?? [])
         }
         if texts == nil { missingMedia = nil }
         var result = former ?? texts.flatMap { RecordedDomain(text: $0.live) }

@@ -51,7 +51,7 @@ struct StartChecks {
     }
 
     /// Puts the firmware state in place, makes sure that the disks are current, and returns the XML to start.
-    func prepare(_ order: GuestSpec, firmware: [FirmwareFile], knowledge: DiskKnowledge, media: MediaWatch)
+    func prepare(_ order: GuestSpec, firmware: [FirmwareFile], knowledge: DiskKnowledge, media: MediaMonitor)
         throws(HypervisorError)
         -> String
     {

@@ -9,7 +9,7 @@ final class TrialRunner: Sendable {
     struct SharedState {
         var vms: [String: TrackedVM] = [:]
         var hasChanged = false
-        var book = TrialBook()
+        var book = TrialSchedule()
         /// The memory that each VM needs with its emulator, in MiB.
         var sizes: [String: Int] = [:]
         var versions = HypervisorVersions()
@@ -43,7 +43,7 @@ final class TrialRunner: Sendable {
 
     let shared = Mutex(SharedState())
     private let waker: Waker
-    private let watch: LibvirtWatch
+    private let watch: LibvirtMonitor
     private let inspector: Inspector
     private let uri: String
     private let directory: String
@@ -60,7 +60,7 @@ final class TrialRunner: Sendable {
     /// QEMU's user reaches this place, and libvirt's security drivers permit it.
     private var folder: String { "/var/lib/libvirt/qemu/\(StandIn.name)-\(uuid.suffix(12))" }
 
-    init(_ address: LibvirtAddress, watch: LibvirtWatch, inspector: Inspector, directory: String)
+    init(_ address: LibvirtAddress, watch: LibvirtMonitor, inspector: Inspector, directory: String)
         throws(SystemError)
     {
         self.inspector = inspector
@@ -79,7 +79,7 @@ final class TrialRunner: Sendable {
     private func run() {
         // Without the file, every VM is tried again.
         let bytes = (try? SmallFile.read("\(directory)/\(TrialRunner.bookName)", limit: 16 << 20)) ?? []
-        let entries = (try? JSONDecoder().decode([String: TrialBook.Entry].self, from: Data(bytes))) ?? [:]
+        let entries = (try? JSONDecoder().decode([String: TrialSchedule.Entry].self, from: Data(bytes))) ?? [:]
         shared.withLock { $0.book.entries = entries }
         var (shapes, lookedAt) = ([String: Shape](), MonotonicInstant.distantPast)
         weak var known: LibvirtConnection?
@@ -156,7 +156,7 @@ final class TrialRunner: Sendable {
             isTried = outcome.result != .notTried
         }
         let entry = (isTried ? fingerprint : nil).map {
-            TrialBook.Entry(
+            TrialSchedule.Entry(
                 fingerprint: $0,
                 wallSeconds: WallClock.secondsSince1970,
                 error: outcome.result == .failed ? outcome.text : nil

@@ -4,7 +4,6 @@ package import DaemonAPI
 package struct FenceListCommand: AdminQuestion {
     /// The agents.
     package typealias Reply = FenceListReport
-    /// The command name on the wire.
     package static let name = "fence-list"
     /// Asks for the list.
     package init() {}
@@ -14,7 +13,6 @@ package struct FenceListCommand: AdminQuestion {
 package struct FenceTestCommand: AdminCommand {
     /// The host's agents; `fence-list` shows when their checks are over.
     package typealias Reply = FenceListReport
-    /// The command name on the wire.
     package static let name = "fence-test"
     package var host: String
     /// Whether agents that lied are used again if they pass the check.

@@ -4,7 +4,6 @@ import DaemonAPI
 package struct HostListCommand: AdminQuestion {
     /// The hosts, and how fresh that is.
     package typealias Reply = HostListReport
-    /// The command name on the wire.
     package static let name = "host-list"
     /// Asks for the list.
     package init() {}
@@ -17,7 +16,6 @@ package struct HostListReport: Codable, Sendable, Equatable {
     /// Why the list may be stale or VMs cannot start; empty when all is well.
     package var warnings: [String] = []
 
-    /// Creates an empty value.
     package init() {}
 }
 
@@ -50,6 +48,5 @@ package struct HostSummary: Codable, Sendable, Equatable {
     /// Why it takes no VMs; nil when it does.
     package var objection: String?
 
-    /// Creates an empty value.
     package init() {}
 }

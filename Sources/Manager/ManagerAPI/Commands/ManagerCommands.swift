@@ -33,7 +33,6 @@ package struct RequestStatus: Codable, Sendable, Equatable {
 package struct VMRequestCommand: AdminQuestion {
     /// The current state.
     package typealias Reply = RequestStatus
-    /// The command name on the wire.
     package static let name = "vm-request"
     /// The request's name, `request` on the wire.
     package var id: String
@@ -49,7 +48,6 @@ package struct VMRequestCommand: AdminQuestion {
 package struct VMRegisterCommand: AdminCommand {
     /// The current state.
     package typealias Reply = RequestStatus
-    /// The command name on the wire.
     package static let name = "vm-register"
     /// The VM's name. (`name` is the command's own.)
     package var vm: String
@@ -81,7 +79,6 @@ package struct VMRegisterCommand: AdminCommand {
 package struct VMSetCommand: AdminCommand {
     /// The current state.
     package typealias Reply = RequestStatus
-    /// The command name on the wire.
     package static let name = "vm-set"
     package var change: VMSettingsChange
     /// The operator, for the ledger.
@@ -94,7 +91,6 @@ package struct VMSetCommand: AdminCommand {
 package struct VMStartCommand: AdminCommand {
     /// The current state.
     package typealias Reply = RequestStatus
-    /// The command name on the wire.
     package static let name = "vm-start"
     /// The VM's name.
     package var vm: String
@@ -112,7 +108,6 @@ package struct VMStartCommand: AdminCommand {
 package struct VMStopCommand: AdminCommand {
     /// The current state.
     package typealias Reply = RequestStatus
-    /// The command name on the wire.
     package static let name = "vm-stop"
     /// The VM's name.
     package var vm: String
@@ -129,7 +124,6 @@ package struct VMStopCommand: AdminCommand {
 package struct VMRemoveCommand: AdminCommand {
     /// The current state.
     package typealias Reply = RequestStatus
-    /// The command name on the wire.
     package static let name = "vm-remove"
     /// The VM's name.
     package var vm: String
@@ -144,7 +138,6 @@ package struct VMRemoveCommand: AdminCommand {
 package struct VMListCommand: AdminQuestion {
     /// The VMs, and how fresh that is.
     package typealias Reply = VMListReport
-    /// The command name on the wire.
     package static let name = "vm-list"
     /// Asks for the list.
     package init() {}
@@ -154,7 +147,6 @@ package struct VMListCommand: AdminQuestion {
 package struct VMWhyCommand: AdminQuestion {
     /// The explanation.
     package typealias Reply = VMWhyReport
-    /// The command name on the wire.
     package static let name = "vm-why"
     /// The VM's name.
     package var vm: String
@@ -166,7 +158,6 @@ package struct VMWhyCommand: AdminQuestion {
 package struct HostWhyCommand: AdminQuestion {
     /// The report on the host's VMs.
     package typealias Reply = HostWhyReport
-    /// The command name on the wire.
     package static let name = "host-why"
     /// The host, by its name in the host table.
     package var host: String
@@ -178,7 +169,6 @@ package struct HostWhyCommand: AdminQuestion {
 package struct LedgerCommand: AdminQuestion {
     /// The lines.
     package typealias Reply = LedgerReport
-    /// The command name on the wire.
     package static let name = "ledger"
     /// Only lines about this VM.
     package var vm: String?
@@ -192,9 +182,7 @@ package struct LedgerCommand: AdminQuestion {
 package struct ManagerStatusCommand: AdminQuestion {
     /// The status report.
     package typealias Reply = ManagerStatusReport
-    /// The command name on the wire.
     package static let name = "manager-status"
-    /// Creates the command.
     package init() {}
 }
 

@@ -44,7 +44,6 @@ package struct VMReport: Codable, Sendable, Equatable {
     /// When each host last started a stand-in for it, in seconds since 1970; the eight newest, in `vm list`.
     package var provedOn: [String: Int64]?
 
-    /// Creates an empty value.
     package init() {}
 }
 
@@ -83,7 +82,6 @@ package struct VMListReport: Codable, Sendable, Equatable {
             ? words : "\(words), and the VMs of \(unlisted.joined(separator: ", ")) are not known"
     }
 
-    /// Creates an empty value.
     package init() {}
 }
 
@@ -99,7 +97,6 @@ package struct VMWhyReport: Codable, Sendable, Equatable {
     /// The ledger's lines about it, oldest first.
     package var ledger: [LedgerEntry] = []
 
-    /// Creates an empty value.
     package init() {}
 }
 
@@ -113,7 +110,6 @@ package struct HostWhyReport: Codable, Sendable, Equatable {
     /// The ledger's lines about it, oldest first.
     package var ledger: [LedgerEntry] = []
 
-    /// Creates an empty value.
     package init() {}
 }
 
@@ -126,7 +122,6 @@ package struct LedgerReport: Codable, Sendable, Equatable {
     /// How many lines were ever written.
     package var count: UInt64 = 0
 
-    /// Creates an empty value.
     package init() {}
 }
 
@@ -165,6 +160,5 @@ package struct ManagerStatusReport: Codable, Sendable, Equatable {
     /// What is wrong, as text; empty when all is well.
     package var warnings: [String] = []
 
-    /// Creates an empty value.
     package init() {}
 }

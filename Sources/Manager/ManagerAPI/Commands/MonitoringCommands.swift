@@ -9,7 +9,6 @@ package struct MetricsCommand: AdminQuestion {
 
         package init(text: String) { self.text = text }
     }
-    /// The command name on the wire.
     package static let name = "metrics"
     /// Write OpenMetrics instead of Prometheus' text format.
     package var isOpenMetrics: Bool
@@ -36,7 +35,6 @@ package struct ConditionsCommand: AdminQuestion {
 /// `alerts-status`: the open incident, and how each receiver fares.
 package struct AlertsStatusCommand: AdminQuestion {
     package typealias Reply = AlertsReport
-    /// The command name on the wire.
     package static let name = "alerts-status"
     package init() {}
 }
@@ -45,7 +43,6 @@ package struct AlertsStatusCommand: AdminQuestion {
 package struct AlertsTestCommand: AdminCommand {
     /// The state just after the test was queued.
     package typealias Reply = AlertsReport
-    /// The command name on the wire.
     package static let name = "alerts-test"
     /// The receiver's name; nil for all.
     package var receiver: String?

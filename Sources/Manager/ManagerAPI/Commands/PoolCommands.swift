@@ -6,7 +6,6 @@ package import DaemonAPI
 package struct PoolPlanCommand: AdminQuestion {
     /// The plan.
     package typealias Reply = PoolPlanReport
-    /// The command name on the wire.
     package static let name = "pool-plan"
 
     /// Only `PoolPlanReport.pool` and the failures to tolerate are wanted, as of this moment.
@@ -19,7 +18,6 @@ package struct PoolPlanCommand: AdminQuestion {
 package struct PoolSetCommand: AdminCommand {
     /// The current state.
     package typealias Reply = RequestStatus
-    /// The command name on the wire.
     package static let name = "pool-set"
     /// The changes.
     package var request: PoolSettingsChange
@@ -41,16 +39,13 @@ package struct PoolGetCommand: AdminCommand {
 
 /// `pool-rearm`: this host switches high availability on again after a while.
 package struct RearmCommand: AdminCommand {
-    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The command name on the wire.
     package static let name = "pool-rearm"
     /// The delay in seconds; nil cancels the plan.
     package var afterSeconds: Int?
     /// The operator, for the log.
     package var by: String?
 
-    /// Creates the command.
     package init(afterSeconds: Int?, by: String?) { (self.afterSeconds, self.by) = (afterSeconds, by) }
 }
 
@@ -58,11 +53,9 @@ package struct RearmCommand: AdminCommand {
 package struct StatefileTrialCommand: AdminCommand {
     /// A host that cannot use it refuses, and says why.
     package typealias Reply = RequestStatus
-    /// The command name on the wire.
     package static let name = "statefile-try"
     /// The statefile to test.
     package var trial: StatefileTrial
-    /// Creates the command.
     package init(_ trial: StatefileTrial) { self.trial = trial }
 }
 
@@ -70,9 +63,7 @@ package struct StatefileTrialCommand: AdminCommand {
 package struct PoolExportCommand: AdminCommand {
     /// The backup.
     package typealias Reply = PoolBackup
-    /// The command name on the wire.
     package static let name = "pool-export"
-    /// Creates the command.
     package init() {}
 }
 
@@ -80,13 +71,11 @@ package struct PoolExportCommand: AdminCommand {
 package struct PoolImportCommand: AdminCommand {
     /// The current state.
     package typealias Reply = RequestStatus
-    /// The command name on the wire.
     package static let name = "pool-import"
     /// The backup.
     package var backup: PoolBackup
     /// The operator, for the ledger.
     package var by: String?
-    /// Creates the command.
     package init(_ backup: PoolBackup) { self.backup = backup }
 }
 
@@ -94,7 +83,6 @@ package struct PoolImportCommand: AdminCommand {
 package struct VMMoveCommand: AdminCommand {
     /// The current state.
     package typealias Reply = RequestStatus
-    /// The command name on the wire.
     package static let name = "vm-move"
     /// The VM's name.
     package var vm: String
@@ -110,7 +98,6 @@ package struct VMMoveCommand: AdminCommand {
 package struct HostMaintenanceCommand: AdminCommand {
     /// The current state.
     package typealias Reply = RequestStatus
-    /// The command name on the wire.
     package static let name = "host-maintenance"
     /// The host, by name.
     package var host: String
@@ -144,7 +131,6 @@ package struct HostMaintenanceCommand: AdminCommand {
 package struct HostEvacuationCommand: AdminCommand {
     /// The plan, and how far it is.
     package typealias Reply = EvacuationReport
-    /// The command name on the wire.
     package static let name = "host-evacuation"
     /// The host, by name.
     package var host: String
@@ -179,7 +165,6 @@ package struct PoolPlanReport: Codable, Sendable, Equatable {
     /// What is wrong, as text.
     package var warnings: [String] = []
 
-    /// Creates an empty value.
     package init() {}
 }
 
@@ -231,6 +216,5 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
     /// By VM: how each has left since the maintenance began, to follow its name.
     package var outcomes: [String: String]?
 
-    /// Creates an empty value.
     package init() {}
 }

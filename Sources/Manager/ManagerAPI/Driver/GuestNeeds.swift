@@ -57,6 +57,5 @@ package struct HostCapabilities: Hashable, Sendable {
     /// The bridges and networks that VMs can be on there.
     package var networks: Set<String>?
 
-    /// Creates an empty value.
     package init() {}
 }

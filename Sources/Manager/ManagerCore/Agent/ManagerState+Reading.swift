@@ -18,7 +18,7 @@ extension ManagerState {
     }
 
     /// Hosts that have missed one sign of life.
-    var lateHosts: Set<Int> { watch.hosts(silentFor: AreaWatch.lateness).subtracting([agent.host]) }
+    var lateHosts: Set<Int> { watch.hosts(silentFor: AreaMonitor.lateness).subtracting([agent.host]) }
 
     /// When this host's slot last showed a new beat.
     var beatShownAt: MonotonicInstant { watch.beats[agent.host]?.since ?? .distantPast }

@@ -47,7 +47,7 @@ package struct ManagerState: Sendable {
     package private(set) var role = MasterRole.none
     /// The newest liveset that the daemon reported; nil before its first answer.
     package private(set) var liveset: LivesetSnapshot?
-    private(set) var watch = AreaWatch()
+    private(set) var watch = AreaMonitor()
     /// What operators asked through this host and has no answer yet.
     package private(set) var requests: [HostRequest] = []
     /// The decisions made since they were last taken, for the log.

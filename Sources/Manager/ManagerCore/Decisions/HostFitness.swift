@@ -3,7 +3,7 @@ import ManagerAPI
 
 /// The one verdict on whether a VM can run on a host, whatever memory the host has.
 ///
-/// Plans, reports, alerts and the master all ask `obstacle`. `RuleBook.conflict` adds what other VMs rule
+/// Plans, reports, alerts and the master all ask `obstacle`. `PlacementRules.conflict` adds what other VMs rule
 /// out.
 struct HostFitness {
     private let facts: [HostFacts?]
@@ -14,7 +14,7 @@ struct HostFitness {
     let inspections: [Inspection?]
     /// The hosts' names by row.
     let hosts: [String]
-    private(set) var rules = RuleBook()
+    private(set) var rules = PlacementRules()
     private(set) var settings = RecordSettings()
     /// The VMs that are bound to a host and must run together with others, by name.
     private(set) var boundMates: [String: VMEntry] = [:]
@@ -51,7 +51,7 @@ struct HostFitness {
     /// Takes the rules and settings of a changed record.
     mutating func follow(_ record: PoolRecord) {
         settings = record.settings
-        rules = RuleBook(
+        rules = PlacementRules(
             record.placementRules,
             hosts: hosts,
             racks: hosts.map { record.settings.hosts?[$0]?.rack }

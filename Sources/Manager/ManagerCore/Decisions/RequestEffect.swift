@@ -20,7 +20,7 @@ extension PoolRecord {
         case .move(let name, let host):
             move(name, to: host)
             // VMs that must run together move together.
-            let group = RuleBook(settings.rules ?? [], hosts: [], racks: []).group(of: name)
+            let group = PlacementRules(settings.rules ?? [], hosts: [], racks: []).group(of: name)
             for mate in group.compactMap({ vm($0) }) where mate.name != name && vm(name)?.moveTo != nil {
                 if let order = mate.startOrders.first, order.host != host { move(mate.name, to: host) }
             }

@@ -53,7 +53,7 @@ package struct RestartDecider: Sendable {
     var room = KeptRoom()
     /// When this master first saw the shutdown of each host.
     var shutdownSince: [Int: MonotonicInstant] = [:]
-    var failback = FailbackWatch()
+    var failback = FailbackSchedule()
     /// When this master first decided in its view.
     private(set) var begunAt: MonotonicInstant?
 

@@ -121,7 +121,7 @@ package struct HomeReport: Codable, Hashable, Sendable {
 }
 
 /// What a host keeps about its VMs across its boots.
-package struct HomeBook: Codable, Hashable, Sendable {
+package struct HomeStore: Codable, Hashable, Sendable {
     /// By UUID: the `Home.token` for which the stored definition was made.
     var tokens: [String: String] = [:]
     var changes: [HomeChange] = []
@@ -142,7 +142,7 @@ package struct HomeBook: Codable, Hashable, Sendable {
     static let orphaned = "orphaned"
 }
 
-extension HomeBook {
+extension HomeStore {
     /// Also reads the book of version 1.0.0.
     package init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)

@@ -41,7 +41,7 @@ struct HomeDecider {
         case change(uuid: String, HomeChange.Kind, by: String)
     }
 
-    var book = HomeBook()
+    var book = HomeStore()
     /// This run began without the book of the one before.
     var hasLostBook = false
     var mutation = Mutation()
@@ -107,7 +107,7 @@ struct HomeDecider {
             && vm.startOrders.contains { $0.host == seen.own && $0.isRunning }
             && !hasLooked
         let isKept =
-            token == Home.found && book.tokens[uuid] != HomeBook.spoiled || ranHere || mutation.staleCopyKept
+            token == Home.found && book.tokens[uuid] != HomeStore.spoiled || ranHere || mutation.staleCopyKept
         if isKept, domain?.isDefined == true { book.tokens[uuid] = token }
         let isLeaving =
             isElsewhere && vm.startOrders.contains { $0.arrival != nil && $0.arrival?.of == guest?.orderID }
@@ -121,7 +121,7 @@ struct HomeDecider {
         }
         if book.tokens[uuid] == token {
             if domain == nil, let chores = missing(vm, seen) { return chores }
-            book.tokens[uuid] = HomeBook.spoiled
+            book.tokens[uuid] = HomeStore.spoiled
         }
         // A start takes the recorded definition, and must not inherit from an old one.
         if guest == nil, isStarting { return domain == nil ? [] : [.undefine(uuid: uuid)] }
@@ -152,7 +152,7 @@ struct HomeDecider {
         // Whoever has put the VM into the pool has chosen among the copies that there were.
         if book.known?.contains(vm.id) == true {
             // After an import the master has yet to choose, and may take this one.
-            book.tokens[vm.id] = book.tokens[vm.id] ?? (vm.home == nil ? Home.found : HomeBook.spoiled)
+            book.tokens[vm.id] = book.tokens[vm.id] ?? (vm.home == nil ? Home.found : HomeStore.spoiled)
             book.recorded[vm.id] = domain.digest
         }
         guard !domain.isRunning, !mutation.staleCopyKept else { return [] }
@@ -185,7 +185,7 @@ struct HomeDecider {
         guard book.tokens[uuid] != nil else { return [] }
         guard let domain = seen.domains[uuid] else { return [.letGo(uuid: uuid)] }
         guard let release = seen.record.released?.first(where: { $0.uuid == uuid }) else {
-            if book.tokens[uuid] != HomeBook.spoiled { book.tokens[uuid] = HomeBook.orphaned }
+            if book.tokens[uuid] != HomeStore.spoiled { book.tokens[uuid] = HomeStore.orphaned }
             return []
         }
         if release.host != seen.own, !domain.isRunning, isRecorded(domain) { return [.undefine(uuid: uuid)] }

@@ -73,7 +73,7 @@ extension ManagerLoop {
         defer { reportClaims() }
         guard let followed = homes.followed, let own = core?.agent.host else { return }
         let leaving = homes.decider.book.tokens.filter {
-            followed.vms[$0.key] == nil && $0.value != HomeBook.orphaned
+            followed.vms[$0.key] == nil && $0.value != HomeStore.orphaned
         }
         definitions.guardStarts(of: Set(followed.vms.keys).union(leaving.keys), disks: followed.writtenDisks)
         guard let domains = definitions.domains else { return }
@@ -102,7 +102,7 @@ extension ManagerLoop {
         }.sorted { $0.uuid < $1.uuid }.map { domain in
             var domain = domain
             domain.digest = nil
-            domain.wasHome = homes.decider.book.tokens[domain.uuid] == HomeBook.orphaned ? true : nil
+            domain.wasHome = homes.decider.book.tokens[domain.uuid] == HomeStore.orphaned ? true : nil
             return domain
         }
         homes.report.missing = followed.ownVMs.filter { uuid in

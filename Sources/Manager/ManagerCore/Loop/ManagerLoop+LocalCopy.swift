@@ -15,7 +15,7 @@ extension ManagerLoop {
         }
         (view.copy, view.hosts, hypervisor.drifts) = (copy, copy.hosts, copy.drifts)
         hypervisor.edits = copy.edits ?? []
-        homes.decider.book = copy.homes ?? HomeBook()
+        homes.decider.book = copy.homes ?? HomeStore()
         inheritedStandIns = copy.drifts.filter { $0.ownersBeat != nil }
         watchedOrders = Set(
             copy.record.vms.flatMap { $0.startOrders + [$0.unreportedOrder].compactMap(\.self) }.map(

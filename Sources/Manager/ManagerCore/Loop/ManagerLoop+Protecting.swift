@@ -93,7 +93,7 @@ extension ManagerLoop {
         if let row = copies.filter(\.value.isRunning).keys.min() {
             return "it runs on \(name(row)); protect it there"
         }
-        let unknown = unlistedHosts(since: host.now() - AreaWatch.lateness)
+        let unknown = unlistedHosts(since: host.now() - AreaMonitor.lateness)
         guard !isChosen, let row = unknown.first ?? copies.keys.min() else { return nil }
         return
             "\(name(row)) \(unknown.isEmpty ? "has it too" : "has not listed its VMs"), and may have a newer"

@@ -58,7 +58,7 @@ extension ManagerLoop {
                     return readsAbsent || liveset.liveset.contains(row) || !silent.contains(row)
                 }
                 guard let since = core.watch.unchangedAt(row) else { return true }
-                return now - since >= AreaWatch.lateness && now >= reading.late.next
+                return now - since >= AreaMonitor.lateness && now >= reading.late.next
             }
         )
     }

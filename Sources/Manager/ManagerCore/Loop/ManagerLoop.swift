@@ -48,7 +48,7 @@ package final class ManagerLoop {
     var inheritedStandIns: [HypervisorReport.Drift] = []
     var digest = RecordDigest()
     var supervisor = GuestSupervisor()
-    var starts = StartWatch()
+    var starts = StartTimer()
     var hypervisor = HypervisorReport()
     /// The `checkedFrom` that this host works on, and since when.
     var checking: (version: RecordVersion, since: MonotonicInstant)?
@@ -56,7 +56,7 @@ package final class ManagerLoop {
     var processorsNews: Int?
     /// Since when the master's manager is silent, or when this host last asked to replace it.
     var masterSilentSince: MonotonicInstant?
-    private var rest = RestWatch()
+    private var rest = IdleMonitor()
     var view: ManagerView
     var earlyEnds: [GuestEnd] = []
     private(set) var polledAt = MonotonicInstant.distantPast
@@ -140,7 +140,7 @@ package final class ManagerLoop {
         watchWrites(guests, now)
         watchMaster(now)
         let services = operators.services
-        let inputs = RestWatch.Inputs(
+        let inputs = IdleMonitor.Inputs(
             liveset: view.liveset,
             guests: listed(guests),
             newsCount: core?.newsCount,
@@ -354,7 +354,7 @@ package final class ManagerLoop {
 
     // MARK: Deciding
 
-    private func decide(_ inputs: RestWatch.Inputs, _ now: MonotonicInstant) {
+    private func decide(_ inputs: IdleMonitor.Inputs, _ now: MonotonicInstant) {
         core?.answers = inputs.answers
         core?.hypervisor = hypervisor
         let running = listed(driver.guests())

@@ -3,7 +3,7 @@ import ManagerAPI
 import PoolModel
 
 /// When the master looks for VMs that should migrate by themselves.
-struct FailbackWatch: Sendable {
+struct FailbackSchedule: Sendable {
     fileprivate var lookedAt = MonotonicInstant.distantPast
     /// Since when such a migration has been possible.
     fileprivate var since: MonotonicInstant?
@@ -51,7 +51,7 @@ extension RestartDecider {
         else { return failback.since = nil }
         let since = failback.since ?? now
         (failback.since, failback.isWaiting) = (since, true)
-        guard now - since >= FailbackWatch.settling else { return }
+        guard now - since >= FailbackSchedule.settling else { return }
         for name in move.vms {
             transaction.amend(name, "the pool migrates it to \(move.host): \(move.reason)") {
                 $0.moveTo = MoveRequest(host: host)

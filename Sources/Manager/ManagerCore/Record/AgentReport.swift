@@ -89,7 +89,6 @@ package struct AgentReport: Codable, Hashable, Sendable {
     /// Its manager reads format 2 of the record areas.
     package var readsLogs: Bool?
 
-    /// Creates an empty value.
     package init(host: Int, boot: String) {
         self.host = host
         self.boot = boot

@@ -16,7 +16,7 @@ package struct LocalCopy: Codable, Sendable {
     var edits: [NewDefinition]?
     /// The orders whose guests ran on when the manager was stopped.
     package var unwatched: [StartOrderID] = []
-    package var homes: HomeBook?
+    package var homes: HomeStore?
 
     package init(boot: String, hosts: [String], own: Int, record: PoolRecord) {
         (self.boot, self.hosts, self.own, self.record) = (boot, hosts, own, record)

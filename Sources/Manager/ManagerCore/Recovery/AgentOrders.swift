@@ -13,7 +13,7 @@ package enum AgentOrder: Equatable, Sendable {
 }
 
 /// The calls that are running, and the answers that nobody has taken yet.
-struct CallBook: Sendable {
+struct AgentCalls: Sendable {
     private var count = 0
     private var running: [Int: MonotonicInstant] = [:]
     private var answers: [Int: (answer: AgentAnswer, took: TimeSpan)] = [:]
@@ -69,7 +69,7 @@ struct AgentSequence: Sendable {
         (self.agents, self.actions) = (agents, actions[...])
     }
 
-    mutating func advance(_ book: inout CallBook, now: MonotonicInstant) -> Outcome {
+    mutating func advance(_ book: inout AgentCalls, now: MonotonicInstant) -> Outcome {
         guard let results = book.take(calls) else { return .running }
         let answered = zip(calls, results.map(\.answer))
         let failures = answered.compactMap { call, answer in

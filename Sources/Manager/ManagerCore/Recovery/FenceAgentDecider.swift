@@ -26,7 +26,7 @@ package struct FenceAgentDecider: Sendable {
     let mutation: Mutation
     /// The shell keeps it on disk and reports it to the other hosts.
     package internal(set) var trust = AgentTrust()
-    var book = CallBook()
+    var book = AgentCalls()
     /// By host.
     var powerOffs: [String: PowerOff] = [:]
     /// By the level's id.

@@ -16,7 +16,7 @@ struct AlertDecider {
     private(set) var ownConditions: [Condition] = []
     /// All conditions at the last step; nil while the daemon does not answer.
     private(set) var conditions: [Condition]?
-    private(set) var book: IncidentBook
+    private(set) var book: IncidentLog
     /// Nil while this host cannot judge the pool.
     private(set) var problems: [Problem]?
     /// Whether this host publishes alerts: it is the acting master, or the master without its storage.
@@ -24,7 +24,7 @@ struct AlertDecider {
     private var ledgerCount: UInt64?
 
     /// `inherited` is the mark that the previous manager of this host left.
-    init(host: String, inherited: IncidentMark?) { book = IncidentBook(host: host, inherited: inherited) }
+    init(host: String, inherited: IncidentMark?) { book = IncidentLog(host: host, inherited: inherited) }
 
     /// Returns the alerts that are new; `surveyed` are the conditions that this host has found on itself.
     mutating func step(_ seen: ServiceSnapshot, agents: FenceListReport, surveyed: [Condition]) -> [PoolAlert] {
@@ -116,7 +116,7 @@ struct AlertDecider {
         return liveset.rows.first { $0 == liveset.own || working.contains($0) }
     }
 
-    private func role(_ view: ManagerView) -> IncidentBook.Role {
+    private func role(_ view: ManagerView) -> IncidentLog.Role {
         if speaks, let problems { return .sender(problems) }
         guard let liveset = view.liveset,
             let master = liveset.isMember ? liveset.master : standIn(view),

@@ -9,7 +9,7 @@ import Synchronization
 /// Follows the daemon's copy of the pool configuration.
 ///
 /// Keys and hosts change in place. For other settings the manager restarts, which does not touch the guests.
-final class ConfigurationWatch: Sendable {
+final class ConfigurationMonitor: Sendable {
     private let started: DaemonSettings
     private let live: LiveValue<KeySet>
     /// The file as it was last read, and its content.

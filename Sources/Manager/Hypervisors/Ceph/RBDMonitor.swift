@@ -4,10 +4,10 @@ import ManagerAPI
 import PoolModel
 import Synchronization
 
-/// Carries out the looks of `RBDBook`, and the check of a VM's watchers before its start.
+/// Carries out the looks of `RBDSchedule`, and the check of a VM's watchers before its start.
 ///
 /// No call blocks.
-final class RBDWatch: Sendable {
+final class RBDMonitor: Sendable {
     /// The check of one start.
     private struct Gate {
         let request: String
@@ -17,13 +17,13 @@ final class RBDWatch: Sendable {
         var checkedAt: MonotonicInstant?
     }
 
-    let book = Mutex(RBDBook())
+    let book = Mutex(RBDSchedule())
     /// By UUID.
     private let gates = Mutex<[String: Gate]>([:])
     /// The UUIDs of the VMs whose former clients are being blocklisted.
     private let releasing = Mutex<Set<String>>([])
     private let isClosed = Atomic(false)
-    private let watch: LibvirtWatch
+    private let watch: LibvirtMonitor
     private let queue: CallQueue
     private let waker: Waker
     private let changed: @Sendable () -> Void
@@ -31,7 +31,7 @@ final class RBDWatch: Sendable {
     /// How long a start may rely on a check.
     private static let gateLife = TimeSpan.seconds(5)
 
-    init(watch: LibvirtWatch, changed: @escaping @Sendable () -> Void) throws(SystemError) {
+    init(watch: LibvirtMonitor, changed: @escaping @Sendable () -> Void) throws(SystemError) {
         (self.watch, self.changed) = (watch, changed)
         (queue, waker) = (try CallQueue(threadCount: 8), try Waker())
         _ = try PlatformThread.start(name: "hf-rbd") { [self] in
@@ -54,8 +54,8 @@ final class RBDWatch: Sendable {
     }
 
     /// `run` describes the emulator of the VM with a UUID.
-    func follow(_ run: (String) -> RBDBook.Run?) {
-        var runs: [String: RBDBook.Run] = [:]
+    func follow(_ run: (String) -> RBDSchedule.Run?) {
+        var runs: [String: RBDSchedule.Run] = [:]
         for uuid in book.withLock({ $0.vms }).keys { runs[uuid] = run(uuid) }
         if book.withLock({ [runs] in $0.follow(runs) }) { waker.wake() }
     }
@@ -98,7 +98,7 @@ final class RBDWatch: Sendable {
         let known = gates.withLock { $0[uuid] }.flatMap { $0.request == request ? $0 : nil }
         let gate = known ?? Gate(request: request, objection: asking, checkedAt: .distantPast)
         let age = now - (gate.checkedAt ?? now)
-        guard gate.objection != nil || age > RBDWatch.gateLife else { return }
+        guard gate.objection != nil || age > RBDMonitor.gateLife else { return }
         if age >= .seconds(1), let connection = watch.connection {
             gates.withLock { $0[uuid] = Gate(request: request, objection: gate.objection ?? asking) }
             queue.add { [self] in

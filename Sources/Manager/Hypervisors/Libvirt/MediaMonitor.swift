@@ -4,7 +4,7 @@ import PoolModel
 import Synchronization
 
 /// Finds the media that this host cannot read, and puts back those that a start or a migration has left out.
-final class MediaWatch: Sendable {
+final class MediaMonitor: Sendable {
     private struct SharedState {
         var vms: [String: TrackedVM] = [:]
         var hasChanged = false
@@ -19,14 +19,14 @@ final class MediaWatch: Sendable {
 
     private let shared = Mutex(SharedState())
     private let waker: Waker
-    private let watch: LibvirtWatch
-    private let needs: NeedWatch
+    private let watch: LibvirtMonitor
+    private let needs: NeedMonitor
 
     private static let readTimeout = TimeSpan.seconds(3)
     private static let interval = TimeSpan.seconds(300)
     private static let retryInterval = TimeSpan.seconds(5)
 
-    init(watch: LibvirtWatch, needs: NeedWatch) throws(SystemError) {
+    init(watch: LibvirtMonitor, needs: NeedMonitor) throws(SystemError) {
         (self.watch, self.needs) = (watch, needs)
         waker = try Waker()
         _ = try PlatformThread.start(name: "hf-media") { [self] in run() }
@@ -69,11 +69,11 @@ final class MediaWatch: Sendable {
                 }
                 answers = answers.filter { $0.value.until > clock.now() }
                 let unreadable = known.compactMapValues { vm in
-                    MediaWatch.names(
+                    MediaMonitor.names(
                         of: vm.media.filter { medium in
                             if let answer = answers[medium.identity ?? ""] { return !answer.isReadable }
                             let isReadable = isReadable(medium, connection)
-                            let wait = isReadable ? MediaWatch.interval : MediaWatch.retryInterval * 6
+                            let wait = isReadable ? MediaMonitor.interval : MediaMonitor.retryInterval * 6
                             answers[medium.identity ?? ""] = (isReadable, clock.now() + wait)
                             return !isReadable
                         }
@@ -81,7 +81,7 @@ final class MediaWatch: Sendable {
                 }
                 shared.withLock { $0.unreadable = unreadable }
             }
-            _ = waker.wait(until: clock.now() + MediaWatch.retryInterval)
+            _ = waker.wait(until: clock.now() + MediaMonitor.retryInterval)
         }
     }
 
@@ -106,15 +106,15 @@ final class MediaWatch: Sendable {
     func isReadable(_ medium: DomainDisk, _ connection: LibvirtConnection) -> Bool {
         guard let identity = medium.identity else { return true }
         let (clock, tree, probe) = (BootClock(), medium.tree, needs.probe(connection))
-        let deadline = clock.now() + MediaWatch.readTimeout
+        let deadline = clock.now() + MediaMonitor.readTimeout
         // Many VMs may start with one medium at once.
         while !shared.withLock({ $0.reading.insert(identity).inserted }) {
             guard clock.now() < deadline else { return false }
             clock.sleep(until: clock.now() + .milliseconds(20))
         }
-        let answer = BoundedCall.within(MediaWatch.readTimeout) { [self] in
+        let answer = BoundedCall.within(MediaMonitor.readTimeout) { [self] in
             defer { shared.withLock { _ = $0.reading.remove(identity) } }
-            return MediaWatch.reads(DomainDisk(tree), probe)
+            return MediaMonitor.reads(DomainDisk(tree), probe)
         }
         return answer == true
     }

@@ -3,7 +3,7 @@ package import ManagerAPI
 package import PoolModel
 
 /// Decides which RBD disks this host looks at next, and what follows from the answers.
-package struct RBDBook: Sendable {
+package struct RBDSchedule: Sendable {
     /// An emulator of this host whose guest has been resumed.
     package struct Run: Equatable, Sendable {
         package var pid: Int32
@@ -98,7 +98,7 @@ package struct RBDBook: Sendable {
         let queue = due.sorted { $0.value < $1.value }
         guard let first = queue.first, first.value <= now else { return nil }
         let disks = queue.filter { $0.key.account == first.key.account && $0.value < now + .seconds(5) }
-            .prefix(RBDBook.batchCount).map(\.key)
+            .prefix(RBDSchedule.batchCount).map(\.key)
         return Look(
             account: first.key.account,
             disks: disks,
@@ -142,7 +142,7 @@ package struct RBDBook: Sendable {
                 } else if failedTargets[uuid]?.contains(disk.target) == true {
                     let since = state.failingSince[disk] ?? now
                     state.failingSince[disk] = since
-                    if now - since >= RBDBook.failingLimit {
+                    if now - since >= RBDSchedule.failingLimit {
                         state.writeBan =
                             "its Ceph client keeps failing on \(disk.image), which other clients can use"
                     }

@@ -5,7 +5,7 @@ package import PoolModel
 /// Gathers the pool's problems into incidents.
 ///
 /// Only the master keeps an incident. The other hosts keep its mark, so that the next master continues it.
-package struct IncidentBook: Sendable {
+package struct IncidentLog: Sendable {
     package enum Role: Equatable, Sendable {
         /// This host reports for the pool, and sees these problems.
         case sender([Problem])
@@ -51,7 +51,7 @@ package struct IncidentBook: Sendable {
         now: MonotonicInstant,
         wallSeconds: Int64
     ) {
-        closed.removeAll { now - $0.stateSince > IncidentBook.closedMemory }
+        closed.removeAll { now - $0.stateSince > IncidentLog.closedMemory }
         earlyNotes = (earlyNotes.filter { wallSeconds - $0.wallSeconds <= 60 } + notes).suffix(1000)
         switch role {
         case .undecided: break
@@ -83,7 +83,7 @@ package struct IncidentBook: Sendable {
                 level: level,
                 title: mark.title
             )
-            (incident.isContinued, resolvesAt) = (true, now + IncidentBook.takeoverTimeout)
+            (incident.isContinued, resolvesAt) = (true, now + IncidentLog.takeoverTimeout)
         } else {
             guard let first = problems.first else { return nil }
             let id = "\(wallSeconds)-\(host)"
@@ -103,7 +103,7 @@ package struct IncidentBook: Sendable {
         guard var incident = open else { return }
         (incident.state, incident.closedWallSeconds, incident.stateSince) = (state, wallSeconds, now)
         incident.revision += 1
-        (open, closed) = (nil, (closed + [incident]).suffix(IncidentBook.closedLimit))
+        (open, closed) = (nil, (closed + [incident]).suffix(IncidentLog.closedLimit))
     }
 }
 
@@ -124,11 +124,11 @@ extension Incident {
             problems.append(problem)
             if problem.level > level { (level, title) = (problem.level, problem.title) }
         }
-        if problems.count - present.count > IncidentBook.endedLimit {
+        if problems.count - present.count > IncidentLog.endedLimit {
             // Alertmanager has heard of an end after a minute, or lets the alert expire.
             problems.removeAll { $0.untilWallSeconds.map { wallSeconds - $0 > 60 } ?? false }
         }
-        omittedNoteCount += max(0, notes.count + news.count - IncidentBook.noteLimit)
-        notes = (notes + news).suffix(IncidentBook.noteLimit)
+        omittedNoteCount += max(0, notes.count + news.count - IncidentLog.noteLimit)
+        notes = (notes + news).suffix(IncidentLog.noteLimit)
     }
 }

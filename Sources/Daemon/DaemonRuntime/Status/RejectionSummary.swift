@@ -2,7 +2,7 @@ import DaemonAPI
 import PoolModel
 
 /// Summarises the rejection counters in at most one log line per minute (docs/PROTOCOL.md, section 11).
-struct RejectionWatch: Sendable {
+struct RejectionSummary: Sendable {
     private var reported: [String: UInt64] = [:]
     private var nextWord = MonotonicInstant.distantPast
 
@@ -21,7 +21,7 @@ struct RejectionWatch: Sendable {
             parts.append("\(new) \(key)")
         }
         guard !parts.isEmpty else { return nil }
-        nextWord = now + RejectionWatch.pause
+        nextWord = now + RejectionSummary.pause
         return "refused and not used: \(parts.joined(separator: ", ")); 'holdfast status' shows all counters"
     }
 }

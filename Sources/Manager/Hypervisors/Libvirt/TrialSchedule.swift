@@ -2,7 +2,7 @@ import ManagerAPI
 import PoolModel
 
 /// What this host has tried, and what it tries next.
-struct TrialBook {
+struct TrialSchedule {
     /// A trial's result, which is kept on disk.
     struct Entry: Codable, Equatable {
         /// It counts only while the VM has this `Subject.fingerprint`.
@@ -53,7 +53,7 @@ struct TrialBook {
     func due(after delay: TimeSpan, now: MonotonicInstant) -> [String] {
         let current = current
         return subjects.filter { uuid, subject in
-            let wait = min(delay * (1 << min(max(subject.misses - 1, 0), 12)), TrialBook.longestWait)
+            let wait = min(delay * (1 << min(max(subject.misses - 1, 0), 12)), TrialSchedule.longestWait)
             return current[uuid].map { $0.error != nil } ?? true && now - subject.since >= wait
         }.keys.map { (current[$0] == nil ? 1 : 0, $0) }.sorted(by: <).map(\.1)
     }

@@ -45,11 +45,11 @@ struct PoolPicture {
 
     func summary(of host: String) -> HostSummary? { hosts?.hosts.first { $0.name == host } }
 
-    var incident: WatchedIncident? { WatchedIncident(events: events, ledger: ledger) }
+    var incident: IncidentSteps? { IncidentSteps(events: events, ledger: ledger) }
 }
 
 /// Keeps a `PoolPicture` current, and asks for the long lists only when they may have changed.
-struct PoolWatch {
+struct PoolPoller {
     private static let eventLimit = 1000
 
     private(set) var picture = PoolPicture()

@@ -2,7 +2,7 @@ import DaemonAPI
 import ManagerAPI
 
 /// The newest series of faults in a host's events, with what the pool did about it.
-struct WatchedIncident: Encodable, Equatable {
+struct IncidentSteps: Encodable, Equatable {
     struct Step: Encodable, Equatable {
         var wallMilliseconds: Int64
         var level: String

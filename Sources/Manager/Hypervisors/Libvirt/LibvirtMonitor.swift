@@ -5,7 +5,7 @@ import PoolModel
 import Synchronization
 
 /// Everything that libvirt had running at one moment.
-struct Sight: Sendable {
+struct LibvirtSnapshot: Sendable {
     /// When it was asked for: what was begun later may be missing.
     let begun: MonotonicInstant
     /// Until when no domain is known to have changed.
@@ -36,10 +36,10 @@ struct Sight: Sendable {
 /// The list is made again for each event that libvirt sends, and every ten seconds in case one was lost.
 /// Snapshots, checkpoints and many edits send no event. But libvirt then replaces a file, so the times of its
 /// folders are checked twice a second.
-final class LibvirtWatch: Sendable {
+final class LibvirtMonitor: Sendable {
     private struct SharedState {
         var connection: LibvirtConnection?
-        var sight: Sight?
+        var sight: LibvirtSnapshot?
         var endings: [String: DomainEnding.How] = [:]
         var error: String? = "it was not reached yet"
         var errorSince: MonotonicInstant
@@ -91,7 +91,7 @@ final class LibvirtWatch: Sendable {
     /// The connection, while there is one.
     var connection: LibvirtConnection? { shared.withLock { $0.connection } }
     /// The newest list; it stays when the connection is lost.
-    var sight: Sight? { shared.withLock { $0.sight } }
+    var sight: LibvirtSnapshot? { shared.withLock { $0.sight } }
 
     /// What the host had for domains when it was last asked.
     var capabilities: HostCapabilities { shared.withLock { $0.capabilities } }
@@ -100,7 +100,7 @@ final class LibvirtWatch: Sendable {
     func error(now: MonotonicInstant) -> (text: String, span: TimeSpan)? {
         shared.withLock { shared in
             if let text = shared.error { return (text, now - shared.errorSince) }
-            guard let asked = shared.askedAt, now - asked > LibvirtWatch.silenceLimit else { return nil }
+            guard let asked = shared.askedAt, now - asked > LibvirtMonitor.silenceLimit else { return nil }
             return ("it does not answer", now - asked)
         }
     }
@@ -144,7 +144,7 @@ final class LibvirtWatch: Sendable {
                     let capabilities = surroundings.capabilities(connection)
                     shared.withLock { $0.capabilities = capabilities }
                     var lookedAt = clock.now()
-                    let due = lookedAt + LibvirtWatch.resyncInterval
+                    let due = lookedAt + LibvirtMonitor.resyncInterval
                     while clock.now() < due, connection.isAlive, folderTimes == modified,
                         !shared.withLock({ exchange(&$0.isListWanted, with: false) })
                     {
@@ -157,7 +157,7 @@ final class LibvirtWatch: Sendable {
             } catch {
                 lose(error.description)
             }
-            _ = waker.wait(until: clock.now() + LibvirtWatch.retryInterval)
+            _ = waker.wait(until: clock.now() + LibvirtMonitor.retryInterval)
         }
         shared.withLock { $0.connection = nil }
     }
@@ -181,12 +181,12 @@ final class LibvirtWatch: Sendable {
         switch event {
         case .ended(let ending):
             shared.withLock { shared in
-                if shared.endings.count >= LibvirtWatch.endingLimit { shared.endings = [:] }
+                if shared.endings.count >= LibvirtMonitor.endingLimit { shared.endings = [:] }
                 let hint = shared.hints.removeValue(forKey: ending.uuid).flatMap {
-                    ending.how == .shutDown && clock.now() - $0.at < LibvirtWatch.buttonLimit ? $0.how : nil
+                    ending.how == .shutDown && clock.now() - $0.at < LibvirtMonitor.buttonLimit ? $0.how : nil
                 }
                 shared.endings[ending.uuid] = hint ?? ending.how
-                if shared.lastEndings.count >= LibvirtWatch.endingLimit { shared.lastEndings = [:] }
+                if shared.lastEndings.count >= LibvirtMonitor.endingLimit { shared.lastEndings = [:] }
                 shared.lastEndings[ending.uuid] = (ending.how, Date())
                 shared.diskErrors.remove(ending.uuid)
             }
@@ -263,7 +263,7 @@ final class LibvirtWatch: Sendable {
             found[uuid] = nil
             look()
         }
-        let sight = Sight(begun: begun, confirmed: begun, domains: domains, texts: found, stored: stored)
+        let sight = LibvirtSnapshot(begun: begun, confirmed: begun, domains: domains, texts: found, stored: stored)
         shared.withLock { shared in
             (shared.connection, shared.sight, shared.error, shared.askedAt) = (connection, sight, nil, nil)
         }

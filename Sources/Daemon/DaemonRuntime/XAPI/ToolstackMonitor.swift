@@ -11,7 +11,7 @@ import PoolModel
 import Synchronization
 
 /// Checks XAPI's health, restarts it, and hands mastership on if that does not help ([XAPI-3]).
-struct ToolstackWatch {
+struct ToolstackMonitor {
     let service: StackService
     private let clock = BootClock()
     private var xapi: XAPISettings { service.xapi }
@@ -120,7 +120,7 @@ struct ToolstackWatch {
         note(.error, "XAPI keeps failing on the coordinator; this host ends it and hands mastership on")
         guard endXAPI() else {
             return fence(
-                "XAPI did not end within \(ToolstackWatch.killTimeout), and could still restart VMs"
+                "XAPI did not end within \(ToolstackMonitor.killTimeout), and could still restart VMs"
             )
         }
         var storageSeenAt = clock.now()
@@ -172,7 +172,7 @@ struct ToolstackWatch {
 
     /// Kills processes until a search finds none, because XAPI's own watchdog process starts new ones.
     private func endXAPI() -> Bool {
-        let deadline = clock.now() + ToolstackWatch.killTimeout
+        let deadline = clock.now() + ToolstackMonitor.killTimeout
         while clock.now() < deadline {
             let found = try? ProcessIdentity.all(named: "xapi")
             if found?.isEmpty == true, !isXAPIListening { return true }

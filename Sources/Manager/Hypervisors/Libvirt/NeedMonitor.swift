@@ -7,7 +7,7 @@ import Synchronization
 ///
 /// An inspection is too costly to repeat often. But it notes the outcome of each `HostNeed`, and those are
 /// cheap, and shared by many VMs. Each duty has its own thread, because files and libvirt can hang.
-final class NeedWatch: Sendable {
+final class NeedMonitor: Sendable {
     /// What the last inspection of a VM has found.
     struct Entry: Sendable {
         var outcomes: [HostNeed: HostProbe.Outcome]
@@ -42,10 +42,10 @@ final class NeedWatch: Sendable {
     }
 
     private let shared = Mutex(SharedState())
-    private let watch: LibvirtWatch
+    private let watch: LibvirtMonitor
     private let keyedDigest: KeyedDigest?
 
-    init(watch: LibvirtWatch, keyedDigest: KeyedDigest?) {
+    init(watch: LibvirtMonitor, keyedDigest: KeyedDigest?) {
         (self.watch, self.keyedDigest) = (watch, keyedDigest)
     }
 

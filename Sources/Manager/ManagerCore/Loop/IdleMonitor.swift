@@ -3,7 +3,7 @@ import ManagerAPI
 import PoolModel
 
 /// Decides when the manager may skip its work, so that its cost follows changes and not the pool's size.
-struct RestWatch {
+struct IdleMonitor {
     /// Everything that a turn's result depends on, besides time.
     struct Inputs: Equatable {
         var liveset: LivesetSnapshot?
@@ -37,7 +37,7 @@ struct RestWatch {
         if isNew { changeCount += 1 }
         hasWork = exchange(&wasWaiting, with: isWaiting) || isWaiting || isNew
         if hasWork { (last, busyAt) = (inputs, now) }
-        return now - busyAt > RestWatch.alertness(isWoken: isWoken)
+        return now - busyAt > IdleMonitor.alertness(isWoken: isWoken)
     }
 }
 

@@ -8,7 +8,7 @@ import PoolModel
 /// The heartbeat sockets of a daemon without an engine, on which it answers `pool recover`.
 ///
 /// They close with this value, so that the engine can open them.
-struct RecoveryEars: ~Copyable {
+struct RecoveryListener: ~Copyable {
     private let endpoints: LiveValue<[NetworkEndpoint]>
     private let keys: LiveKeys
     private let mailbox: RecoveryMailbox?

@@ -1,7 +1,7 @@
 import PoolModel
 
 /// Keeps what the areas and the slots say of each manager, and knows which areas can have changed ([REC-4]).
-struct AreaWatch: Sendable {
+struct AreaMonitor: Sendable {
     /// The newest payload of each host's area, with its newest beat.
     private(set) var payloads: [Int: RecordPayload] = [:]
     private(set) var damaged: [Int: String] = [:]

@@ -2,7 +2,7 @@ package import ManagerAPI
 package import PoolModel
 
 /// Which rules the running VMs break, and which rules nothing could follow.
-extension RuleBook {
+extension PlacementRules {
     /// `usable` are the hosts that take VMs; only they make a host of lower priority a breach.
     package func broken(usable: HostSet, _ place: (String) -> HostIndex?) -> [BrokenRule] {
         rules.filter { weight(ofBreach: $0, usable: usable, place) > 0 }.map { rule in
@@ -65,7 +65,7 @@ extension RuleBook {
 
     /// Why no placement follows all rules, however much memory the hosts have; nil if one may.
     package var contradiction: String? {
-        let groups = RuleBook.groups(rules)
+        let groups = PlacementRules.groups(rules)
         func words(_ found: [PlacementRule]) -> String {
             Set(found.map { $0.isClaim == true ? $0.name : "'\($0.name)'" }).sorted().joined(separator: ", ")
         }
@@ -94,8 +94,8 @@ extension RuleBook {
     /// Searches for a placement of each set of VMs that required rules tie to each other.
     private func shortage() -> String? {
         let required = rules.filter { $0.isRequired && $0.isClaim != true }
-        let own = RuleBook(required, hosts: hosts, racks: rackNames)
-        let tied = RuleBook.groups(required.map { PlacementRule($0.name, .together, vms: $0.vms) })
+        let own = PlacementRules(required, hosts: hosts, racks: rackNames)
+        let tied = PlacementRules.groups(required.map { PlacementRule($0.name, .together, vms: $0.vms) })
         for names in Set(tied.values).sorted(by: { $0[0] < $1[0] }) {
             let vms = names.map { name in
                 let allowed = hosts.indices.filter { own.objection(to: name, on: $0) == nil }

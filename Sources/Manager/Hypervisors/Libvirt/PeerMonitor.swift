@@ -5,7 +5,7 @@ import Synchronization
 /// Watches the libvirt of another host, on a thread of its own (docs/decisions/0103).
 ///
 /// It changes nothing there. It lists the domains after each event, and every second while it polls.
-final class PeerWatch: Sendable {
+final class PeerMonitor: Sendable {
     /// What a running domain looked like, at or after `listedAt`.
     struct Seen: Sendable {
         let texts: DomainTexts
@@ -56,25 +56,25 @@ final class PeerWatch: Sendable {
     }
 
     private func run() {
-        var pause = PeerWatch.pollInterval
+        var pause = PeerMonitor.pollInterval
         while !shared.withLock({ $0.isClosed }) {
             // `holdfast pool check` reports a libvirt that cannot be reached.
             if let connection = try? LibvirtConnection(uri: uri, changed: { [weak self] in self?.heard($0) }),
                 (try? list(connection)) != nil
             {
                 try? follow(connection)
-                pause = PeerWatch.pollInterval
+                pause = PeerMonitor.pollInterval
             }
             let polls = shared.withLock { $0.polls }
-            _ = waker.wait(until: clock.now() + (polls ? min(pause, PeerWatch.restInterval) : pause))
-            pause = min(pause + pause, PeerWatch.retryInterval)
+            _ = waker.wait(until: clock.now() + (polls ? min(pause, PeerMonitor.restInterval) : pause))
+            pause = min(pause + pause, PeerMonitor.retryInterval)
         }
     }
 
     private func follow(_ connection: LibvirtConnection) throws(LibvirtError) {
-        var isBusy: Bool { shared.withLock { $0.polls || clock.now() - $0.eventAt < PeerWatch.echo } }
+        var isBusy: Bool { shared.withLock { $0.polls || clock.now() - $0.eventAt < PeerMonitor.echo } }
         while connection.isAlive, !shared.withLock({ $0.isClosed }) {
-            _ = waker.wait(until: clock.now() + (isBusy ? PeerWatch.pollInterval : PeerWatch.restInterval))
+            _ = waker.wait(until: clock.now() + (isBusy ? PeerMonitor.pollInterval : PeerMonitor.restInterval))
             if isBusy { try list(connection) }
         }
     }
@@ -104,7 +104,7 @@ final class PeerWatch: Sendable {
         shared.withLock { shared in
             let departures = shared.departures.filter { $0.value > begun || !active.contains($0.key) }
             shared.departures = departures
-            shared.domains = shared.domains.filter { begun - $0.value.listedAt < PeerWatch.memory }
+            shared.domains = shared.domains.filter { begun - $0.value.listedAt < PeerMonitor.memory }
             shared.domains.merge(found.filter { active.contains($0.key) }) { $1 }
         }
     }

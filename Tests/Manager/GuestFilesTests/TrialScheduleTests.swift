@@ -5,20 +5,20 @@ import Testing
 @testable import Hypervisors
 
 @Suite("A host tries a VM once after each change")
-struct TrialBookTests {
+struct TrialScheduleTests {
     private func time(_ seconds: Int64) -> MonotonicInstant {
         MonotonicInstant(nanoseconds: seconds * 1_000_000_000)
     }
 
-    private func isDue(_ book: TrialBook, at seconds: Int64) -> Bool {
+    private func isDue(_ book: TrialSchedule, at seconds: Int64) -> Bool {
         book.due(after: .seconds(10), now: time(seconds)) == ["a"]
     }
 
     @Test func aProofLastsUntilTheNextChange() {
-        var book = TrialBook()
+        var book = TrialSchedule()
         book.follow(["a": 1], now: time(0))
         #expect(!isDue(book, at: 9) && isDue(book, at: 10))
-        book.note(TrialBook.Entry(fingerprint: 1, wallSeconds: 7), of: "a", now: time(10))
+        book.note(TrialSchedule.Entry(fingerprint: 1, wallSeconds: 7), of: "a", now: time(10))
         book.follow(["a": 1], now: time(20))
         #expect(!isDue(book, at: 1_000_000) && book.current["a"]?.wallSeconds == 7)
         book.follow(["a": 2], now: time(30))
@@ -26,9 +26,9 @@ struct TrialBookTests {
     }
 
     @Test func aFailureIsTriedAgainLaterEachTime() {
-        var book = TrialBook()
+        var book = TrialSchedule()
         book.follow(["a": 1], now: time(0))
-        book.note(TrialBook.Entry(fingerprint: 1, wallSeconds: 7, error: "no"), of: "a", now: time(10))
+        book.note(TrialSchedule.Entry(fingerprint: 1, wallSeconds: 7, error: "no"), of: "a", now: time(10))
         #expect(!isDue(book, at: 19) && isDue(book, at: 20))
         book.note(nil, of: "a", now: time(20))
         #expect(book.current["a"]?.error == "no" && !isDue(book, at: 39) && isDue(book, at: 40))

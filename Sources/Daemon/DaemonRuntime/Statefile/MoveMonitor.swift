@@ -14,7 +14,7 @@ import StatefileLayout
 ///
 /// See docs/decisions/0055. It polls only while this host is disarmed, as in a disabled pool. It runs on a
 /// separate thread, because the storage may hang.
-struct MoveWatch: Sendable {
+struct MoveMonitor: Sendable {
     let shared: DaemonSharedState
     let log: DaemonLog
     let keys: LiveKeys
@@ -39,7 +39,7 @@ struct MoveWatch: Sendable {
         while clock.now() < deadline {
             // The engine refuses until this run has its incarnation number.
             if parts.engineClient.ask(.enable) == .accepted { return }
-            clock.sleep(until: clock.now() + MoveWatch.interval)
+            clock.sleep(until: clock.now() + MoveMonitor.interval)
         }
     }
 
@@ -62,7 +62,7 @@ struct MoveWatch: Sendable {
         var authenticator = HMACAuthenticator(following: keys)
         do throws(StatefileError) {
             var device = try shared.settings.statefile.source.device(for: StatefileUse(.read, .tool))
-            var rehearsals = RehearsalWatch(shared)
+            var rehearsals = RehearsalMonitor(shared)
             while isDisarmed(parts) {
                 // Hosts may have joined since this run began.
                 let parts = shared.parts ?? parts
@@ -89,7 +89,7 @@ struct MoveWatch: Sendable {
                     log.note(.rehearsal, .notice, "\(reason): the daemon restarts to take part")
                     return restart(clock)
                 }
-                clock.sleep(until: clock.now() + MoveWatch.interval)
+                clock.sleep(until: clock.now() + MoveMonitor.interval)
             }
         } catch {
             // The rounds report storage failures. Just retry here.

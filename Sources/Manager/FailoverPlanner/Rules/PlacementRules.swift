@@ -2,7 +2,7 @@ package import ManagerAPI
 package import PoolModel
 
 /// A pool's placement rules and racks, and what they say about one VM on one host.
-package struct RuleBook: Sendable {
+package struct PlacementRules: Sendable {
     /// Where a VM runs or is about to, by its name; it has two hosts while it migrates.
     package typealias Places = (String) -> [HostIndex]
 
@@ -35,7 +35,7 @@ package struct RuleBook: Sendable {
         for (index, rule) in rules.enumerated() {
             for vm in rule.vms { byVM[vm, default: []].append(index) }
         }
-        groups = RuleBook.groups(rules.filter(\.isRequired))
+        groups = PlacementRules.groups(rules.filter(\.isRequired))
     }
 
     /// Joins the rules of the kind `together` that share a VM.
@@ -106,10 +106,10 @@ package struct RuleBook: Sendable {
         let lists = rules(of: vm).compactMap(\.hosts)
         guard !lists.isEmpty || !avoided.isEmpty else { return [] }
         return (0..<rowCount).map { row in
-            lists.reduce(avoided.contains(HostIndex(row)) ? RuleBook.uplinkPenalty : 0) { sum, list in
+            lists.reduce(avoided.contains(HostIndex(row)) ? PlacementRules.uplinkPenalty : 0) { sum, list in
                 sum
                     + (list[hosts[row]].map { own in list.values.count { $0 > own } }
-                        ?? RuleBook.breachPenalty)
+                        ?? PlacementRules.breachPenalty)
             }
         }
     }

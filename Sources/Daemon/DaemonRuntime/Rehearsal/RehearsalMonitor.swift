@@ -12,8 +12,8 @@ import Synchronization
 
 /// Looks for a rehearsal that a disarmed host should begin or join ([REH-2]).
 ///
-/// The thread of `MoveWatch` owns it, so an armed host spends nothing on it.
-struct RehearsalWatch {
+/// The thread of `MoveMonitor` owns it, so an armed host spends nothing on it.
+struct RehearsalMonitor {
     private let shared: DaemonSharedState
     private var nextLook = MonotonicInstant.distantPast
 

@@ -60,9 +60,9 @@ struct Feed: ParsableCommand {
     }
 
     private func feedPool() {
-        var watch = PoolWatch(connection)
+        var watch = PoolPoller(connection)
         var sent = PoolPicture()
-        var incident: WatchedIncident?
+        var incident: IncidentSteps?
         func sendNews(_ picture: PoolPicture) {
             if picture.vms != sent.vms { send("vms", picture.vms) }
             if picture.promise != sent.promise { send("promise", picture.promise) }

@@ -3,7 +3,7 @@ import ManagerAPI
 import PoolModel
 
 /// Limits how long a start order stays on a host, and paces the tries against a dead host's disk lock.
-struct StartWatch {
+struct StartTimer {
     enum Step: Equatable {
         case attempt
         case wait
@@ -30,7 +30,7 @@ struct StartWatch {
         let limit = hasBegun ? 300 : 45
         guard now - start.since < .milliseconds(limit * 1000) else { return .giveUp(afterSeconds: limit) }
         guard !hasBegun else { return .attempt }
-        guard start.lock == nil || now - start.triedAt >= StartWatch.lockInterval else { return .wait }
+        guard start.lock == nil || now - start.triedAt >= StartTimer.lockInterval else { return .wait }
         start.triedAt = now
         return .attempt
     }
@@ -46,7 +46,7 @@ struct StartWatch {
     /// Returns false unless a dead host explains the lock.
     mutating func metLock(_ order: StartOrder, now: MonotonicInstant, wallSeconds: Int64) -> Bool {
         guard let owner = order.proofs.first?.host else { return false }
-        let end = order.wallSeconds + StartWatch.lockSeconds
+        let end = order.wallSeconds + StartTimer.lockSeconds
         let clock = [end / 3600 % 24, end / 60 % 60, end % 60].map { ($0 < 10 ? "0" : "") + "\($0)" }.joined(
             separator: ":"
         )
