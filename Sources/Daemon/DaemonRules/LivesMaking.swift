@@ -16,12 +16,15 @@ extension IncarnationsReport {
         for (row, name) in names.enumerated() where !name.isEmpty {
             let (entry, peer) = (engine.view.entries[HostIndex(row)], engine.peers[HostIndex(row)])
             var host = Host(name: name, row: row)
-            (host.number, host.newestNumber) = (entry.number.rawValue, peer.incarnation.number.rawValue)
+            host.number = entry.number.rawValue
+            host.newestNumber = peer.incarnation.number.rawValue
             host.isMember = entry.standing == .member
-            (host.reason, host.removedIn) = (entry.reason.map { RemovalWord($0) }, entry.removedIn.rawValue)
+            host.reason = entry.reason.map { RemovalWord($0) }
+            host.removedIn = entry.removedIn.rawValue
             host.isCertified = !engine.liveset.contains(HostIndex(row))
             host.phase = peer.wasUnguarded ? .unguarded : PhaseWord(peer.phase)
-            (host.isHeard, host.selfFences) = (peer.isHeard, Int(peer.selfFences))
+            host.isHeard = peer.isHeard
+            host.selfFences = Int(peer.selfFences)
             host.boot = String(peer.incarnation.boot.rawValue, radix: 16)
             let signs = [peer.lastHeartbeat, peer.lastSlotChange]
             host.lastSignNanoseconds = signs.compactMap { $0?.nanoseconds }.max()

@@ -28,7 +28,9 @@ package struct Daemon {
 
     /// Prepares what everything else needs: signals, log.
     init(settings: DaemonSettings, keys: LiveKeys, rehearsal: Rehearsal?) throws(StartFailure) {
-        (self.settings, self.keys, self.rehearsal) = (settings, keys, rehearsal)
+        self.settings = settings
+        self.keys = keys
+        self.rehearsal = rehearsal
         do {
             signals = try StopSignals()
             logThread = try LogThread(program: "holdfastd")

@@ -42,8 +42,12 @@ struct RehearsalRun {
 
     init(_ record: RehearsalRecord, hosts: [String], boot: BootID, shared: DaemonSharedState, log: DaemonLog)
     {
-        (self.record, saved, self.hosts) = (record, record, hosts)
-        (self.boot, self.shared, self.log) = (boot, shared, log)
+        self.record = record
+        saved = record
+        self.hosts = hosts
+        self.boot = boot
+        self.shared = shared
+        self.log = log
         let timeout = shared.settings.timing.derived.watchdog
         watchdog = .init(timeout: timeout, fedAt: nil)
         sharedState.content.withLock { $0.participants = HostSet(bits: record.participants) }
@@ -189,7 +193,8 @@ struct RehearsalRun {
         var tally = record.tallies[own] ?? RehearsalTally()
         uncounted = uncounted + (now - turnedAt)
         while uncounted >= .seconds(1) {
-            (tally.seconds, uncounted) = (tally.seconds + 1, uncounted - .seconds(1))
+            tally.seconds = tally.seconds + 1
+            uncounted = uncounted - .seconds(1)
         }
         let wallSeconds = WallClock.secondsSince1970
         tally.measure(status, hosts: hosts, wallSeconds: wallSeconds)

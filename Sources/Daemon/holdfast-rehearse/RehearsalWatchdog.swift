@@ -50,7 +50,8 @@ struct RehearsalWatchdog<Clock: HostClock>: WatchdogPort, FirePort {
         counter.content.withLock { content in
             let gap = now - (content.fedAt ?? now)
             guard gap <= timeout else { return }
-            (content.fedAt, content.longestGap) = (now, max(content.longestGap, gap))
+            content.fedAt = now
+            content.longestGap = max(content.longestGap, gap)
         }
         return true
     }

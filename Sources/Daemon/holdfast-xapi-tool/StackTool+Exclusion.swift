@@ -84,7 +84,9 @@ extension StackTool {
     {
         var heartbeat = Heartbeat(sender: slot.owner, incarnation: slot.incarnation)
         // No run reaches this sequence, and this run sends nothing more.
-        (heartbeat.sequence, heartbeat.phase, heartbeat.epoch) = (1 << 62, .left, slot.epoch)
+        heartbeat.sequence = 1 << 62
+        heartbeat.phase = .left
+        heartbeat.epoch = slot.epoch
         heartbeat.certainlyDead = slot.certainlyDead
         let codec = HeartbeatCodec(generation: header.generation, hostCount: header.hostNames.count)
         var buffer = AlignedBuffer(minimumByteCount: codec.largestBytes)

@@ -73,7 +73,9 @@ struct StackTool {
         guard let boot = BootID(readingFrom: settings.host.bootIDFile) else {
             throw StackReply(.systemError, "\(settings.host.bootIDFile) holds no boot id; is /proc mounted?")
         }
-        (self.xapi, self.keys, self.boot) = (xapi, keys, boot)
+        self.xapi = xapi
+        self.keys = keys
+        self.boot = boot
     }
 
     /// Derives the key from the pool secret, with the generation as salt (HKDF-Extract, RFC 5869).
@@ -105,7 +107,8 @@ struct StackTool {
         }
         var plan = StatefilePlan(hostNames: xapi.hosts, timing: settings.timing.choice)
         plan.majorityLease = settings.timing.majorityLease
-        (plan.generation, plan.mayDestroyContent) = (xapi.generation, true)
+        plan.generation = xapi.generation
+        plan.mayDestroyContent = true
         var device = try settings.statefile.source.device(for: StatefileUse(.readWrite, .tool))
         var authenticator = HMACAuthenticator(following: keys)
         _ = try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)

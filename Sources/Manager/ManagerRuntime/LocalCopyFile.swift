@@ -37,7 +37,8 @@ package final class LocalCopyFile: LocalCopyPort, Sendable {
 
     /// Reads the file, and starts the thread; a file that cannot be used is kept as `record.json.old`.
     package init(directory: String, hostKey: String, warn: (String) -> Void) throws(SystemError) {
-        (self.directory, self.hostKey) = (directory, hostKey)
+        self.directory = directory
+        self.hostKey = hostKey
         waker = try Waker()
         let path = directory + "/" + Self.name
         let bytes = try? SmallFile.read(path, limit: 256 << 20)
@@ -119,7 +120,8 @@ package final class LocalCopyFile: LocalCopyPort, Sendable {
             failure = "this host cannot keep its copy of the pool record: \(error); repair that file system"
         }
         state.withLock { [failure] state in
-            (state.isWriting, state.error) = (false, failure)
+            state.isWriting = false
+            state.error = failure
             if failure != nil { state.next = state.next ?? taken }
         }
         return failure == nil ? .zero : .seconds(5)

@@ -155,7 +155,10 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
     package func publish(_ view: ManagerView) {
         let taskIDs = view.tasks.map(\.id)
         let sleepers = content.withLock { content in
-            defer { (content.view, content.taskIDs) = (view, taskIDs) }
+            defer {
+                content.view = view
+                content.taskIDs = taskIDs
+            }
             let isNews = content.taskIDs != taskIDs || content.view.liveset?.epoch != view.liveset?.epoch
             return isNews || content.view.isIdle && !view.isIdle ? content.sleepers : []
         }

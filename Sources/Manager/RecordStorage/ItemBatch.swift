@@ -16,7 +16,8 @@ struct ItemBatch {
                 plain.append(0xFF)
             }
         }
-        (self.items, bytes) = (items, coding.compress(plain))
+        self.items = items
+        bytes = coding.compress(plain)
     }
 
     init(decoding bytes: [UInt8], _ coding: any RecordCoding) throws(RecordError) {

@@ -129,6 +129,7 @@ struct ItemLog {
             limitBytes: segmentBytes,
             coding
         )
-        (segments, tail) = (kept + batches.map { Segment(place: place($0), batch: $0) }, ItemBatch())
+        segments = kept + batches.map { Segment(place: place($0), batch: $0) }
+        tail = ItemBatch()
     }
 }

@@ -88,10 +88,11 @@ extension RecordAreas where Authenticator: ~Copyable {
             try stored.follow(payload.master, coding)
             var logs = [area.reportLog] + stored.logs
             let head = try writeSegments(&logs, payload.master?.version, besides: taken, cleansAll: cleansAll)
-            (area.reportLog, stored.logs) = (logs[0], Array(logs[1...]))
-            (area.head, area.source, area.payload) = (
-                head, head.bytes, RecordPayload(report: payload.report, master: nil)
-            )
+            area.reportLog = logs[0]
+            stored.logs = Array(logs[1...])
+            area.head = head
+            area.source = head.bytes
+            area.payload = RecordPayload(report: payload.report, master: nil)
             pinnedPages.formUnion(head.pages)
         } else if !hasNewKey, let seconds = payload.report.beatWallSeconds,
             area.payload?.saysTheSame(as: payload) == true,
@@ -101,17 +102,19 @@ extension RecordAreas where Authenticator: ~Copyable {
             beat =
                 [0x05] + words.flatMap { word in (0..<8).map { UInt8(truncatingIfNeeded: word >> ($0 * 8)) } }
         } else {
-            (area.source, area.payload) = (
-                try coding.whole(payload, limitBytes: codec.poolPayloadLimit), payload
-            )
+            area.source = try coding.whole(payload, limitBytes: codec.poolPayloadLimit)
+            area.payload = payload
         }
         area.copies[copy] = try write(
             beat ?? area.source,
             to: copy,
             epoch: payload.master?.version.epoch ?? 0
         )
-        (area.damage, hasNewKey) = (nil, false)
-        (areas[own], ownRecord, pinnedPages) = (area, stored, [])
+        area.damage = nil
+        hasNewKey = false
+        areas[own] = area
+        ownRecord = stored
+        pinnedPages = []
     }
 
     private func isFree(_ offset: Int, _ byteCount: Int, _ taken: [Range<Int>]) -> Bool {

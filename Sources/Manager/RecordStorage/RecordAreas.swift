@@ -61,7 +61,8 @@ package final class RecordAreas<Authenticator: MessageAuthenticator & ~Copyable>
             guard var payload = area.payload else { return .blank }
             if let version = area.loggedVersion { payload.master = record(version) }
             if let beat = area.newestCopy.flatMap({ area.copies[$0].beat }) {
-                (payload.report.beat, payload.report.beatWallSeconds) = (beat.count, beat.wallSeconds)
+                payload.report.beat = beat.count
+                payload.report.beatWallSeconds = beat.wallSeconds
             }
             return .payload(sequence: area.sequence, payload)
         }
@@ -97,7 +98,8 @@ package final class RecordAreas<Authenticator: MessageAuthenticator & ~Copyable>
             for segment in areas[own].head?.logs.flatMap(\.segments) ?? [] { _ = try read(segment, of: own) }
         } catch {
             if case .device = error { throw error }
-            (areas[own], ownRecord) = (AreaState(), StoredRecord())
+            areas[own] = AreaState()
+            ownRecord = StoredRecord()
         }
         try readArea(own)
     }
@@ -147,7 +149,9 @@ package final class RecordAreas<Authenticator: MessageAuthenticator & ~Copyable>
             copy: index,
             authenticator: &authenticator
         ) {
-        case .valid(let heading, let payload): (copy.heading, copy.payload) = (heading, Array(bytes[payload]))
+        case .valid(let heading, let payload):
+            copy.heading = heading
+            copy.payload = Array(bytes[payload])
         case .rejected(.blank): copy.heading = CarriedState.Record(emptyOf: HostIndex(row)).heading
         case .rejected(let reason): copy.rejection = reason
         }
@@ -162,7 +166,8 @@ package final class RecordAreas<Authenticator: MessageAuthenticator & ~Copyable>
         guard bytes != area.source || area.damage != nil else { return }
         var next = AreaState(copies: area.copies, source: bytes)
         if let head = RecordHead(bytes, pageCount: codec.geometry.poolPageCount) {
-            (next.head, next.reportLog) = (head, try log(head.logs[0], of: row, known: area.reportLog))
+            next.head = head
+            next.reportLog = try log(head.logs[0], of: row, known: area.reportLog)
             let changes = ItemChanges(next.reportLog.changes(since: area.reportLog), coding: coding)
             let report = try AgentReport(area.head == nil ? nil : area.payload?.report, after: changes)
             guard report.host == row else { throw .malformed("it has the report of row \(report.host)") }

@@ -15,7 +15,9 @@ package struct NFSServer: Sendable {
 
     /// The address is numeric, and the minor version is that of NFSv4.
     package init(_ address: String, port: UInt16, minorVersion: UInt32) {
-        (self.address, self.port, self.minorVersion) = (address, port, minorVersion)
+        self.address = address
+        self.port = port
+        self.minorVersion = minorVersion
     }
 
     /// Has the server drop all that the client holds.

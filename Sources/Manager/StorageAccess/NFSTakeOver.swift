@@ -31,7 +31,9 @@ package struct NFSTakeOver: Sendable {
 
     /// `verifier` must be new for each take-over.
     package init(client: String, minorVersion: UInt32, verifier: UInt64) {
-        (self.client, self.minorVersion, self.verifier) = (client, minorVersion, verifier)
+        self.client = client
+        self.minorVersion = minorVersion
+        self.verifier = verifier
     }
 
     /// Whether the server has dropped the old client.
@@ -96,8 +98,12 @@ package struct NFSTakeOver: Sendable {
         try skipText()
         guard try next(3) == [1, step.rawValue, 0] else { throw Failure("the reply is not for \(step)") }
         switch step {
-        case .exchangeID: (grant, self.step) = (try next(3), .createSession)
-        case .createSession: (session, self.step) = (try next(4), .destroySession)
+        case .exchangeID:
+            grant = try next(3)
+            self.step = .createSession
+        case .createSession:
+            session = try next(4)
+            self.step = .destroySession
         case .destroySession: self.step = .destroyClientID
         case .destroyClientID: self.step = nil
         }

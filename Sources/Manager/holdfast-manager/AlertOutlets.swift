@@ -14,7 +14,9 @@ final class AlertOutlets: AlertPort, Sendable {
     private let hooks: HookRunner
 
     init(sender: AlertSender, journal: ManagerLog, hooks: HookRunner) {
-        (self.sender, self.journal, self.hooks) = (sender, journal, hooks)
+        self.sender = sender
+        self.journal = journal
+        self.hooks = hooks
     }
 
     var hasReceivers: Bool { !sender.settings.receivers.isEmpty }

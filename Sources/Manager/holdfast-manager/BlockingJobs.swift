@@ -29,7 +29,9 @@ final class BlockingJobs: Sendable {
     private static let environment = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
 
     init(_ settings: DaemonSettings, shared: ManagerSharedState, keys: RecordKeys) {
-        (self.settings, self.shared, probes) = (settings, shared, HostProbes(settings))
+        self.settings = settings
+        self.shared = shared
+        probes = HostProbes(settings)
         statefiles = StatefileProbe(source: settings.statefile.source, keys: keys)
         files = ServiceFiles(
             stateDirectory: settings.paths.stateDirectory,
@@ -143,9 +145,9 @@ final class BlockingJobs: Sendable {
             until: BootClock().now() + BlockingJobs.cephTimeout
         )
         var duty = CephDuty()
-        (duty.daemons, duty.objection, duty.notChecked) = (
-            answer.localDaemons, answer.objection, answer.notChecked
-        )
+        duty.daemons = answer.localDaemons
+        duty.objection = answer.objection
+        duty.notChecked = answer.notChecked
         return duty.daemons.isEmpty ? nil : duty
     }
 

@@ -87,7 +87,9 @@ final class HostProbes: Sendable {
         storage.deadlineMilliseconds = settings.timing.derived.ioDeadline.inMilliseconds
         var servers: [SocketAddress] = []
         switch try? StatefileAddress(report.path) {
-        case .iscsi(let address): (servers, storage.pathCount) = (address.portals, address.portals.count)
+        case .iscsi(let address):
+            servers = address.portals
+            storage.pathCount = address.portals.count
         case .nfs(let address):
             servers = [SocketAddress(address.server, defaultPort: 2049)].compactMap { $0 }
             storage.pathCount = 1
@@ -119,7 +121,9 @@ final class HostProbes: Sendable {
             return
         }
         var copies = HostAudit.CephCopies()
-        (copies.pool, copies.size, copies.minSize) = (address.pool, survey.size, survey.minSize)
+        copies.pool = address.pool
+        copies.size = survey.size
+        copies.minSize = survey.minSize
         copies.runsOSD = survey.osdAddresses.compactMap { SocketAddress($0, defaultPort: 1) }
             .contains { own == nil || own?.port(having: $0.bytes) != nil }
         audit.ceph = copies

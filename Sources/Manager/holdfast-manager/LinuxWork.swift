@@ -13,7 +13,8 @@ final class LinuxWork: WorkPort {
 
     /// `waker` is that loop's.
     init(_ jobs: BlockingJobs, waker: Waker) {
-        (self.jobs, results) = (jobs, WorkerPool(waker: waker))
+        self.jobs = jobs
+        results = WorkerPool(waker: waker)
     }
 
     func now() -> MonotonicInstant { BootClock().now() }

@@ -47,7 +47,8 @@ extension ManagerService {
         throws(SystemError)
     {
         var own = ServiceLoop.Settings(host: settings.host.name)
-        (own.agents, own.agentCheckInterval) = (settings.fencing.agents, settings.fencing.agentCheckInterval)
+        own.agents = settings.fencing.agents
+        own.agentCheckInterval = settings.fencing.agentCheckInterval
         for host in settings.pool?.hosts ?? [] { own.machines[host.name] = host.publicKey }
         own.migrationURI = settings.manager.driver == .libvirt ? settings.migrationURI : nil
         own.sshKeys = sshKeys

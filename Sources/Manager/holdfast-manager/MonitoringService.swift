@@ -20,7 +20,9 @@ final class MonitoringService: Sendable {
     private let alertSettings: Mutex<AlertSettingsStore>
 
     init(settings: DaemonSettings, shared: ManagerSharedState, log: Logger) {
-        (self.settings, self.shared, self.log) = (settings, shared, log)
+        self.settings = settings
+        self.shared = shared
+        self.log = log
         sender = AlertSender(host: settings.host.name, log: log)
         let store = AlertSettingsStore(
             directory: settings.paths.runDirectory,
@@ -76,11 +78,11 @@ final class MonitoringService: Sendable {
 
     private var alerts: AlertsReport {
         var report = AlertsReport()
-        (report.isSender, report.receivers) = (sender.isSender, sender.receivers)
+        report.isSender = sender.isSender
+        report.receivers = sender.receivers
         let services = shared.services
-        (report.incident, report.problems) = (
-            services.facts?.incident?.id, (services.problems ?? []).map(\.sentence)
-        )
+        report.incident = services.facts?.incident?.id
+        report.problems = (services.problems ?? []).map(\.sentence)
         if services.problems == nil { report.isUnknown = true }
         return report
     }

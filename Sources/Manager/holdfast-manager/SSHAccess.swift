@@ -28,7 +28,9 @@ struct SSHAccess {
             try? FileManager.default.removeItem(atPath: home)
             return nil
         }
-        (self.own, self.home, self.log) = (own, home, log)
+        self.own = own
+        self.home = home
+        self.log = log
     }
 
     private static func keys(_ file: String, _ log: Logger) -> SSHKeys? {
@@ -63,7 +65,8 @@ struct SSHAccess {
         guard keys != written else { return }
         do {
             try write(Array(keys.values))
-            (written, hasWarned) = (keys, false)
+            written = keys
+            hasWarned = false
         } catch {
             guard !exchange(&hasWarned, with: true) else { return }
             log.warning("the hosts' SSH keys are not updated in \(home), so migrations may fail: \(error)")

@@ -116,7 +116,8 @@ struct PoolChanging: ParsableArguments {
                 }
                 progress.show("the change has not begun, and waits: \(reason)")
                 clock.sleep(until: again)
-                (request, isHeldBack) = (try ask(), true)
+                request = try ask()
+                isHeldBack = true
             } else if report.openTickets.contains(request.ticket) {
                 if !isHeldBack { progress.show("asking the members") }
             } else {

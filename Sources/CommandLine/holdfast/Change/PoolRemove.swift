@@ -47,7 +47,8 @@ struct PoolRemove: ParsableCommand {
         )
         if isMember {
             var maintenance = try HostMaintenance.parse(["on", host])
-            (maintenance.connection, maintenance.asker) = (changing.connection, changing.asker)
+            maintenance.connection = changing.connection
+            maintenance.asker = changing.asker
             maintenance.output = changing.output
             var command = HostMaintenanceCommand(host: host, isOn: true)
             command.by = changing.asker.name

@@ -64,7 +64,8 @@ struct PoolPoller {
 
     /// `slow` has a longer timeout, for the lists of a large pool.
     init(_ connection: Connection, listsOver slow: Connection? = nil) {
-        (daemon, manager) = (connection.client(of: .daemon), connection.client(of: .manager))
+        daemon = connection.client(of: .daemon)
+        manager = connection.client(of: .manager)
         lists = slow?.client(of: .manager) ?? manager
         daemonEvents = EventStream(of: .daemon, connection, from: 0)
         managerEvents = EventStream(of: .manager, connection, from: 0)
@@ -73,7 +74,8 @@ struct PoolPoller {
     /// Asks the manager how it is.
     mutating func refreshManager() {
         let status = try? manager.call(ManagerStatusCommand())
-        (picture.managerAnswers, picture.unprotected) = (status != nil, status?.unprotected)
+        picture.managerAnswers = status != nil
+        picture.unprotected = status?.unprotected
         if status?.record != lastStatus?.record || status?.epoch != lastStatus?.epoch {
             changedAt = BootClock().now()
         }

@@ -78,7 +78,8 @@ struct FenceVerify: VMRequest {
 
     private func setMaintenance(_ isOn: Bool) throws(CommandFailure) {
         var command = HostMaintenanceCommand(host: host, isOn: isOn)
-        (command.staysMember, command.by) = (true, asker.name)
+        command.staysMember = true
+        command.by = asker.name
         let status = try handIn(command, wait: max(waiting.wait, 120))
         guard status.state == .pending else { return }
         throw CommandFailure(

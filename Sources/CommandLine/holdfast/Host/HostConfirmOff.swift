@@ -46,7 +46,8 @@ struct HostConfirmOff: DaemonOrder, VMRequest {
         let report = try? connection.ask(.manager, HostEvacuationCommand(host: host))
         guard report?.isInMaintenance == true, report?.isMember == false else { return try outcome.get() }
         var command = HostMaintenanceCommand(host: host, isOn: true)
-        (command.confirmsOff, command.by) = (true, asker.name)
+        command.confirmsOff = true
+        command.by = asker.name
         let status = try connection.ask(.manager, command)
         guard case .failure = outcome else { return }
         try output.show(status) { _ in "first starts of VMs no longer wait for \(host)" }

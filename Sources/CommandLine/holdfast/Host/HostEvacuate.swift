@@ -49,7 +49,9 @@ struct HostEvacuate: ParsableCommand {
     /// A shutdown cannot be called off, but systemd stops Ceph's daemons only after this command.
     private func awaitCeph(_ host: String, latest: MonotonicInstant) throws(CommandFailure) {
         let deadline = min(latest, BootClock().now() + .seconds(Double(cephWait)))
-        var (objection, shown): (String?, String?) = (nil, nil)
+        var (objection, shown):
+            String? = nil
+            String? = nil
         while true {
             // The manager may be restarting.
             if let report = try? connection.ask(.manager, HostEvacuationCommand(host: host)) {
@@ -99,7 +101,8 @@ struct ShutdownEvacuation {
         // An empty host announces its shutdown too, so that no VM is sent to it.
         guard !isDry else { return }
         var command = HostMaintenanceCommand(host: host, isOn: true)
-        (command.isShutdown, command.by) = (true, by)
+        command.isShutdown = true
+        command.by = by
         _ = try connection.ask(.manager, command)
         var shown: Set<String> = []
         let begun = BootClock().now()

@@ -39,7 +39,8 @@ struct HostSetting: VMRequest {
 
     func run() throws {
         var command = PoolSetCommand(PoolSettingsChange())
-        (command.request.hosts, command.by) = ([host: settings.byKey], asker.name)
+        command.request.hosts = [host: settings.byKey]
+        command.by = asker.name
         try request(command)
     }
 }

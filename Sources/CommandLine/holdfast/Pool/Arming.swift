@@ -33,7 +33,9 @@ struct Arming {
     private static let settling = TimeSpan.seconds(30)
 
     init(pool: Connection, says: Bool, before: HostListReport) {
-        (self.pool, self.says, self.before) = (pool, says, before)
+        self.pool = pool
+        self.says = says
+        self.before = before
     }
 
     /// Waits until the pool is active.
@@ -60,7 +62,8 @@ struct Arming {
                 report("waiting for the hosts to join")
             }
             if let refusal = refusal() {
-                (obstacle, isRefused) = (refusal, true)
+                obstacle = refusal
+                isRefused = true
                 return false
             }
             clock.sleep(until: clock.now() + Arming.interval)

@@ -69,7 +69,8 @@ extension EnableCheck.Host {
     /// A silent host is reported once, and not again by each peer that cannot hear it.
     init(_ host: HostSummary, among hosts: [HostSummary], statefile: StatefileAddress? = nil) {
         name = host.name
-        (obstacles, remarks) = ([], [])
+        obstacles = []
+        remarks = []
         guard let facts = host.facts else {
             obstacles = [Self.silence(host)]
             return

@@ -73,7 +73,10 @@ struct PoolImport: VMRequest {
 
     func run() throws {
         var backup = try read()
-        if vmsOnly { (backup.settings, backup.configuration) = (nil, nil) }
+        if vmsOnly {
+            backup.settings = nil
+            backup.configuration = nil
+        }
         if let alerts = backup.settings?.alerts {
             _ = try AllSettings(record: RecordSettings()).replaced(by: .read(alerts, file: file), file: file)
         }

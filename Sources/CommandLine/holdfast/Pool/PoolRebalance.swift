@@ -50,7 +50,8 @@ struct PoolRebalance: VMRequest {
 
     private func carryOut(_ move: Rebalancing.Move) throws(CommandFailure) {
         var command = VMMoveCommand(vm: move.vms[0])
-        (command.host, command.by) = (move.host, asker.name)
+        command.host = move.host
+        command.by = asker.name
         let status = try handIn(command, wait: max(waiting.wait, 15))
         guard status.state == .accepted else {
             throw CommandFailure(.timedOut, "the request \(status.message)")

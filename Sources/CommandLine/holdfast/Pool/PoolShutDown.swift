@@ -51,9 +51,8 @@ struct PoolShutDown: VMRequest {
             host: try connection.ask(.manager, ManagerStatusCommand()).host,
             isOn: !cancel
         )
-        (command.poolShutdown, command.by) = (
-            PoolShutdown(limitSeconds: try limitSeconds(), powersOff: poweroff), asker.name
-        )
+        command.poolShutdown = PoolShutdown(limitSeconds: try limitSeconds(), powersOff: poweroff)
+        command.by = asker.name
         guard !cancel else { return try request(command) }
         var running = try runningVMs()
         try confirmation.ask(

@@ -26,7 +26,8 @@ final class JSONSchema: Encodable {
     convenience init(title: String, answers: [any Decodable.Type]) throws {
         self.init()
         let probe = SchemaProbe()
-        (dialect, self.title) = ("https://json-schema.org/draft/2020-12/schema", title)
+        dialect = "https://json-schema.org/draft/2020-12/schema"
+        self.title = title
         anyOf = try answers.map(probe.schema)
         definitions = probe.definitions
     }

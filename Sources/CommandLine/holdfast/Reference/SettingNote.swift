@@ -15,7 +15,9 @@ struct SettingNote {
         let parts = key.split(separator: ".").map(String.init)
         let entry = ConfigTree.entryDefaults[parts.prefix(2).joined(separator: ".")]?[parts.last ?? ""]
         let text = value ?? ConfigTree.poolDefaults[key] ?? entry ?? ""
-        (self.key, self.meaning, standard) = (key, meaning, text.isEmpty ? unset : "`\(text)`")
+        self.key = key
+        self.meaning = meaning
+        standard = text.isEmpty ? unset : "`\(text)`"
     }
 
     static func all<Values: SettingsTable>(of: Values.Type) -> [SettingNote] {

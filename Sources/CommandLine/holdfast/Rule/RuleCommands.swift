@@ -92,7 +92,8 @@ struct RuleAdd: VMRequest {
             throw CommandFailure(.refused, "there is another rule '\(name)' already; --replace replaces it")
         }
         var command = PoolSetCommand(PoolSettingsChange())
-        (command.request.rules, command.by) = ([rule], asker.name)
+        command.request.rules = [rule]
+        command.by = asker.name
         var status = try handIn(command, wait: waiting.wait)
         if status.state == .accepted {
             let list = try connection.ask(.manager, RuleListCommand())
@@ -166,7 +167,8 @@ struct RuleRemove: VMRequest {
 
     func run() throws {
         var command = PoolSetCommand(PoolSettingsChange())
-        (command.request.removedRules, command.by) = ([name], asker.name)
+        command.request.removedRules = [name]
+        command.by = asker.name
         var status = try handIn(command, wait: waiting.wait)
         if status.state == .accepted { status.message = "removed" }
         try conclude(status)

@@ -99,7 +99,8 @@ struct AllSettings {
         guard let record, !keys.isEmpty else { return nil }
         var change = PoolSettingsChange(record.texts.filter { keys.contains($0.key) })
         if keys.contains(where: { $0.hasPrefix("alerts.") }) {
-            (change.alerts, change.formerAlerts) = (record.alerts, former.record?.alerts)
+            change.alerts = record.alerts
+            change.formerAlerts = former.record?.alerts
         }
         return change
     }

@@ -85,10 +85,11 @@ struct PoolGet: ParsableCommand {
         {
             let pool = report.configuration
             all.configuration = pool.settings
-            (shown.configurationEpoch, shown.hosts, shown.room) = (
-                pool.epoch, pool.hosts.map(\.name), pool.room
-            )
-            (shown.changing, shown.waitingFor) = (pool.work == nil ? nil : pool.summary, report.waitingFor)
+            shown.configurationEpoch = pool.epoch
+            shown.hosts = pool.hosts.map(\.name)
+            shown.room = pool.room
+            shown.changing = pool.work == nil ? nil : pool.summary
+            shown.waitingFor = report.waitingFor
         }
         if place != .configuration {
             all.record = ask { () throws(CommandFailure) in try connection.ask(.manager, PoolGetCommand()) }

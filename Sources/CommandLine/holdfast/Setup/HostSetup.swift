@@ -78,7 +78,8 @@ struct HostSetup {
     /// The sockets of this host's services.
     var connection: Connection {
         var connection = Connection()
-        (connection.runDirectory, connection.timeout) = (settings.paths.runDirectory, 5)
+        connection.runDirectory = settings.paths.runDirectory
+        connection.timeout = 5
         return connection
     }
 

@@ -23,7 +23,8 @@ final class JoinSession {
         throws(ChangeRefusal)
     {
         directory = try PoolDirectory(source, .readWrite, keys: nil)
-        (self.token, self.hostKey) = (token, hostKey)
+        self.token = token
+        self.hostKey = hostKey
         let first = try JoinSession.newest(in: directory, after: 0, token, hostKey) {
             SealingKey.fingerprint(of: HexDigits.bytes($0) ?? []) == maker
         }

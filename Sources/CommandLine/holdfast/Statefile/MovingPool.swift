@@ -14,7 +14,9 @@ struct MovingPool {
     private let clock = BootClock()
 
     init(connection: Connection, asker: Operator, teller: StepTeller) {
-        (self.connection, self.asker, self.teller) = (connection, asker, teller)
+        self.connection = connection
+        self.asker = asker
+        self.teller = teller
     }
 
     private static let pause = TimeSpan.milliseconds(100)

@@ -69,7 +69,8 @@ struct PoolRecover: ParsableCommand {
         let by = off.isEmpty || dryRun ? asker.name ?? "root" : try asker.answerable()
         let teller = StepTeller(isSilent: output.json)
         var connection = Connection()
-        (connection.runDirectory, connection.timeout) = (settings.paths.runDirectory, 2)
+        connection.runDirectory = settings.paths.runDirectory
+        connection.timeout = 2
         if (try? connection.ask(.daemon, StatusCommand()))?.isRehearsing == true {
             throw CommandFailure(.refused, "the pool rehearses; first run 'holdfast pool rehearsal --end'")
         }
@@ -103,7 +104,8 @@ struct PoolRecover: ParsableCommand {
     /// Waits until the pool is armed, and a master has taken the hosts' copies of the record over.
     private func waitUntilRecovered(_ settings: DaemonSettings, _ count: Int) throws(CommandFailure) {
         var connection = Connection()
-        (connection.runDirectory, connection.timeout) = (settings.paths.runDirectory, 5)
+        connection.runDirectory = settings.paths.runDirectory
+        connection.timeout = 5
         let clock = BootClock()
         let deadline = clock.now() + .seconds(120) + settings.timing.derived.certainlyDead
         var obstacle = "this host's daemon has not followed"

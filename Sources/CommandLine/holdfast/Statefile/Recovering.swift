@@ -40,8 +40,12 @@ struct Recovering: ~Copyable {
         do throws(ConfigError) { found = (try settings.keys(), try settings.hostKey()) } catch {
             throw CommandFailure(.badData, "\(error)")
         }
-        (self.pool, self.own, self.target, off) = (pool, own, target, rows.compactMap(\.1))
-        (keys, hostKey) = (LiveValue(found.keys), found.host)
+        self.pool = pool
+        self.own = own
+        self.target = target
+        off = rows.compactMap(\.1)
+        keys = LiveValue(found.keys)
+        hostKey = found.host
         // This host's daemon is asked like any other.
         endpoints = settings.endpoints(pool.names).map { network in
             var network = network
@@ -157,7 +161,8 @@ struct Recovering: ~Copyable {
         do throws(StatefileError) {
             // The hosts may have written to their former statefile since it was inspected.
             let isOwn = answers.values.contains { $0.statefile == "\(target)" }
-            (plan.firstView, plan.mayDestroyContent) = (view, plan.mayDestroyContent || isOwn)
+            plan.firstView = view
+            plan.mayDestroyContent = plan.mayDestroyContent || isOwn
             let size = try FormatTarget(path: "\(target)", confirmation: Confirmation()).sizeOfNewFile(
                 target,
                 plan,

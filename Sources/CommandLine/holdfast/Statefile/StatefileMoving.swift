@@ -26,7 +26,9 @@ struct StatefileMoving: ~Copyable {
         pool: MovingPool,
         authenticator: consuming HMACAuthenticator
     ) {
-        (self.former, self.target, self.pool) = (former, target, pool)
+        self.former = former
+        self.target = target
+        self.pool = pool
         self.authenticator = authenticator
     }
 
@@ -69,7 +71,8 @@ struct StatefileMoving: ~Copyable {
         }
         let formatting = FormatTarget(path: place, confirmation: confirmation)
         var plan = StatefilePlan(hostNames: present.hostNames, timing: present.timing)
-        (plan.largestD, plan.hasConfiguration) = (present.largestD, present.geometry.hasConfiguration)
+        plan.largestD = present.largestD
+        plan.hasConfiguration = present.geometry.hasConfiguration
         plan.majorityLease = present.majorityLease
         plan.poolCopyLimit = recordBytes ?? present.geometry.poolCopyBytes
         do {

@@ -11,7 +11,8 @@ struct EventStream {
 
     /// Starts at sequence number `first`, or with future events if it is nil.
     init(of server: Server, _ connection: Connection, from first: UInt64?) {
-        (self.server, next) = (server, first)
+        self.server = server
+        next = first
         client = connection.client(of: server)
     }
 

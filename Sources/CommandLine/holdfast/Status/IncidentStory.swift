@@ -29,7 +29,8 @@ struct IncidentStory {
     private static let hostLimit = 3
 
     init(_ report: StatusReport, _ pool: PoolPicture) {
-        (self.report, self.pool) = (report, pool)
+        self.report = report
+        self.pool = pool
         bootedAt = pool.events.last.map { $0.wallMilliseconds - $0.atNanoseconds / 1_000_000 }
     }
 

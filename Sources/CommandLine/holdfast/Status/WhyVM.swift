@@ -16,7 +16,8 @@ struct WhyVM {
         try output.show(report) { ink in
             guard !isVerbose else { return WhyVM.text(report, ink) }
             var short = report
-            (short.proofs, short.ledger) = ([], [])
+            short.proofs = []
+            short.ledger = []
             return WhyVM.text(short, ink) + "\n" + ink.faint(Why.hint)
         }
     }

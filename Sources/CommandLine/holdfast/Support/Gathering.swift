@@ -15,7 +15,10 @@ struct Gathering {
     private static let timeout = TimeSpan.seconds(20)
     private static let limitBytes = 64 << 20
 
-    init(folder: String, redaction: Redaction) { (self.folder, self.redaction) = (folder, redaction) }
+    init(folder: String, redaction: Redaction) {
+        self.folder = folder
+        self.redaction = redaction
+    }
 
     static func find(_ program: String) -> String? {
         ["/usr/bin", "/usr/sbin", "/bin", "/sbin"].map { "\($0)/\(program)" }.first(where: SmallFile.exists)

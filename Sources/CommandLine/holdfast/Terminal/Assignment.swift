@@ -5,11 +5,15 @@ struct Assignment: ExpressibleByArgument {
     let key: String
     let value: String
 
-    init(_ key: String, _ value: String) { (self.key, self.value) = (key, value) }
+    init(_ key: String, _ value: String) {
+        self.key = key
+        self.value = value
+    }
 
     init?(argument: String) {
         guard let mark = argument.firstIndex(of: "="), mark != argument.startIndex else { return nil }
-        (key, value) = (String(argument[..<mark]), String(argument[argument.index(after: mark)...]))
+        key = String(argument[..<mark])
+        value = String(argument[argument.index(after: mark)...])
     }
 }
 

@@ -87,7 +87,8 @@ struct VMRename: VMRequest {
 
     func run() throws {
         var command = VMSetCommand(VMSettingsChange(name: name))
-        (command.change.newName, command.by) = (newName, asker.name)
+        command.change.newName = newName
+        command.by = asker.name
         try request(command)
     }
 }
@@ -97,7 +98,8 @@ extension VMRequest {
         throws(CommandFailure)
     {
         var command = VMSetCommand(VMSettingsChange(name: name))
-        (command.change.definition, command.by) = (definition, asker.name)
+        command.change.definition = definition
+        command.by = asker.name
         try conclude(handIn(command, wait: waiting.wait))
     }
 }

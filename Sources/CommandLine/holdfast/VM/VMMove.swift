@@ -38,7 +38,8 @@ struct VMMove: VMRequest {
     func run() throws {
         guard !cancel else {
             var command = VMSetCommand(VMSettingsChange(name: name))
-            (command.change.cancelsMove, command.by) = (true, asker.name)
+            command.change.cancelsMove = true
+            command.by = asker.name
             return try request(command)
         }
         var command = VMMoveCommand(vm: name)

@@ -67,7 +67,8 @@ struct VMStart: VMRequest {
             if vm.state == "paused" || vm.state == "waiting" && (vm.failures > 0 || vm.doubt != nil) {
                 throw CommandFailure(.refused, "'\(name)' does not run: \(vm.note)")
             }
-            (note, unplaced) = (vm.note, vm.state == "waiting" ? unplaced + 1 : 0)
+            note = vm.note
+            unplaced = vm.state == "waiting" ? unplaced + 1 : 0
             progress.show("\(ProgressBar.bar(runs ? 2 : vm.state == "starting" ? 1 : 0, of: 3))  \(note)")
             usleep(250_000)
         }

@@ -58,7 +58,8 @@ final class XAPIClient {
     private let isLocal: Bool
 
     init(timeout: TimeSpan = .seconds(30), isLocal: Bool = false) throws(CommandFailure) {
-        (self.timeout, self.isLocal) = (timeout, isLocal)
+        self.timeout = timeout
+        self.isLocal = isLocal
         let login = isLocal ? "session.slave_local_login_with_password" : "session.login_with_password"
         session = [
             try call(login, (["root", ""] + (isLocal ? [] : ["2.0", "holdfast"])).map(XAPIValue.text))

@@ -6,9 +6,13 @@ extension LivesetReport {
     package func whileRehearsing(isStorageLive: Bool, hasNumber: Bool, now: MonotonicInstant) -> LivesetReport
     {
         var report = self
-        (report.phase, report.poolState) = (.disabled, .disabled)
-        (report.isActingMaster, report.isFencing, report.leaseUntilNanoseconds) = (false, false, nil)
-        (report.isStorageLive, report.takenAtNanoseconds) = (isStorageLive, now.nanoseconds)
+        report.phase = .disabled
+        report.poolState = .disabled
+        report.isActingMaster = false
+        report.isFencing = false
+        report.leaseUntilNanoseconds = nil
+        report.isStorageLive = isStorageLive
+        report.takenAtNanoseconds = now.nanoseconds
         // A clone must not write the record area ([REC-1]).
         if !hasNumber { report.incarnation.number = 0 }
         return report

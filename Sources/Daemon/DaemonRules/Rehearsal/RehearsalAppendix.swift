@@ -44,9 +44,12 @@ package struct RehearsalAppendix: Equatable, Sendable {
             rest = rest.dropFirst(count)
         }
         guard parts.count == 3, subBlock < StatefileShape.ballotSubBlocks else { return nil }
-        (terms, self.subBlock) = (RehearsalTerms(id: id, epoch: epoch), subBlock)
+        terms = RehearsalTerms(id: id, epoch: epoch)
+        self.subBlock = subBlock
         isLast = flags & 128 != 0
-        (slot, ballot, tally) = (parts[0], parts[1], parts[2])
+        slot = parts[0]
+        ballot = parts[1]
+        tally = parts[2]
     }
 
     /// The bytes, without the tally if they exceed `room` with it; nil if they still do.

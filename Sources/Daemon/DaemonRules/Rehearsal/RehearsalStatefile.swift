@@ -135,7 +135,8 @@ package struct RehearsalStatefile<
         var next = next
         let content = sharedState.content.withLock { $0 }
         guard mayWrite, content.end == nil, let frozen else { return .failed }
-        (next.tally, next.isLast) = (content.tallies[own.row] ?? [], content.isEnding)
+        next.tally = content.tallies[own.row] ?? []
+        next.isLast = content.isEnding
         let (codec, size) = (header.codec, geometry.slotBytes)
         guard let bytes = next.bytes(room: codec.appendixRoom) else {
             end("the records of the rehearsal no longer fit into this host's slot")

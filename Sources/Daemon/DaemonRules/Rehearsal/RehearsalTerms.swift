@@ -18,11 +18,16 @@ package struct RehearsalTerms: Codable, Equatable, Sendable {
         package var terms: RehearsalTerms?
 
         package init(name: String, slot: Slot, terms: RehearsalTerms?) {
-            (self.name, self.slot, self.terms) = (name, slot, terms)
+            self.name = name
+            self.slot = slot
+            self.terms = terms
         }
     }
 
-    package init(id: UInt64, epoch: UInt64) { (self.id, self.epoch) = (id, epoch) }
+    package init(id: UInt64, epoch: UInt64) {
+        self.id = id
+        self.epoch = epoch
+    }
 
     /// The rows in these bytes of the slot area that are valid; a vacant row has an empty name.
     package static func rows<Authenticator: MessageAuthenticator & ~Copyable>(

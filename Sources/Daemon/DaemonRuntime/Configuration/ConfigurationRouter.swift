@@ -60,7 +60,8 @@ enum ConfigurationRouter {
         report.waitingFor = report.configuration.hosts.filter { waiting.contains(HostIndex($0.row)) }.map(
             \.name
         )
-        (report.takesPart, report.statefile) = (standing != nil, requests.shared.settings.statefile.path)
+        report.takesPart = standing != nil
+        report.statefile = requests.shared.settings.statefile.path
         return report
     }
 

@@ -45,7 +45,10 @@ final class ConfigurationService: Sendable {
     ) throws(SystemError) {
         guard let pool = shared.settings.pool else { return nil }
         waker = try Waker()
-        (self.shared, self.keys, self.endpoints, started) = (shared, keys, endpoints, shared.settings)
+        self.shared = shared
+        self.keys = keys
+        self.endpoints = endpoints
+        started = shared.settings
         state = Mutex(State(applied: pool))
     }
 
@@ -82,9 +85,9 @@ final class ConfigurationService: Sendable {
                 throw ChangeRefusal("\(error); repair that file system")
             }
             shared.use(pool: settings)
-            (state.applied, state.needsRestart, state.wantsRestart) = (
-                next, started.needsRestart(for: settings), false
-            )
+            state.applied = next
+            state.needsRestart = started.needsRestart(for: settings)
+            state.wantsRestart = false
             return !state.needsRestart
         }
     }

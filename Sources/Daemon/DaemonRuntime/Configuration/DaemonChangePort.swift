@@ -37,8 +37,12 @@ final class DaemonChangePort: ChangePort {
         _ hostKey: SealingKey,
         row: Int
     ) {
-        (self.store, self.shared, self.parts, self.log) = (store, shared, parts, log)
-        (self.hostKey, self.row) = (hostKey, row)
+        self.store = store
+        self.shared = shared
+        self.parts = parts
+        self.log = log
+        self.hostKey = hostKey
+        self.row = row
     }
 
     /// Starts the loop's thread, which lives as long as the process.
@@ -66,7 +70,8 @@ final class DaemonChangePort: ChangePort {
         let (open, refusals) = (loop.openTickets, loop.refusals.map { ($0.ticket, $0.text) })
         store.state.withLock { state in
             state.inbox.removeFirst(taken.count)
-            (state.openTickets, state.refusals) = (open, Dictionary(refusals) { $1 })
+            state.openTickets = open
+            state.refusals = Dictionary(refusals) { $1 }
         }
         let warnings = loop.error.map { [WarningReport(.poolConfiguration, message: $0)] }
         _ = shared.replacePassing(warnings ?? [], of: .configuration)

@@ -28,8 +28,11 @@ package struct RehearsalStage: Sendable {
         file: IncarnationFile,
         fence: @escaping FenceBody
     ) {
-        (self.terms, self.sharedState, self.start) = (terms, sharedState, start)
-        (self.file, self.fence) = (file, fence)
+        self.terms = terms
+        self.sharedState = sharedState
+        self.start = start
+        self.file = file
+        self.fence = fence
     }
 }
 
@@ -50,7 +53,8 @@ extension Assembly {
     func rehearse(_ found: HeaderFound, on stage: RehearsalStage) throws(StartFailure) -> RunningParts {
         var settings = try engineSettings(found)
         // The rehearsal's views begin at view 0, and its configuration never changes.
-        (settings.configuration, settings.vacantAtFirst) = (0, shared.settings.pool?.vacant ?? HostSet())
+        settings.configuration = 0
+        settings.vacantAtFirst = shared.settings.pool?.vacant ?? HostSet()
         let device = try device(settings)
         do throws(SystemError) {
             return try rehearse(found, device, settings, stage)

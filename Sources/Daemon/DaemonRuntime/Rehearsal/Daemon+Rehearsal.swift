@@ -108,7 +108,10 @@ extension DaemonRouter {
                 )
             }
             let by = command.by ?? "user \(peer.userID)"
-            queue.state.withLock { ($0.request, $0.obstacle) = ((by, BootClock().now() + .seconds(30)), nil) }
+            queue.state.withLock {
+                $0.request = (by, BootClock().now() + .seconds(30))
+                $0.obstacle = nil
+            }
             return Accepted(message: "this host begins a rehearsal, and the others follow")
         }
         router.on(RehearsalEndCommand.self) { command, peer throws(AdminFailure) in

@@ -33,8 +33,10 @@ package struct RehearsalRecord: Codable, Equatable, Sendable {
     private static let decisionLimit = 200
 
     init(terms: RehearsalTerms, generation: String, liveset: LivesetReport, beganWallSeconds: Int64) {
-        (self.terms, self.generation) = (terms, generation)
-        (self.liveset, self.beganWallSeconds) = (liveset, beganWallSeconds)
+        self.terms = terms
+        self.generation = generation
+        self.liveset = liveset
+        self.beganWallSeconds = beganWallSeconds
     }
 
     var isOn: Bool { endReason == nil }

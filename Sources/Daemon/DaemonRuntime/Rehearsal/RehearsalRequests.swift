@@ -49,7 +49,8 @@ package final class RehearsalRequests: Sendable {
     @discardableResult
     package func end(_ reason: String) -> Bool {
         state.withLock { state in
-            (state.request, state.next) = (nil, nil)
+            state.request = nil
+            state.next = nil
             guard state.record?.isOn == true else { return false }
             state.record?.endReason = reason
             return true
@@ -101,23 +102,33 @@ extension RehearsalRequests {
         let tallies = record?.tallies ?? [:]
         report.fencing = FencingReport()
         report.fencing.path = status.fencing.path
-        (report.phase, report.poolState, report.epoch) = (real.phase, real.poolState, real.epoch)
-        (report.incarnation, report.lease, report.joinObstacle) = (real.incarnation, LeaseReport(), nil)
-        (report.master, report.isActingMaster, report.hold) = (
-            real.master.map { real.hosts[$0] }, false, false
-        )
+        report.phase = real.phase
+        report.poolState = real.poolState
+        report.epoch = real.epoch
+        report.incarnation = real.incarnation
+        report.lease = LeaseReport()
+        report.joinObstacle = nil
+        report.master = real.master.map { real.hosts[$0] }
+        report.isActingMaster = false
+        report.hold = false
         report.members = real.members.map { real.hosts[$0] }
         report.liveset = real.liveset.map { real.hosts[$0] }
         report.hosts = report.hosts.map { seen in
             var host = HostReport()
-            (host.name, host.index, host.isOwn) = (seen.name, seen.index, seen.isOwn)
+            host.name = seen.name
+            host.index = seen.index
+            host.isOwn = seen.isOwn
             host.standing = real.members.contains(seen.index) ? .member : .absent
-            (host.isInLiveset, host.phase, host.epoch) = (
-                real.liveset.contains(seen.index), .disabled, real.epoch
-            )
-            (host.heartbeatAgeMilliseconds, host.isHeard) = (seen.heartbeatAgeMilliseconds, seen.isHeard)
-            (host.slotAgeMilliseconds, host.isStorageLive) = (seen.slotAgeMilliseconds, seen.isStorageLive)
-            (host.netOK, host.hears, host.slotVerdict) = (seen.netOK, seen.hears, seen.slotVerdict)
+            host.isInLiveset = real.liveset.contains(seen.index)
+            host.phase = .disabled
+            host.epoch = real.epoch
+            host.heartbeatAgeMilliseconds = seen.heartbeatAgeMilliseconds
+            host.isHeard = seen.isHeard
+            host.slotAgeMilliseconds = seen.slotAgeMilliseconds
+            host.isStorageLive = seen.isStorageLive
+            host.netOK = seen.netOK
+            host.hears = seen.hears
+            host.slotVerdict = seen.slotVerdict
             host.incarnation.number = real.memberNumbers[seen.index] ?? 0
             host.hasGuests = tallies[seen.name]?.hasGuests ?? false
             return host
@@ -136,9 +147,11 @@ extension RehearsalRequests {
             report.state = .running
             report.members = members.map { record.liveset.hosts[$0.row] }
         }
-        (report.beganWallSeconds, report.endReason) = (record.beganWallSeconds, record.endReason)
+        report.beganWallSeconds = record.beganWallSeconds
+        report.endReason = record.endReason
         report.hosts = record.liveset.hosts.filter { !$0.isEmpty }
-        (report.tallies, report.decisions) = (record.tallies, record.decisions)
+        report.tallies = record.tallies
+        report.decisions = record.decisions
         return report
     }
 }
@@ -152,7 +165,8 @@ private struct Glance {
 
     init(_ parts: RunningParts) {
         guard let status = parts.engine.status.read() else { return }
-        (isStorageLive, hasNumber) = (status.isStorageLive, status.incarnation.number != .none)
+        isStorageLive = status.isStorageLive
+        hasNumber = status.incarnation.number != .none
         if status.phase == .member, status.view.state == .active { members = status.view.members }
     }
 }

@@ -29,7 +29,9 @@ struct StatefileProof {
             guard look.standing == .follow, let note = look.note,
                 let address = try? StatefileAddress(note.address)
             else {
-                (self.header, self.statefile, slots) = (settings.naming(header), statefile, look.slots)
+                self.header = settings.naming(header)
+                self.statefile = statefile
+                slots = look.slots
                 return
             }
             statefile.follow(to: address)

@@ -22,7 +22,8 @@ package struct FormerLife {
             log.note(.configuration, .error, "\(error)", ["REASON": "state-directory"])
             isReadable = false
         }
-        (self.found, self.isReadable) = (found, isReadable)
+        self.found = found
+        self.isReadable = isReadable
     }
 
     /// Whether this boot may hold an incarnation number that this run resumes.

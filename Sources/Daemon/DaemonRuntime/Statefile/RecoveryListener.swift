@@ -19,7 +19,8 @@ struct RecoveryListener: ~Copyable {
 
     init(_ settings: DaemonSettings, keys: LiveKeys, mailbox: RecoveryMailbox?) {
         endpoints = LiveValue(settings.endpoints(settings.pool?.names ?? []))
-        (self.keys, self.mailbox) = (keys, mailbox)
+        self.keys = keys
+        self.mailbox = mailbox
     }
 
     /// Answers what has arrived, and drops heartbeats; `poller` wakes for further datagrams.

@@ -44,7 +44,11 @@ final class RecoveryService: Sendable {
         let settings = shared.settings
         guard settings.pool != nil else { return nil }
         mailbox = try RecoveryMailbox()
-        (self.shared, self.log, self.keys, self.returns, self.boot) = (shared, log, keys, returns, boot)
+        self.shared = shared
+        self.log = log
+        self.keys = keys
+        self.returns = returns
+        self.boot = boot
         state = Mutex(State(memory: settings.configurations.memory(of: settings.publicKey)))
         _ = try PlatformThread.start(name: "hf-recovery", stackByteCount: 2 << 20) { [self] in
             while true { _ = mailbox.waker.wait(until: BootClock().now() + turn()) }
@@ -80,15 +84,19 @@ final class RecoveryService: Sendable {
         if let order, order.step >= .abandon { next.order = order }
         let failure = remember(next)
         if let pending = memory.pending(for: pool) {
-            (answer.attempt, answer.done, answer.hasAbandoned) = (
-                pending.attempt, act(on: pending, status), true
-            )
+            answer.attempt = pending.attempt
+            answer.done = act(on: pending, status)
+            answer.hasAbandoned = true
         }
         if let order, order.step == .survey {
-            (answer.attempt, answer.done) = (order.attempt, trial == nil ? nil : .survey)
+            answer.attempt = order.attempt
+            answer.done = trial == nil ? nil : .survey
         }
-        (answer.recoveryCount, answer.configurationEpoch) = (pool.recoveryCount, pool.epoch)
-        (answer.epoch, answer.numbers, answer.recordBytes) = (next.epoch, next.numbers, next.recordBytes)
+        answer.recoveryCount = pool.recoveryCount
+        answer.configurationEpoch = pool.epoch
+        answer.epoch = next.epoch
+        answer.numbers = next.numbers
+        answer.recordBytes = next.recordBytes
         answer.statefile = shared.settings.statefile.path
         if answer.attempt != nil || order != nil {
             answer.heldNumber = heldNumber
@@ -113,7 +121,8 @@ final class RecoveryService: Sendable {
     private func take(_ order: RecoveryOrder) {
         let isNew = state.withLock { state in
             guard let known = state.order, known.attempt == order.attempt else {
-                (state.order, state.trial) = (order, nil)
+                state.order = order
+                state.trial = nil
                 return true
             }
             state.order?.step = max(known.step, order.step)

@@ -52,7 +52,10 @@ struct StatefileSearch {
         keys: LiveKeys,
         memory: @escaping @Sendable () -> StatefileMemory = { StatefileMemory() }
     ) {
-        (self.settings, self.log, self.keys, self.memory) = (settings, log, keys, memory)
+        self.settings = settings
+        self.log = log
+        self.keys = keys
+        self.memory = memory
         do throws(OwnFileError) {
             statefile = try settings.followingMoves().statefile
             // A member's restarted daemon skips the verification: its record is current and time is short.
@@ -181,7 +184,8 @@ struct StatefileSearch {
     ) throws(StatefileError) -> Finding {
         let now = BootClock().now()
         if stopped?.id != note.id {
-            (stopped, switchesOn) = ((note.id, now), note.switchesOn)
+            stopped = (note.id, now)
+            switchesOn = note.switchesOn
             log.note(
                 .statefileMove,
                 .notice,

@@ -8,8 +8,10 @@ extension FiguresReport {
         self.init()
         let (storage, loop) = (facts.storage ?? StatefileStatistics(), facts.loop ?? EngineLoopStatistics())
         rounds = HistogramReport(storage.durations)
-        (failedWriteCount, failedReadCount) = (storage.failedWriteCount, storage.failedReadCount)
-        (overdueCount, lateTickCount) = (storage.overdueCount, loop.lateTickCount)
+        failedWriteCount = storage.failedWriteCount
+        failedReadCount = storage.failedReadCount
+        overdueCount = storage.overdueCount
+        lateTickCount = loop.lateTickCount
         longestTurnMicroseconds = loop.longestTurn.nanoseconds / 1000
         heartbeatDelays = facts.settings.heartbeat.networks.indices.prefix(4).map {
             HistogramReport(loop.figures.heartbeatDelays[$0])
@@ -25,9 +27,8 @@ extension HistogramReport {
         let count = LatencyHistogram.boundCount
         self.init(boundsMicroseconds: (0..<count).map { LatencyHistogram.bound($0).nanoseconds / 1000 })
         counts = (0...count).map { histogram[$0] }
-        (sumMicroseconds, longestMicroseconds) = (
-            histogram.sumMicroseconds, histogram.longest.nanoseconds / 1000
-        )
+        sumMicroseconds = histogram.sumMicroseconds
+        longestMicroseconds = histogram.longest.nanoseconds / 1000
     }
 }
 
@@ -40,7 +41,8 @@ extension LossReport {
         return hosts.map { host in
             let loss = losses[host]
             var report = LossReport()
-            (report.index, report.number) = (host.row, loss.number.rawValue)
+            report.index = host.row
+            report.number = loss.number.rawValue
             report.removedIn = loss.removedIn.rawValue
             // A host that this run never heard has no last sign.
             report.lastSignAtNanoseconds = max(loss.lastSignAt, facts.startedAt).nanoseconds

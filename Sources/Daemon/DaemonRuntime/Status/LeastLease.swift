@@ -17,7 +17,8 @@ struct LeastLease {
         }
         least = min(least, status.leaseUntil - now)
         if now >= nextReport {
-            (reported, least) = (least, .forever)
+            reported = least
+            least = .forever
             nextReport = now + .seconds(10)
         }
         let tenth: Int64 = 100_000_000

@@ -13,7 +13,8 @@ extension StatefileReport {
         lastGoodRoundAgeMilliseconds = facts.age(facts.engine?.lastGoodRound)
         transport = facts.device?.kind.rawValue
         paths = facts.paths.map { StatefilePathReport($0, facts) }
-        (error, quarantine) = (facts.statefileError, facts.quarantine)
+        error = facts.statefileError
+        quarantine = facts.quarantine
         guard let (doing, since) = facts.activity, let words = doing.words else { return }
         let age = max(facts.now - since, .zero)
         activity = words

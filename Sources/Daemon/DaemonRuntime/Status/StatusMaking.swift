@@ -35,7 +35,8 @@ extension StatusReport {
         if facts.settings.xapi != nil { isUnderXAPI = true }
         if facts.settings.pool?.recovery?.isOpen == true { isRecovering = true }
         guard let engine = facts.engine else {
-            (phase, workingHosts) = (.joining, facts.workingHosts)
+            phase = .joining
+            workingHosts = facts.workingHosts
             joinObstacle = JoinObstacleReport(
                 obstacle: .noStatefile,
                 hosts: [],
@@ -238,8 +239,10 @@ extension LivesetReport {
             )
         else { return nil }
         self.init(engine, hosts: facts.hosts, isFencing: isFencing)
-        (statefilePath, generation) = (facts.settings.statefile.path, facts.generation)
+        statefilePath = facts.settings.statefile.path
+        generation = facts.generation
         if facts.restartObstacle != nil { isPortalDown = true }
-        (losses, recoveries) = (LossReport.all(facts), facts.settings.pool?.recovery?.count)
+        losses = LossReport.all(facts)
+        recoveries = facts.settings.pool?.recovery?.count
     }
 }

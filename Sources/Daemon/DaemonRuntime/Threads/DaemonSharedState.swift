@@ -105,7 +105,8 @@ package final class DaemonSharedState: Sendable {
     /// Takes the hosts and networks of a new pool configuration; the rest waits for a restart.
     func use(pool next: DaemonSettings) {
         state.withLock { state in
-            (state.settings.pool, state.settings.heartbeat) = (next.pool, next.heartbeat)
+            state.settings.pool = next.pool
+            state.settings.heartbeat = next.heartbeat
             guard let header = state.parts?.header else { return }
             state.parts?.header = header.naming(
                 next.pool?.names ?? [],
@@ -178,7 +179,8 @@ package final class DaemonSharedState: Sendable {
     func facts(now: MonotonicInstant = BootClock().now()) -> DaemonFacts {
         let copy = state.withLock { $0 }
         var facts = DaemonFacts(settings: copy.settings, now: now, startedAt: startedAt)
-        (facts.statefileError, facts.workingHosts) = (copy.statefileError, copy.workingHosts)
+        facts.statefileError = copy.statefileError
+        facts.workingHosts = copy.workingHosts
         facts.hasGuests = copy.guests.mayRun
         facts.warnings = copy.allWarnings
         facts.networks = copy.settings.heartbeat.networks.indices.map { index in

@@ -33,10 +33,13 @@ final class StackService: Sendable {
     static let stopped = StackReply(.cannotJoin, "the daemon was stopped; run ha_start_daemon again")
 
     init(_ xapi: XAPISettings, shared: DaemonSharedState, log: DaemonLog) {
-        (self.xapi, self.shared, self.log) = (xapi, shared, log)
+        self.xapi = xapi
+        self.shared = shared
+        self.log = log
         // A lost memory may have recorded a handover, which must then be finished.
         var lost = StackMemory()
-        (lost.isHandingOver, lost.wasRefused) = (xapi.hosts.count > 1, xapi.hosts.count > 1)
+        lost.isHandingOver = xapi.hosts.count > 1
+        lost.wasRefused = xapi.hosts.count > 1
         state = Mutex(State(memory: StackSession.recall() ?? lost))
         if StackSession.beganWithGuests { shared.withGuests { $0.managerReported(running: true) } }
     }
@@ -141,9 +144,12 @@ final class StackService: Sendable {
 
     private func liveset(_ status: EngineStatus, _ master: HostIndex?) -> String {
         var xml = LivesetXML(status, uuids: xapi.hosts)
-        (xml.master, xml.expectedInterval) = (master, xapi.heartbeatInterval)
-        (xml.statefile, xml.toolstack) = (state.withLock { $0.statefile }, health.withLock { $0 })
-        (xml.checkTimeout, xml.hasAllLists) = (xapi.checkTimeout, xapi.hasAllPeerLists)
+        xml.master = master
+        xml.expectedInterval = xapi.heartbeatInterval
+        xml.statefile = state.withLock { $0.statefile }
+        xml.toolstack = health.withLock { $0 }
+        xml.checkTimeout = xapi.checkTimeout
+        xml.hasAllLists = xapi.hasAllPeerLists
         let carriers = shared.carriers[0]
         xml.isBondDegraded = carriers.count > 1 && carriers.values.contains(false)
         return xml.text

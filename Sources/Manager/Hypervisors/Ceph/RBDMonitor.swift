@@ -32,8 +32,10 @@ final class RBDMonitor: Sendable {
     private static let gateLife = TimeSpan.seconds(5)
 
     init(watch: LibvirtMonitor, changed: @escaping @Sendable () -> Void) throws(SystemError) {
-        (self.watch, self.changed) = (watch, changed)
-        (queue, waker) = (try CallQueue(threadCount: 8), try Waker())
+        self.watch = watch
+        self.changed = changed
+        queue = try CallQueue(threadCount: 8)
+        waker = try Waker()
         _ = try PlatformThread.start(name: "hf-rbd") { [self] in
             while !isClosed.load(ordering: .relaxed) {
                 let pause: Double = look() ? 0.25 : book.withLock { $0.vms.isEmpty } ? 600 : 1
@@ -66,7 +68,8 @@ final class RBDMonitor: Sendable {
             let look = book.withLock({ $0.nextLook(now: BootClock().now()) })
         else { return false }
         let answer = look.account.inspect(look.disks, connection) {
-            ($0.checksCapabilities, $0.living) = (look.checksCapabilities, look.living)
+            $0.checksCapabilities = look.checksCapabilities
+            $0.living = look.living
         }
         var failed: [String: [String]] = [:]
         // An emulator that waits for Ceph may not answer libvirt.

@@ -11,7 +11,10 @@ package struct RBDSchedule: Sendable {
         package var disks: Set<String>
         package var hasDiskError = false
 
-        package init(pid: Int32, disks: Set<String>) { (self.pid, self.disks) = (pid, disks) }
+        package init(pid: Int32, disks: Set<String>) {
+            self.pid = pid
+            self.disks = disks
+        }
     }
 
     /// One request to Ceph.
@@ -61,9 +64,8 @@ package struct RBDSchedule: Sendable {
     }
 
     package mutating func keep(_ uuids: Set<String>) {
-        (vms, predecessors) = (
-            vms.filter { uuids.contains($0.key) }, predecessors.filter { uuids.contains($0.key) }
-        )
+        vms = vms.filter { uuids.contains($0.key) }
+        predecessors = predecessors.filter { uuids.contains($0.key) }
         let disks = Set(vms.values.flatMap(\.disks))
         checks = checks.filter { disks.contains($0.key) }
     }
@@ -74,7 +76,8 @@ package struct RBDSchedule: Sendable {
         let changed = present.filter { runs[$0.key]?.run != $0.value }
         for (uuid, run) in changed {
             var state = runs[uuid] ?? RunState(run: run)
-            (state.run, state.failingSince) = (run, [:])
+            state.run = run
+            state.failingSince = [:]
             state.clients = state.clients.filter { run.disks.contains($0.key.identity) }
             runs[uuid] = state
             for disk in vms[uuid]?.disks ?? [] { checks[disk]?.lookedAt = .distantPast }
@@ -122,9 +125,11 @@ package struct RBDSchedule: Sendable {
         for (disk, finding) in zip(look.disks, answer.findings) {
             var check = checks[disk] ?? Check()
             check.isLost = check.error?.isLoss == true && finding.error?.isLoss == true
-            (check.error, check.lookedAt) = (finding.error, now)
+            check.error = finding.error
+            check.lookedAt = now
             if look.checksCapabilities, finding.error == nil {
-                (check.lack, check.provedAt) = (finding.lack, now)
+                check.lack = finding.lack
+                check.provedAt = now
             }
             for (uuid, var state) in runs
             where disk.image.isWritten && state.run.disks.contains(disk.identity)
@@ -170,9 +175,8 @@ package struct RBDSchedule: Sendable {
     package func describe(_ guest: inout Guest) {
         guard let uuid = guest.uuid, let state = runs[uuid] else { return }
         let clients = state.clients.map { CephClients(account: $0.account, addresses: [$1]) }
-        (guest.cephClients, guest.writeBan) = (
-            clients.isEmpty ? nil : CephClients.merged(clients), state.writeBan
-        )
+        guest.cephClients = clients.isEmpty ? nil : CephClients.merged(clients)
+        guest.writeBan = state.writeBan
         let lost = vms[uuid]?.disks.first {
             checks[$0]?.isLost == true && state.run.disks.contains($0.identity)
         }

@@ -48,7 +48,9 @@ package struct ListeningPort: Hashable, Sendable, CustomStringConvertible {
 
     init?(_ number: String?, on address: String?, isUDP: Bool = false) {
         guard let number = number.flatMap({ Int($0) }), number > 0 else { return nil }
-        (self.number, self.address, self.isUDP) = (number, address, isUDP)
+        self.number = number
+        self.address = address
+        self.isUDP = isUDP
     }
 
     package var description: String { "the \(isUDP ? "UDP" : "TCP") port \(number)" }

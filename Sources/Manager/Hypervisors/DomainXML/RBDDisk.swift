@@ -29,12 +29,14 @@ package struct RBDDisk: Hashable, Sendable {
         }
         let auth = source["auth"] ?? layer.tree["auth"]
         let secret = auth?["secret"]?.attributes ?? [:]
-        (account.configuration, account.user) = (
-            source["config"]?.attributes["file"], auth?.attributes["username"]
-        )
+        account.configuration = source["config"]?.attributes["file"]
+        account.user = auth?.attributes["username"]
         account.secret = secret["uuid"]?.lowercased() ?? secret["usage"].map { "ceph \($0)" }
-        (self.image, self.account, self.identity) = (image, account, identity)
-        (target, isExclusive) = (layer.target, isWritten && !layer.isShareable)
+        self.image = image
+        self.account = account
+        self.identity = identity
+        target = layer.target
+        isExclusive = isWritten && !layer.isShareable
     }
 }
 

@@ -24,10 +24,10 @@ package struct RecordedDomain: Equatable {
         // Earlier builds marked pending edits there.
         tree["metadata"]?["holdfast:edits"] = nil
         if tree["metadata"]?.children.isEmpty == true { tree["metadata"] = nil }
-        (next, stored) = (tree, extras?["domain"] ?? tree)
-        (snapshots, checkpoints) = (
-            extras?.all("domainsnapshot") ?? [], extras?.all("domaincheckpoint") ?? []
-        )
+        next = tree
+        stored = extras?["domain"] ?? tree
+        snapshots = extras?.all("domainsnapshot") ?? []
+        checkpoints = extras?.all("domaincheckpoint") ?? []
         currentSnapshot = extras?.attributes["current"]
         edits = extras?.all("edit").map { DevicePairs.Edit($0) } ?? []
     }
@@ -62,14 +62,15 @@ package struct RecordedDomain: Equatable {
             }
             return result
         }
-        (snapshots, checkpoints) = (ordered(history.snapshots), ordered(history.checkpoints))
+        snapshots = ordered(history.snapshots)
+        checkpoints = ordered(history.checkpoints)
         currentSnapshot = history.current
     }
 
     package mutating func takeHistory(of other: RecordedDomain) {
-        (snapshots, currentSnapshot, checkpoints) = (
-            other.snapshots, other.currentSnapshot, other.checkpoints
-        )
+        snapshots = other.snapshots
+        currentSnapshot = other.currentSnapshot
+        checkpoints = other.checkpoints
     }
 
     /// Gives the domain another name, with the same UEFI variables.
@@ -80,7 +81,8 @@ package struct RecordedDomain: Equatable {
 
     /// Gives the domain this host's devices.
     package mutating func replaceDevices(_ map: [String: String]) throws(DomainXMLError) {
-        (next, stored) = (try next.replacingDevices(map), try stored.replacingDevices(map))
+        next = try next.replacingDevices(map)
+        stored = try stored.replacingDevices(map)
         // A revert brings back the definition in a snapshot.
         for index in snapshots.indices {
             for name in ["domain", "inactiveDomain"] {

@@ -100,7 +100,8 @@ package struct StandIn {
                 skip("its console port")
             }
             if own["gl"]?.attributes["enable"] == "yes" { skip("3D acceleration") }
-            (device.attributes, device.children) = (["type": type], [XMLTree("listen", ["type": "none"])])
+            device.attributes = ["type": type]
+            device.children = [XMLTree("listen", ["type": "none"])]
         case "video":
             if own["model"]?["acceleration"]?.attributes["accel3d"] == "yes" { skip("3D acceleration") }
             device["driver"] = nil

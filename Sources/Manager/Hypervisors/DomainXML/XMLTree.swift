@@ -6,7 +6,9 @@ package struct XMLTree: Hashable, Sendable {
     package var children: [XMLTree] = []
 
     package init(_ name: String, _ attributes: [String: String] = [:], text: String = "") {
-        (self.name, self.attributes, self.text) = (name, attributes, text)
+        self.name = name
+        self.attributes = attributes
+        self.text = text
     }
 
     /// The first child with this name.

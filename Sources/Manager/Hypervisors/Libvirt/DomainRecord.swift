@@ -123,7 +123,8 @@ struct DomainFiles {
             process = ProcessIdentity(pid: pid, startTicks: ticks)
         }
         var routes = WriteRoutes()
-        (routes.usesSockets, routes.usesIOUring) = (pairs["network-disk"] != nil, pairs["io-uring"] != nil)
+        routes.usesSockets = pairs["network-disk"] != nil
+        routes.usesIOUring = pairs["io-uring"] != nil
         routes.paths = Set(pairs.filter { $0.key.hasPrefix("disk-") }.values)
         return DomainRecord(
             name: name,

@@ -66,7 +66,9 @@ final class DomainRun {
 
     /// It runs by `order` from now on, as if that had started it.
     func follow(_ order: GuestSpec, boot: String) {
-        (record.orderID, record.incarnation, record.boot) = (order.orderID, order.incarnation, boot)
+        record.orderID = order.orderID
+        record.incarnation = order.incarnation
+        record.boot = boot
         isUnmanaged = false
     }
 
@@ -142,10 +144,15 @@ final class DomainRun {
             incarnation: record.incarnation,
             detail: record.process.map { "pid \($0.pid)" } ?? "domain \(record.uuid)"
         )
-        (guest.address, guest.migrationBlocker) = (address, migrationBlocker)
+        guest.address = address
+        guest.migrationBlocker = migrationBlocker
         guest.uuid = record.uuid.isEmpty ? nil : record.uuid
-        if step == .running, !isStranded { (guest.pause, guest.hadDiskErrors) = (pause, hadDiskErrors) }
-        (guest.lateWrites, guest.routes) = (showsLateWrites ? lateWrites?.risk : nil, record.routes)
+        if step == .running, !isStranded {
+            guest.pause = pause
+            guest.hadDiskErrors = hadDiskErrors
+        }
+        guest.lateWrites = showsLateWrites ? lateWrites?.risk : nil
+        guest.routes = record.routes
         return guest
     }
 }

@@ -50,7 +50,10 @@ final class FirmwareCarrier: Sendable {
                     progress[job] = carry(job.file, progress[job], recorded: recorded)
                     if shared.withLock({ $0.copyingSince.take() }) == nil { hasHung = true }
                 }
-                shared.withLock { ($0.passedAt, $0.outdated) = (begun, [:]) }
+                shared.withLock {
+                    $0.passedAt = begun
+                    $0.outdated = [:]
+                }
                 if hasHung { for job in jobs.keys { progress[job]?.modified = nil } }
                 _ = waker.wait(until: begun + (jobs.isEmpty ? .seconds(60) : FirmwareCarrier.interval))
             }

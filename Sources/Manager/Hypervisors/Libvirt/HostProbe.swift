@@ -25,7 +25,8 @@ struct HostProbe: Sendable {
 
     /// Reads the settings that change only with a restart of libvirt.
     init(_ connection: LibvirtConnection, keyedDigest: KeyedDigest?) {
-        (self.connection, self.keyedDigest) = (connection, keyedDigest)
+        self.connection = connection
+        self.keyedDigest = keyedDigest
         let models = (try? XMLTree(parsing: connection.capabilities()))?["host"]?.all("secmodel") ?? []
         securityModels = models.compactMap { $0["model"]?.text }
         let label = models.first { $0["model"]?.text == "dac" }?["baselabel"]?.text ?? ""

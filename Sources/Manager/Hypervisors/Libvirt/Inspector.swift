@@ -54,7 +54,9 @@ final class Inspector: Sendable {
         throws(SystemError)
     {
         self.rbd = rbd
-        (self.watch, self.ownStore, self.runDirectory) = (watch, settings.directory, runDirectory)
+        self.watch = watch
+        self.ownStore = settings.directory
+        self.runDirectory = runDirectory
         needWatch = NeedMonitor(watch: watch, keyedDigest: settings.keyedDigest)
         waker = try Waker()
         _ = try PlatformThread.start(name: "hf-inspect") { [self] in
@@ -112,7 +114,8 @@ final class Inspector: Sendable {
                 shared.knowledge.register.set([], of: uuid)
                 shared.inspection.note(uuid, homes: nil, isSaved: false)
                 shared.inspection.note(uuid, Mobility())
-                (shared.due[uuid], shared.inspection.obstacles[uuid]) = (nil, nil)
+                shared.due[uuid] = nil
+                shared.inspection.obstacles[uuid] = nil
                 shared.changed.remove(uuid)
                 for path in shared.files.removeValue(forKey: uuid) ?? [] {
                     shared.inspection.firmware[path] = nil

@@ -79,7 +79,10 @@ extension LibvirtDriver {
         record.sentAt = now
         // Persist this, so that a restarted manager knows that the pool ordered the migration.
         try files.write(record)
-        (run.record, run.step, run.isAwaited, run.changedAt) = (record, .migratingOut, true, now)
+        run.record = record
+        run.step = .migratingOut
+        run.isAwaited = true
+        run.changedAt = now
         let (answers, watch, uuid, orderID) = (answers, watch, record.uuid, record.orderID)
         let work = Housekeeping(uuid: uuid, connection: connection, folders: self.address.folders)
         let (recorded, media) = (sight?.stored[uuid]?.history, media)
@@ -122,7 +125,8 @@ extension LibvirtDriver {
     func stay(_ run: DomainRun, _ domain: LibvirtDomain) {
         guard let reason = run.migrationFailure else { return }
         run.migrationFailure = nil
-        (run.step, run.record.sentAt) = (.running, nil)
+        run.step = .running
+        run.record.sentAt = nil
         // If the write fails, the file marks the domain as sent by the pool for an hour.
         try? files.write(run.record)
         lostMigrations.append(FailedMigration(name: run.record.uuid, text: reason))

@@ -79,7 +79,8 @@ extension LibvirtDriver {
         run.migrationBlocker = definition.migrationBlocker
         // Discard a late event from an earlier run of this domain.
         _ = watch.takeEnding(definition.uuid)
-        (run.isAwaited, run.isNeverResumed) = (true, true)
+        run.isAwaited = true
+        run.isNeverResumed = true
         runs[definition.uuid] = run
         let (answers, watch, gate, inspector) = (answers, watch, run.gate, inspector)
         let firmware = definition.firmwareFiles(order.firmware, ownStore: settings.directory)
@@ -159,7 +160,9 @@ extension LibvirtDriver {
         guard let connection = watch.connection else { throw silence(name, clock.now()) }
         try LeaseCheck.require(for: name, permit, now: clock.now)
         // From here on it may run, whatever libvirt answers.
-        (run.step, run.isAwaited, run.changedAt) = (.released, true, clock.now())
+        run.step = .released
+        run.isAwaited = true
+        run.changedAt = clock.now()
         run.isNeverResumed = false
         let (answers, watch, record) = (answers, watch, run.record)
         queue.add {
@@ -189,7 +192,8 @@ extension LibvirtDriver {
                 agentAnswered(run, hasAnswered)
                 continue
             }
-            (run.isAwaited, run.changedAt) = (false, clock.now())
+            run.isAwaited = false
+            run.changedAt = clock.now()
             do throws(HypervisorError) {
                 switch letter.answer {
                 case .made(let result): try made(run, result)
@@ -241,9 +245,11 @@ extension LibvirtDriver {
 
     /// It was seen running.
     func confirm(_ run: DomainRun) throws(HypervisorError) {
-        (run.step, run.record.phase) = (.running, .running)
+        run.step = .running
+        run.record.phase = .running
         // The last list may still show it parked.
-        (run.isPaused, run.pause) = (false, nil)
+        run.isPaused = false
+        run.pause = nil
         // A failed write is harmless: the next run of the manager checks whether the domain runs.
         try? files.write(run.record)
     }

@@ -8,7 +8,8 @@ extension LibvirtDriver {
     package func stop(_ name: String, grace: TimeSpan) throws(HypervisorError) {
         guard let run = run(name), !run.wasStopped else { return }
         let now = clock.now()
-        (run.wasStopped, run.killAt) = (true, now + grace)
+        run.wasStopped = true
+        run.killAt = now + grace
         if run.step == .parked { run.step = .leaving }
         press(run, now)
     }
@@ -16,7 +17,8 @@ extension LibvirtDriver {
     /// Ends the emulator's process, and the domain.
     package func kill(_ name: String) throws(HypervisorError) {
         guard let run = run(name) else { return }
-        (run.wasStopped, run.killAt) = (true, nil)
+        run.wasStopped = true
+        run.killAt = nil
         press(run, clock.now())
     }
 
@@ -45,7 +47,8 @@ extension LibvirtDriver {
     func follow(_ run: DomainRun, _ sight: LibvirtSnapshot?, _ now: MonotonicInstant) {
         if run.step == .parked, now - run.askedAt > LibvirtDriver.parkingLimit { run.step = .leaving }
         if let killAt = run.killAt, now >= killAt {
-            (run.killAt, run.pressedAt) = (nil, .distantPast)
+            run.killAt = nil
+            run.pressedAt = .distantPast
         }
         breakStuckStart(run, now)
         if let sight { noteWatch(run, sight) }
@@ -78,7 +81,8 @@ extension LibvirtDriver {
 
     private func noteWatch(_ run: DomainRun, _ sight: LibvirtSnapshot) {
         if sight.domain(run.record.uuid) != nil {
-            (run.watchedAt, run.hasEndedUnwatched) = (sight.confirmed, nil)
+            run.watchedAt = sight.confirmed
+            run.hasEndedUnwatched = nil
         } else if run.hasEndedUnwatched == nil, run.record.phase == .running {
             run.hasEndedUnwatched = sight.begun - (run.watchedAt ?? run.record.startedAt) > .seconds(3)
         }
@@ -90,7 +94,8 @@ extension LibvirtDriver {
         // A guest that was resumed too early pauses again at once. That is still the same trouble.
         run.pause = domain?.pause ?? (!run.isPaused && now - run.diskErrorAt < .seconds(3) ? .diskError : nil)
         guard let domain else { return }
-        (run.record.name, run.hadDiskErrors) = (domain.name, watch.hadDiskErrors(domain.uuid))
+        run.record.name = domain.name
+        run.hadDiskErrors = watch.hadDiskErrors(domain.uuid)
         run.record.memoryMiB = max(run.record.memoryMiB, domain.memoryMiB)
         // Somebody has ended it and started it again. A fence must stop the new emulator too.
         guard run.step == .running,

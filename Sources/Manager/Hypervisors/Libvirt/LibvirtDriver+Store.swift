@@ -124,7 +124,9 @@ extension LibvirtDriver: DefinitionStore {
 
     package func guardStarts(of uuids: Set<String>, disks: Set<String>) {
         guard uuids != guarded || disks != guardedDisks || clock.now() >= guardAt else { return }
-        (guarded, guardedDisks, guardAt) = (uuids, disks, .distantFuture)
+        guarded = uuids
+        guardedDisks = disks
+        guardAt = .distantFuture
         do throws(SystemError) {
             try address.folders?.list(uuids, disks: disks)
         } catch {

@@ -53,7 +53,10 @@ extension LibvirtDriver: GuestTracker {
     package func track(_ vms: [TrackedVM], disks: PoolDisks) {
         inspector.track(vms, disks: disks)
         let byUUID = Dictionary(vms.map { ($0.uuid, $0) }) { $1 }
-        trials.change { ($0.vms, $0.hasChanged) = (byUUID, true) }
+        trials.change {
+            $0.vms = byUUID
+            $0.hasChanged = true
+        }
         media.track(byUUID)
     }
 
@@ -134,7 +137,8 @@ extension LibvirtDriver: GuestTracker {
     }
 
     func agentAnswered(_ run: DomainRun, _ hasAnswered: Bool) {
-        (run.agent.dueAt, run.agent.isSilent) = (clock.now() + LibvirtDriver.agentInterval, !hasAnswered)
+        run.agent.dueAt = clock.now() + LibvirtDriver.agentInterval
+        run.agent.isSilent = !hasAnswered
         if hasAnswered { run.agent.answeredAt = clock.now() }
     }
 
@@ -158,9 +162,9 @@ extension LibvirtDriver: GuestTracker {
             if let state = live.state { followRoutes(of: run, state, isNew: isNew) }
             guard !run.isUnmanaged else { continue }
             if isNew || !run.isDescribed, let state = live.state {
-                (run.migrationBlocker, run.hindrance, run.isDescribed) = (
-                    state.migrationBlocker, live.hindrance, true
-                )
+                run.migrationBlocker = state.migrationBlocker
+                run.hindrance = live.hindrance
+                run.isDescribed = true
                 let former = run.record
                 run.record.firmware = state.firmware
                 if run.record != former { try? files.write(run.record) }

@@ -43,7 +43,8 @@ extension LibvirtDriver: FailoverTester {
     package func beginTrial(of uuid: String, isAwaited: Bool) {
         let now = clock.now()
         trials.change {
-            ($0.trial, $0.isAborted) = ((uuid, isAwaited, now), false)
+            $0.trial = (uuid, isAwaited, now)
+            $0.isAborted = false
             $0.outcome = TrialOutcome(.notTried, "gets no answer from its libvirt")
         }
     }
@@ -70,12 +71,12 @@ extension LibvirtDriver: FailoverTester {
     func addFindings(to inspection: inout Inspection) {
         trials.shared.withLock { shared in
             inspection.obstacles.merge(shared.failures.filter { runs[$0.key] == nil }) { own, _ in own }
-            (inspection.proofs, inspection.versions) = (shared.proofs, shared.versions)
+            inspection.proofs = shared.proofs
+            inspection.versions = shared.versions
         }
         let missing = lives.compactMapValues(\.missingMedia).filter { runs[$0.key] != nil }
-        (inspection.unreadableMedia, inspection.missingMedia) = (
-            media.unreadable, missing.isEmpty ? nil : missing
-        )
+        inspection.unreadableMedia = media.unreadable
+        inspection.missingMedia = missing.isEmpty ? nil : missing
         let flags = lives.compactMapValues(\.hasHTFlag).filter { runs[$0.key] != nil }
         if !flags.isEmpty { inspection.htFlags = flags }
     }

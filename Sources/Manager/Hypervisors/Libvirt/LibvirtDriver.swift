@@ -241,7 +241,8 @@ package final class LibvirtDriver: HypervisorDriver {
         for (id, run) in runs {
             follow(run, sight, now)
             guard isGone(run, sight) else {
-                (run.goneSince, run.proof) = (nil, nil)
+                run.goneSince = nil
+                run.proof = nil
                 watchDying(run, now)
                 continue
             }

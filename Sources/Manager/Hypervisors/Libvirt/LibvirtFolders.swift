@@ -17,7 +17,8 @@ package struct LibvirtFolders: Sendable {
     private static let savedLimit = 10
 
     package init(program: String, runDirectory: String) {
-        (self.program, self.runDirectory) = (program, runDirectory)
+        self.program = program
+        self.runDirectory = runDirectory
     }
 
     static func time(of folder: String) -> Int64? { try? FileStatus.of(folder).modified }

@@ -20,7 +20,8 @@ struct LibvirtSnapshot: Sendable {
         var known = stored.mapValues(\.domain)
         for domain in domains {
             var entry = KnownDomain(name: domain.name, uuid: domain.uuid, memoryMiB: domain.memoryMiB)
-            (entry.isRunning, entry.isDefined) = (true, known[domain.uuid] != nil)
+            entry.isRunning = true
+            entry.isDefined = known[domain.uuid] != nil
             entry.autostarts = known[domain.uuid]?.autostarts == true
             entry.digest = known[domain.uuid]?.digest
             known[domain.uuid] = entry
@@ -70,7 +71,9 @@ final class LibvirtMonitor: Sendable {
     private static let buttonLimit = TimeSpan.seconds(900)
 
     init(_ address: LibvirtAddress, changed: @escaping @Sendable () -> Void) throws(SystemError) {
-        (uri, runDirectory, self.changed) = (address.uri, address.runDirectory, changed)
+        uri = address.uri
+        runDirectory = address.runDirectory
+        self.changed = changed
         folders = address.folders
         shared = Mutex(SharedState(errorSince: BootClock().now()))
         waker = try Waker()
@@ -209,7 +212,8 @@ final class LibvirtMonitor: Sendable {
         var texts = sight?.texts[domain.uuid] ?? DomainTexts(state: "", live: "")
         let state = try connection.text(of: domain.uuid, .state)
         if state != texts.state {
-            (texts.state, texts.live) = (state, try connection.text(of: domain.uuid, .live))
+            texts.state = state
+            texts.live = try connection.text(of: domain.uuid, .live)
         }
         return texts
     }
@@ -265,7 +269,10 @@ final class LibvirtMonitor: Sendable {
         }
         let sight = LibvirtSnapshot(begun: begun, confirmed: begun, domains: domains, texts: found, stored: stored)
         shared.withLock { shared in
-            (shared.connection, shared.sight, shared.error, shared.askedAt) = (connection, sight, nil, nil)
+            shared.connection = connection
+            shared.sight = sight
+            shared.error = nil
+            shared.askedAt = nil
         }
         if domains != former?.domains || found != former?.texts || stored != former?.stored { changed() }
     }
@@ -274,7 +281,9 @@ final class LibvirtMonitor: Sendable {
         let now = clock.now()
         shared.withLock { shared in
             if shared.error == nil { shared.errorSince = now }
-            (shared.connection, shared.error, shared.askedAt) = (nil, text, nil)
+            shared.connection = nil
+            shared.error = text
+            shared.askedAt = nil
         }
     }
 }

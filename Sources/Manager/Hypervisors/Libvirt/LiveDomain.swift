@@ -38,7 +38,8 @@ final class LiveDomain {
         self.texts = texts
         guard let texts else { return false }
         state = try? DomainXML(texts.state)
-        (owesMedia, hasHTFlag) = (state?.tree.owedMedia.isEmpty == false, state?.tree.hasHTFlag)
+        owesMedia = state?.tree.owedMedia.isEmpty == false
+        hasHTFlag = state?.tree.hasHTFlag
         return true
     }
 
@@ -110,15 +111,20 @@ extension DomainXML {
     var needs: GuestNeeds {
         var needs = GuestNeeds()
         needs.name = name
-        (needs.uuid, needs.memoryMiB, needs.overheadMiB) = (uuid, memoryMiB, overheadMiB)
-        (needs.cpuCount, needs.cpuModel, needs.storages, needs.networks) = (
-            cpuCount, cpuModel, storages + diskServers + volumes.compactMap(\.identity), networks
-        )
+        needs.uuid = uuid
+        needs.memoryMiB = memoryMiB
+        needs.overheadMiB = overheadMiB
+        needs.cpuCount = cpuCount
+        needs.cpuModel = cpuModel
+        needs.storages = storages + diskServers + volumes.compactMap(\.identity)
+        needs.networks = networks
         func list(_ items: [String]) -> [String]? { items.isEmpty ? nil : items }
         needs.devices = list(ties.map(\.description))
         needs.migrationBlocker = needs.devices?.first.map { "it has a passed-through device, \($0)" }
-        (needs.claims, needs.notChecked) = (list(claims), list(notChecked))
-        (needs.secrets, needs.macAddresses) = (list(secrets), list(macAddresses))
+        needs.claims = list(claims)
+        needs.notChecked = list(notChecked)
+        needs.secrets = list(secrets)
+        needs.macAddresses = list(macAddresses)
         needs.firmware = list(firmware)
         needs.disks = disks.reduce(into: [:]) { uses, disk in
             for base in disk.chain.dropFirst() { uses[base] = .read }

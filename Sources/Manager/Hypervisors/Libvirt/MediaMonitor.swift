@@ -27,7 +27,8 @@ final class MediaMonitor: Sendable {
     private static let retryInterval = TimeSpan.seconds(5)
 
     init(watch: LibvirtMonitor, needs: NeedMonitor) throws(SystemError) {
-        (self.watch, self.needs) = (watch, needs)
+        self.watch = watch
+        self.needs = needs
         waker = try Waker()
         _ = try PlatformThread.start(name: "hf-media") { [self] in run() }
     }
@@ -35,7 +36,10 @@ final class MediaMonitor: Sendable {
     var unreadable: [String: String]? { shared.withLock { $0.unreadable.isEmpty ? nil : $0.unreadable } }
 
     func track(_ vms: [String: TrackedVM]) {
-        shared.withLock { ($0.vms, $0.hasChanged) = (vms, true) }
+        shared.withLock {
+            $0.vms = vms
+            $0.hasChanged = true
+        }
         waker.wake()
     }
 

@@ -22,7 +22,9 @@ final class NeedMonitor: Sendable {
 
         init?(_ text: String) {
             guard let domain = try? DomainXML(text) else { return nil }
-            (self.text, name, claims) = (text, domain.name, Set(domain.hostNeeds.compactMap(\.claim)))
+            self.text = text
+            name = domain.name
+            claims = Set(domain.hostNeeds.compactMap(\.claim))
         }
     }
 
@@ -46,7 +48,8 @@ final class NeedMonitor: Sendable {
     private let keyedDigest: KeyedDigest?
 
     init(watch: LibvirtMonitor, keyedDigest: KeyedDigest?) {
-        (self.watch, self.keyedDigest) = (watch, keyedDigest)
+        self.watch = watch
+        self.keyedDigest = keyedDigest
     }
 
     /// `changed` is called with the UUID of a VM whose inspection is out of date.
@@ -61,7 +64,10 @@ final class NeedMonitor: Sendable {
         try every(.seconds(2), "hf-autostart", state: Set<String>()) { [self] in startAwaited(&$0, changed) }
         try every(.seconds(1), "hf-uplinks", state: (Uplinks(), DomainJobs(folder: runDirectory))) { [self] in
             let (uplinks, jobs) = ($0.0.dead(among: networks), $0.1.read(watch.sight?.domains ?? []))
-            shared.withLock { ($0.deadUplinks, $0.jobs) = (uplinks, jobs) }
+            shared.withLock {
+                $0.deadUplinks = uplinks
+                $0.jobs = jobs
+            }
         }
     }
 
@@ -70,7 +76,8 @@ final class NeedMonitor: Sendable {
 
     func track(_ uuids: Set<String>, waiting: Set<String>) {
         shared.withLock { shared in
-            (shared.entries, shared.waiting) = (shared.entries.filter { uuids.contains($0.key) }, waiting)
+            shared.entries = shared.entries.filter { uuids.contains($0.key) }
+            shared.waiting = waiting
             shared.pool = uuids
             guard !shared.secrets.isEmpty else { return }
             let needs = Set(shared.entries.values.flatMap(\.outcomes.keys))

@@ -28,7 +28,8 @@ final class TrialRunner: Sendable {
         mutating func publish(now: MonotonicInstant) {
             let current = book.current
             let times = current.filter { $0.value.error == nil }.mapValues(\.wallSeconds)
-            (proofs, publishedAt) = (times.isEmpty ? nil : TrialTimes(times), now)
+            proofs = times.isEmpty ? nil : TrialTimes(times)
+            publishedAt = now
             failures = current.compactMapValues(\.error)
         }
     }
@@ -64,7 +65,9 @@ final class TrialRunner: Sendable {
         throws(SystemError)
     {
         self.inspector = inspector
-        (uri, self.watch, self.directory) = (address.uri, watch, directory)
+        uri = address.uri
+        self.watch = watch
+        self.directory = directory
         uuid =
             StandIn.uuidPrefix + String(TrialTimes.hash(address.migrationURI) | 1 << 63, radix: 16).suffix(12)
         waker = try Waker()
@@ -167,7 +170,9 @@ final class TrialRunner: Sendable {
             shared.book.note(entry, of: vm, now: now)
             let isLast = shared.book.due(after: .zero, now: now).allSatisfy { watch.sight?.domain($0) != nil }
             if isAwaited || isLast || entry?.error != shared.failures[vm] { shared.publish(now: now) }
-            (shared.trial, shared.hasAsked, shared.outcome) = (nil, false, outcome)
+            shared.trial = nil
+            shared.hasAsked = false
+            shared.outcome = outcome
             return shared.book.entries
         }
         guard let data = try? JSONEncoder().encode(entries) else { return }

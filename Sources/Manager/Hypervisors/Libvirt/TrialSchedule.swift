@@ -42,7 +42,8 @@ struct TrialSchedule {
         entries = entries.filter { subjects[$0.key] != nil }
         if let entry { entries[uuid] = entry }
         guard var subject = subjects[uuid] else { return }
-        (subject.since, subject.misses) = (now, entry != nil && entry?.error == nil ? 0 : subject.misses + 1)
+        subject.since = now
+        subject.misses = entry != nil && entry?.error == nil ? 0 : subject.misses + 1
         subjects[uuid] = subject
     }
 

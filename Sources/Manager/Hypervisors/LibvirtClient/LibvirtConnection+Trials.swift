@@ -35,13 +35,16 @@ extension LibvirtConnection {
     func versions() -> HypervisorVersions? {
         let connection = unsafe borrow()
         defer { unsafe giveBack(connection) }
-        var (libvirt, qemu): (UInt, UInt) = (0, 0)
+        var (libvirt, qemu):
+            UInt = 0
+            UInt = 0
         guard unsafe virConnectGetLibVersion(connection, &libvirt) == 0,
             unsafe virConnectGetVersion(connection, &qemu) == 0
         else { return nil }
         func parts(_ number: UInt) -> [Int] { [1_000_000, 1000, 1].map { Int(number / $0 % 1000) } }
         var versions = HypervisorVersions()
-        (versions.libvirt, versions.qemu) = (parts(libvirt), parts(qemu))
+        versions.libvirt = parts(libvirt)
+        versions.qemu = parts(qemu)
         return versions
     }
 

@@ -38,7 +38,8 @@ final class RunningProcess {
     private static let clearingLimit = 50
 
     init(_ record: RuntimeRecord, cgroup: GuestCgroup?, child: ChildHolder?, phase: Phase = .running) {
-        (self.record, detail) = (record, "pid \(record.identity.pid)")
+        self.record = record
+        detail = "pid \(record.identity.pid)"
         self.cgroup = cgroup
         self.child = child
         self.phase = phase

@@ -53,7 +53,9 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
         }
 
         package init(vm: String, text: String, kind: Kind) {
-            (self.vm, self.text, self.kind) = (vm, text, kind)
+            self.vm = vm
+            self.text = text
+            self.kind = kind
         }
     }
 
@@ -83,7 +85,9 @@ package struct ProtectionRequest: Codable, Hashable, Sendable {
     package var isChosen: Bool?
 
     package init(host: String, uuids: [String], spec: VMSpec?) {
-        (self.host, self.uuids, self.spec) = (host, uuids, spec)
+        self.host = host
+        self.uuids = uuids
+        self.spec = spec
     }
 }
 
@@ -107,7 +111,10 @@ package struct VMTestFailoverCommand: AdminCommand {
     /// Only this host; nil for all.
     package var host: String?
 
-    package init(vm: String, host: String?) { (self.vm, self.host) = (vm, host) }
+    package init(vm: String, host: String?) {
+        self.vm = vm
+        self.host = host
+    }
 }
 
 /// `vm-admit`: the libvirt hook asks whether this host may start a VM; a refusal comes as an error.
@@ -117,5 +124,8 @@ package struct VMAdmitCommand: AdminCommand {
     package var uuid: String
     package var attempt: StartAttempt
 
-    package init(uuid: String, _ attempt: StartAttempt) { (self.uuid, self.attempt) = (uuid, attempt) }
+    package init(uuid: String, _ attempt: StartAttempt) {
+        self.uuid = uuid
+        self.attempt = attempt
+    }
 }

@@ -18,7 +18,10 @@ package struct FenceTestCommand: AdminCommand {
     /// Whether agents that lied are used again if they pass the check.
     package var trustsAgain: Bool
 
-    package init(host: String, trustsAgain: Bool) { (self.host, self.trustsAgain) = (host, trustsAgain) }
+    package init(host: String, trustsAgain: Bool) {
+        self.host = host
+        self.trustsAgain = trustsAgain
+    }
 }
 
 /// `fence-verify`: switches an empty host off and on with one level of its agents, and watches it.
@@ -28,7 +31,10 @@ package struct FenceVerifyCommand: AdminCommand, Equatable {
     package var host: String
     package var level: Int
 
-    package init(host: String, level: Int) { (self.host, self.level) = (host, level) }
+    package init(host: String, level: Int) {
+        self.host = host
+        self.level = level
+    }
 }
 
 /// The fence agents, without their options.
@@ -64,7 +70,9 @@ package struct FenceListReport: Codable, Sendable, Equatable {
         package var answerMilliseconds: Int?
 
         package init(host: String, level: Int, agents: [String]) {
-            (self.host, self.level, self.agents) = (host, level, agents)
+            self.host = host
+            self.level = level
+            self.agents = agents
         }
     }
 

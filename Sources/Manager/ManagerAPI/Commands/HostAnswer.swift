@@ -16,6 +16,8 @@ package struct HostAnswer: Codable, Hashable, Sendable {
     package var byHost: [String: HostAnswer]?
 
     package init(id: String, isAccepted: Bool, text: String) {
-        (self.id, self.isAccepted, self.text) = (id, isAccepted, text)
+        self.id = id
+        self.isAccepted = isAccepted
+        self.text = text
     }
 }

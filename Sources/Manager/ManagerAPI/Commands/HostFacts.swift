@@ -45,7 +45,9 @@ package struct HostFacts: Codable, Hashable, Sendable {
 
     /// Derives the facts from the daemon's report and the problems of the watchdog device.
     package init(_ status: StatusReport, watchdogObstacles: [String]) {
-        (version, phase, statefile) = (status.version, status.phase.rawValue, status.statefile.path)
+        version = status.version
+        phase = status.phase.rawValue
+        statefile = status.statefile.path
         unheard = status.hosts.filter { !$0.isOwn && !$0.isHeard }.map(\.name)
         warnings = status.warnings.map(\.code)
         if status.statefile.quarantine != nil { isInQuarantine = true }

@@ -25,8 +25,11 @@ package struct HostLossReport: Codable, Sendable, Equatable {
         package var hasReadinessCheck: Bool
 
         package init(vm: String, target: String, wave: Int, afterSeconds: Int, hasReadinessCheck: Bool) {
-            (self.vm, self.target, self.wave) = (vm, target, wave)
-            (self.afterSeconds, self.hasReadinessCheck) = (afterSeconds, hasReadinessCheck)
+            self.vm = vm
+            self.target = target
+            self.wave = wave
+            self.afterSeconds = afterSeconds
+            self.hasReadinessCheck = hasReadinessCheck
         }
     }
 
@@ -38,7 +41,9 @@ package struct HostLossReport: Codable, Sendable, Equatable {
         package var reason: String
 
         package init(vm: String, isProtected: Bool, reason: String) {
-            (self.vm, self.isProtected, self.reason) = (vm, isProtected, reason)
+            self.vm = vm
+            self.isProtected = isProtected
+            self.reason = reason
         }
     }
 

@@ -72,7 +72,10 @@ package struct VMRegisterCommand: AdminCommand {
         case command = "program"
     }
 
-    package init(vm: String, spec: VMSpec) { (self.vm, self.spec) = (vm, spec) }
+    package init(vm: String, spec: VMSpec) {
+        self.vm = vm
+        self.spec = spec
+    }
 }
 
 /// `vm-set`: change settings of a VM; what is left out stays as it is.

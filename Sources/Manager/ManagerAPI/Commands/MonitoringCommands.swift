@@ -99,6 +99,9 @@ package struct IncidentMark: Codable, Hashable, Sendable {
     package var title: String
 
     package init(id: String, openedWallSeconds: Int64, level: String, title: String) {
-        (self.id, self.openedWallSeconds, self.level, self.title) = (id, openedWallSeconds, level, title)
+        self.id = id
+        self.openedWallSeconds = openedWallSeconds
+        self.level = level
+        self.title = title
     }
 }

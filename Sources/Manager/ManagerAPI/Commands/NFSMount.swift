@@ -17,7 +17,9 @@ package struct NFSMount: Codable, Hashable, Sendable {
     package var ownAddress: String?
 
     package init(folder: String, server: String, version: String) {
-        (self.folder, self.server, self.version) = (folder, server, version)
+        self.folder = folder
+        self.server = server
+        self.version = version
     }
 
     /// Whether `path` is the mount point or lies below it; links are not followed.

@@ -25,6 +25,7 @@ package struct PoolShutdown: Codable, Hashable, Sendable {
     package var isOverdue: Bool?
 
     package init(limitSeconds: Int?, powersOff: Bool) {
-        (self.limitSeconds, self.powersOff) = (limitSeconds, powersOff)
+        self.limitSeconds = limitSeconds
+        self.powersOff = powersOff
     }
 }

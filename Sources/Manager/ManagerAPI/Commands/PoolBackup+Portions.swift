@@ -7,13 +7,16 @@ extension PoolBackup {
     {
         var portions: [PoolBackup] = []
         var portion = self
-        (portion.vms, portion.configuration) = ([], nil)
+        portion.vms = []
+        portion.configuration = nil
         var bytes = 0
         for vm in vms {
             let size = sizeOf(vm) ?? limitBytes
             if bytes + size > limitBytes, !portion.vms.isEmpty {
                 portions.append(portion)
-                (portion.vms, portion.settings, bytes) = ([], nil, 0)
+                portion.vms = []
+                portion.settings = nil
+                bytes = 0
             }
             portion.vms.append(vm)
             bytes += size

@@ -27,7 +27,8 @@ package struct PoolBackup: Codable, Hashable, Sendable {
         guard !names.isEmpty else { return self }
         let former = hosts ?? names
         var matched = self
-        (matched.hosts, matched.awaitedHosts) = (nil, hosts?.filter { !$0.isEmpty })
+        matched.hosts = nil
+        matched.awaitedHosts = hosts?.filter { !$0.isEmpty }
         func newRow(_ row: Int) -> Int? {
             former.indices.contains(row) ? names.firstIndex(of: former[row]) : nil
         }

@@ -46,7 +46,10 @@ package struct RearmCommand: AdminCommand {
     /// The operator, for the log.
     package var by: String?
 
-    package init(afterSeconds: Int?, by: String?) { (self.afterSeconds, self.by) = (afterSeconds, by) }
+    package init(afterSeconds: Int?, by: String?) {
+        self.afterSeconds = afterSeconds
+        self.by = by
+    }
 }
 
 /// `statefile-try`: every host tests another statefile.
@@ -191,7 +194,10 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
         package var isGivenUp: Bool?
 
         package init(vm: String, target: String?, reason: String?, isMoving: Bool = false) {
-            (self.vm, self.target, self.reason, self.isMoving) = (vm, target, reason, isMoving)
+            self.vm = vm
+            self.target = target
+            self.reason = reason
+            self.isMoving = isMoving
         }
     }
     package var host = ""

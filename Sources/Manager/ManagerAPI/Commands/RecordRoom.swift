@@ -25,7 +25,8 @@ package struct RecordRoom: Codable, Sendable, Equatable {
         usualBytes: Int = stateBytes + usualDefinitionBytes
     ) {
         let limit = max(RecordRoom.limitBytes(ofArea: areaBytes), 1)
-        (self.vmCount, percentUsed) = (vmCount, usedBytes * 100 / limit)
+        self.vmCount = vmCount
+        percentUsed = usedBytes * 100 / limit
         let each = percentUsed >= 20 && vmCount > 0 ? max(usedBytes / vmCount, 1) : usualBytes
         vmLimit = vmCount + max(limit - usedBytes, 0) / each
     }

@@ -62,6 +62,7 @@ package struct LedgerTotals: Codable, Hashable, Sendable {
         for (name, milliseconds) in recovery.phases + [("total", recovery.totalMilliseconds)] {
             recoveries[name, default: LedgerTotals.noRecoveries].add(microseconds: Int64(milliseconds) * 1000)
         }
-        (lastRecovery, lastRecoveryWallSeconds) = (recovery, wallSeconds)
+        lastRecovery = recovery
+        lastRecoveryWallSeconds = wallSeconds
     }
 }

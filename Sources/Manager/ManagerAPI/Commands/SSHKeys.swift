@@ -14,7 +14,10 @@ package struct SSHKeys: Codable, Hashable, Sendable {
     /// How the libvirt URIs begin that use these keys.
     package static let uriPrefix = "qemu+ssh://\(account)@"
 
-    package init(client: String, server: String) { (self.client, self.server) = (client, server) }
+    package init(client: String, server: String) {
+        self.client = client
+        self.server = server
+    }
 
     /// The file `authorized_keys` that lets these hosts talk to libvirt, and gives them no shell.
     package static func authorizedKeys(_ hosts: [SSHKeys]) -> String {

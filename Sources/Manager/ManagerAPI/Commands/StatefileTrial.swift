@@ -6,6 +6,7 @@ package struct StatefileTrial: Codable, Hashable, Sendable {
     package var generation: String?
 
     package init(address: String, generation: String?) {
-        (self.address, self.generation) = (address, generation)
+        self.address = address
+        self.generation = generation
     }
 }

@@ -18,12 +18,15 @@ package struct Registration: Hashable, Sendable {
     package var diskTrail: DiskTrail?
 
     package init(name: String, spec: VMSpec, definition: String) {
-        (self.name, self.spec, self.definition) = (name, spec, definition)
+        self.name = name
+        self.spec = spec
+        self.definition = definition
     }
 
     /// A VM with the defaults for everything that is a choice.
     package init(name: String, memoryMiB: Int, definition: String) {
-        (self.name, self.definition) = (name, definition)
+        self.name = name
+        self.definition = definition
         spec.memoryMiB = memoryMiB
     }
 }
@@ -79,7 +82,8 @@ package struct VMSettingsChange: Codable, Hashable, Sendable {
     }
 
     package init(name: String, settings: [String: String] = [:]) {
-        (self.name, self.settings) = (name, settings)
+        self.name = name
+        self.settings = settings
     }
 }
 
@@ -96,6 +100,8 @@ package struct NewDefinition: Codable, Hashable, Sendable {
     package var diskTrail: DiskTrail?
 
     package init(text: String, basedOn: String?, needs: GuestNeeds? = nil) {
-        (self.text, self.basedOn, self.needs) = (text, basedOn, needs)
+        self.text = text
+        self.basedOn = basedOn
+        self.needs = needs
     }
 }

@@ -19,7 +19,8 @@ package struct CephClients: Codable, Hashable, Sendable {
     package var addresses: [String]
 
     package init(account: CephAccount, addresses: [String]) {
-        (self.account, self.addresses) = (account, addresses.sorted())
+        self.account = account
+        self.addresses = addresses.sorted()
     }
 
     /// One value for each account, in the order of their addresses.

@@ -66,7 +66,9 @@ package struct KnownDomain: Codable, Hashable, Sendable {
     package var digest: String?
 
     package init(name: String, uuid: String, memoryMiB: Int) {
-        (self.name, self.uuid, self.memoryMiB) = (name, uuid, memoryMiB)
+        self.name = name
+        self.uuid = uuid
+        self.memoryMiB = memoryMiB
     }
 }
 
@@ -85,7 +87,10 @@ package struct DefinitionQuery: Hashable, Sendable {
     package var keepsHistory = false
 
     package init(uuid: String, former: String, isHome: Bool, isWantedOn: Bool) {
-        (self.uuid, self.former, self.isHome, self.isWantedOn) = (uuid, former, isHome, isWantedOn)
+        self.uuid = uuid
+        self.former = former
+        self.isHome = isHome
+        self.isWantedOn = isWantedOn
     }
 }
 

@@ -33,7 +33,8 @@ package struct DiskHomes: Codable, Hashable, Sendable {
         }
 
         package init(inode: UInt64, localDevice: String?) {
-            (self.inode, self.localDevice) = (inode, localDevice)
+            self.inode = inode
+            self.localDevice = localDevice
         }
 
         /// Whether `found` can stand for this file.
@@ -60,7 +61,10 @@ package struct DiskHomes: Codable, Hashable, Sendable {
     /// By the disk's name in `GuestNeeds.disks`.
     package var files: [String: File] = [:]
 
-    package init(host: Int, order: UInt64) { (self.host, self.order) = (host, order) }
+    package init(host: Int, order: UInt64) {
+        self.host = host
+        self.order = order
+    }
 }
 
 /// A guest that runs without a start order.
@@ -70,7 +74,9 @@ package struct UnmanagedGuest: Codable, Hashable, Sendable {
     package var disks: [String: GuestNeeds.DiskUse]
 
     package init(name: String, uuid: String, disks: [String: GuestNeeds.DiskUse]) {
-        (self.name, self.uuid, self.disks) = (name, uuid, disks)
+        self.name = name
+        self.uuid = uuid
+        self.disks = disks
     }
 }
 

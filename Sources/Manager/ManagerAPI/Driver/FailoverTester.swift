@@ -32,7 +32,10 @@ package struct TrialOutcome: Codable, Hashable, Sendable {
     /// The parts of the definition that the stand-in did not have.
     package var untried: [String] = []
 
-    package init(_ result: Result, _ text: String) { (self.result, self.text) = (result, text) }
+    package init(_ result: Result, _ text: String) {
+        self.result = result
+        self.text = text
+    }
 }
 
 /// When one host has last proved each VM.

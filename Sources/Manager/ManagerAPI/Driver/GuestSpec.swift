@@ -49,6 +49,7 @@ package struct StartOverrides: Codable, Hashable, Sendable {
     package var oldDisks: [String]?
 
     package init(trustsRecord: Bool = false, acceptsStaleFirmware: Bool = false) {
-        (self.trustsRecord, self.acceptsStaleFirmware) = (trustsRecord, acceptsStaleFirmware)
+        self.trustsRecord = trustsRecord
+        self.acceptsStaleFirmware = acceptsStaleFirmware
     }
 }

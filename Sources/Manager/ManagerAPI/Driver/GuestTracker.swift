@@ -74,7 +74,10 @@ package struct LiveDefinition: Hashable, Sendable {
     /// The guest may have migrated away, without the pool's order.
     package var hasLeft = false
 
-    package init(text: String, needs: GuestNeeds?) { (self.text, self.needs) = (text, needs) }
+    package init(text: String, needs: GuestNeeds?) {
+        self.text = text
+        self.needs = needs
+    }
 }
 
 /// A guest on another host.
@@ -86,7 +89,9 @@ package struct PeerGuest: Sendable {
     package var reportedAt: MonotonicInstant
 
     package init(address: String, uuid: String, reportedAt: MonotonicInstant) {
-        (self.address, self.uuid, self.reportedAt) = (address, uuid, reportedAt)
+        self.address = address
+        self.uuid = uuid
+        self.reportedAt = reportedAt
     }
 }
 
@@ -109,9 +114,10 @@ package struct TrackedVM: Hashable, Sendable {
     package var hookProvidesDisks = false
 
     package init(uuid: String, definition: String, isWantedOn: Bool, firmware: FirmwarePlan) {
-        (self.uuid, self.definition, self.isWantedOn, self.firmware) = (
-            uuid, definition, isWantedOn, firmware
-        )
+        self.uuid = uuid
+        self.definition = definition
+        self.isWantedOn = isWantedOn
+        self.firmware = firmware
     }
 }
 

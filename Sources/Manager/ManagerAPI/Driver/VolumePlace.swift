@@ -8,5 +8,8 @@ package struct VolumePlace: Hashable, Sendable {
     /// Whether the hypervisor finds the volume now.
     package var isListed: Bool
 
-    package init(target: String?, isListed: Bool) { (self.target, self.isListed) = (target, isListed) }
+    package init(target: String?, isListed: Bool) {
+        self.target = target
+        self.isListed = isListed
+    }
 }

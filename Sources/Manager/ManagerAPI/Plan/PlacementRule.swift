@@ -38,7 +38,11 @@ package struct PlacementRule: Codable, Hashable, Sendable {
         hosts: [String: Int]? = nil,
         isRequired: Bool = false
     ) {
-        (self.name, self.kind, self.vms, self.hosts, self.isRequired) = (name, kind, vms, hosts, isRequired)
+        self.name = name
+        self.kind = kind
+        self.vms = vms
+        self.hosts = hosts
+        self.isRequired = isRequired
     }
 
     package init(from decoder: any Decoder) throws {
@@ -76,5 +80,8 @@ package struct BrokenRule: Codable, Hashable, Sendable {
     /// A whole sentence that names the rule.
     package var text: String
 
-    package init(name: String, text: String) { (self.name, self.text) = (name, text) }
+    package init(name: String, text: String) {
+        self.name = name
+        self.text = text
+    }
 }

@@ -227,7 +227,9 @@ package struct PoolSettingsChange: Codable, Hashable, Sendable {
 
     /// The change that gives a pool all of these settings.
     package init(to goal: RecordSettings) {
-        (settings, alerts) = (goal.texts, goal.alerts)
-        (rules, hosts) = (goal.rules, goal.hosts?.mapValues(\.texts))
+        settings = goal.texts
+        alerts = goal.alerts
+        rules = goal.rules
+        hosts = goal.hosts?.mapValues(\.texts)
     }
 }

@@ -28,7 +28,9 @@ package struct SettingRow<Values: SettingsTable>: Sendable {
         _ help: String
     ) {
         let standard = Values()[keyPath: field]
-        (self.key, self.help, syntax) = (key, help, kind.syntax)
+        self.key = key
+        self.help = help
+        syntax = kind.syntax
         text = { kind.text($0[keyPath: field]) }
         isDefault = { $0[keyPath: field] == standard }
         objection = { kind.objection($0[keyPath: field]) }

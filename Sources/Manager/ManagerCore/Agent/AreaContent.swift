@@ -19,7 +19,8 @@ package struct ReadingScope: Hashable, Sendable {
     package var checksOwnArea: Bool
 
     package init(rows: Set<Int>? = nil, checksOwnArea: Bool = false) {
-        (self.rows, self.checksOwnArea) = (rows, checksOwnArea)
+        self.rows = rows
+        self.checksOwnArea = checksOwnArea
     }
 }
 

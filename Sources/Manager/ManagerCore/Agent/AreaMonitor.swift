@@ -18,7 +18,11 @@ struct AreaMonitor: Sendable {
     /// After this time a manager has missed a sign of life.
     static let lateness = ManagerState.beatInterval + .seconds(3)
 
-    mutating func forgetAreas() { (payloads, sequences, beats) = ([:], [:], [:]) }
+    mutating func forgetAreas() {
+        payloads = [:]
+        sequences = [:]
+        beats = [:]
+    }
 
     mutating func learn(_ slots: [ManagerBeat?], now: MonotonicInstant) {
         for case (let row, let beat?) in slots.enumerated() where beats[row]?.beat != beat {
@@ -49,14 +53,17 @@ struct AreaMonitor: Sendable {
                     payload = former
                 }
                 if let beat = beats[row]?.beat, beat.sequence == sequence, beat.count > payload.report.beat {
-                    (payload.report.beat, payload.report.beatWallSeconds) = (beat.count, beat.wallSeconds)
+                    payload.report.beat = beat.count
+                    payload.report.beatWallSeconds = beat.wallSeconds
                 }
 
                 if sequence != sequences[row] || payload.report.beat > former?.report.beat ?? 0 {
-                    (changedAt[row], watchedSince[row]) = (now, now)
+                    changedAt[row] = now
+                    watchedSince[row] = now
                 }
                 if former?.saysTheSame(as: payload) != true { newsCount += 1 }
-                (sequences[row], payloads[row]) = (sequence, payload)
+                sequences[row] = sequence
+                payloads[row] = payload
             }
         }
     }

@@ -86,7 +86,9 @@ package struct HostAgent: Sendable {
         results = previous.results.filter { $0.outcome == .migratedOut }
         // A new boot is a new life, so the old orders and epoch do not apply.
         guard previous.boot == boot else { return }
-        (number, epoch, results) = (previous.number, previous.epoch, previous.results)
+        number = previous.number
+        epoch = previous.epoch
+        results = previous.results
     }
 
     /// Records the daemon's liveset.
@@ -288,10 +290,16 @@ package struct HostAgent: Sendable {
         -> AgentReport
     {
         var report = AgentReport(host: host, boot: boot)
-        (report.number, report.epoch, report.seen) = (number, epoch, seen)
-        (report.running, report.readsLogs) = (running.map(\.guest), true)
-        (report.results, report.waiting) = (results, waiting)
-        (report.totalMiB, report.requests, report.beat) = (totalMiB, requests, beat)
+        report.number = number
+        report.epoch = epoch
+        report.seen = seen
+        report.running = running.map(\.guest)
+        report.readsLogs = true
+        report.results = results
+        report.waiting = waiting
+        report.totalMiB = totalMiB
+        report.requests = requests
+        report.beat = beat
         return report
     }
 }

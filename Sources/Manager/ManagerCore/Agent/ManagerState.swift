@@ -152,7 +152,8 @@ package struct ManagerState: Sendable {
         watch.learn(beats, now: now)
         // At rest, the previous run has left its last beats only in the slot.
         guard let own = watch.beats[agent.host]?.beat, own.count > beat else { return }
-        (beat, formerBeatWallSeconds) = (own.count, own.wallSeconds)
+        beat = own.count
+        formerBeatWallSeconds = own.wallSeconds
     }
 
     /// Called before a reading is begun; gives its number.
@@ -163,7 +164,10 @@ package struct ManagerState: Sendable {
 
     /// A reading has ended; `isComplete` says that it took every area from the statefile.
     package mutating func learn(_ reading: AreaReading, isComplete: Bool = true, now: MonotonicInstant) {
-        if isComplete { (hasRead, lastReading) = (true, reading.number) }
+        if isComplete {
+            hasRead = true
+            lastReading = reading.number
+        }
         watch.learn(reading.areas, now: now)
         if reading.areas.dropFirst(agent.host).first?.sequence ?? 0 < writtenSequence { acknowledged = nil }
         if let newest = newestRecord, newest.version != agent.record?.version || !agent.results.isEmpty {
@@ -191,7 +195,9 @@ package struct ManagerState: Sendable {
     /// reads the other hosts' areas again.
     package mutating func areasChanged(keeping record: PoolRecord? = nil) {
         kept = record
-        (inFlight, acknowledged, writtenSequence) = (nil, nil, 0)
+        inFlight = nil
+        acknowledged = nil
+        writtenSequence = 0
         watch.forgetAreas()
         role = .none
     }
@@ -244,8 +250,11 @@ package struct ManagerState: Sendable {
         keepBeating(now: now, wallSeconds: wallSeconds)
         hasDecided = role == .none
         report = agent.report(running, totalMiB: totalMiB, requests: changes, beat: beat)
-        (report.beatWallSeconds, report.facts, report.hypervisor) = (beatWallSeconds, facts, hypervisor)
-        (report.tasks, report.answers) = (tasks.isEmpty ? nil : tasks, answers.isEmpty ? nil : answers)
+        report.beatWallSeconds = beatWallSeconds
+        report.facts = facts
+        report.hypervisor = hypervisor
+        report.tasks = tasks.isEmpty ? nil : tasks
+        report.answers = answers.isEmpty ? nil : answers
         guard case .acting(let epoch) = role, let liveset, liveset.epoch == epoch, let part else { return }
         // Decide only after the previous change is acknowledged.
         guard inFlight == nil, acknowledged?.master?.version == part.version, lastReading >= readingAfterDeath
@@ -265,9 +274,11 @@ package struct ManagerState: Sendable {
             now: now,
             wallSeconds: wallSeconds
         )
-        (input.silent, input.renewedNeeds) = (silentHosts, renewal.renewed)
+        input.silent = silentHosts
+        input.renewedNeeds = renewal.renewed
         input.doubtedBefore = isRecordComplete ? nil : takenOver
-        (input.budget, input.mutation) = (budget, agent.mutation)
+        input.budget = budget
+        input.mutation = agent.mutation
         let decision = decider.decide(input)
         hasDecided = decision.changes.isEmpty && !decider.failback.isWaiting
         guard !decision.changes.isEmpty else { return }
@@ -287,8 +298,10 @@ package struct ManagerState: Sendable {
         isBeatDue = now - max(beatWrittenAt, beatShownAt + .seconds(1)) >= ManagerState.beatInterval
         // The next run may know only the last beat that was written, and must count on from above this one.
         beat = max(beat + 1, UInt64(max(wallSeconds, 0)))
-        (beatAt, beatWallSeconds) = (now, wallSeconds)
-        (report.beat, report.beatWallSeconds) = (beat, wallSeconds)
+        beatAt = now
+        beatWallSeconds = wallSeconds
+        report.beat = beat
+        report.beatWallSeconds = wallSeconds
     }
 
     /// What this host's slot is to say; it does not advance while the area is out of date.
@@ -310,7 +323,9 @@ package struct ManagerState: Sendable {
         guard inFlight == nil, isBeatDue || acknowledged?.saysTheSame(as: payload) != true else { return nil }
         // A lost area is not filled again before there is a record to fill it with.
         guard hasRead || !distrustsOwnArea else { return nil }
-        (inFlight, beatWrittenAt, isBeatDue) = (payload, beatAt, false)
+        inFlight = payload
+        beatWrittenAt = beatAt
+        isBeatDue = false
         return AreaWrite(payload: payload)
     }
 
@@ -332,7 +347,8 @@ package struct ManagerState: Sendable {
             acknowledged = nil
             return
         }
-        (acknowledged, writtenSequence) = (written, sequence)
+        acknowledged = written
+        writtenSequence = sequence
         guard case .takingOver(let epoch) = role, written.master?.version.epoch == epoch else { return }
         role = .acting(epoch: epoch)
     }
@@ -359,7 +375,8 @@ package struct ManagerState: Sendable {
             // longer than a boot, so the boot clock is ahead of any count.
             taken.version.sequence = max(taken.version.sequence, UInt64(max(now.nanoseconds, 0) / 1000))
         }
-        (taken.master, taken.masterNumber) = (agent.host, liveset.masterNumber)
+        taken.master = agent.host
+        taken.masterNumber = liveset.masterNumber
         taken.recoveries = liveset.recoveries > 0 ? liveset.recoveries : nil
         if allReadLogs { taken.isLogged = true }
         takenOver = taken.version

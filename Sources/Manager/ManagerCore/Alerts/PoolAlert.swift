@@ -15,7 +15,9 @@ package struct PoolAlert: Hashable, Sendable {
     package var code: String?
 
     init(_ kind: EventKind, _ subject: String, _ sentence: String) {
-        (self.kind, self.subject, self.sentence) = (kind, subject, sentence)
+        self.kind = kind
+        self.subject = subject
+        self.sentence = sentence
     }
 
     /// The alert for a condition that has lasted; nil if its kind has none.
@@ -56,11 +58,17 @@ struct Debounced<Value: Equatable & Sendable>: Sendable {
     private var candidate: Value
     private var since = MonotonicInstant.distantPast
 
-    init(_ value: Value) { (self.value, candidate) = (value, value) }
+    init(_ value: Value) {
+        self.value = value
+        candidate = value
+    }
 
     /// Records the current value; returns the previous one when the new one takes effect.
     mutating func take(_ present: Value, after span: TimeSpan, now: MonotonicInstant) -> Value? {
-        if present != candidate { (candidate, since) = (present, now) }
+        if present != candidate {
+            candidate = present
+            since = now
+        }
         guard candidate != value, now - since >= span else { return nil }
         defer { value = candidate }
         return value

@@ -61,11 +61,19 @@ package struct LivesetSnapshot: Hashable, Sendable {
         self.hosts = hosts
         self.own = own
         self.boot = boot
-        (ownNumber, isMember, phase) = (0, false, "joining")
-        (poolState, epoch) = (.enabling, 0)
-        (members, liveset, storageLive) = ([:], [], [])
-        (master, masterNumber, isActingMaster) = (nil, 0, false)
-        (certificates, isFencing) = ([], false)
+        ownNumber = 0
+        isMember = false
+        phase = "joining"
+        poolState = .enabling
+        epoch = 0
+        members = [:]
+        liveset = []
+        storageLive = []
+        master = nil
+        masterNumber = 0
+        isActingMaster = false
+        certificates = []
+        isFencing = false
     }
 
     /// The name of a host; its row where the table has no such row.
@@ -107,9 +115,13 @@ extension LivesetSnapshot {
         isFencing = report.isFencing
         isVouched = report.isVouched == true
         mayRestart = report.isPortalDown != true && report.liveset.count == report.members.count
-        (generation, statefile) = (report.generation, report.statefilePath)
-        (certificates, losses) = (report.certificates, report.losses ?? [])
-        (featureLevel, beats) = (report.featureLevel ?? 1, report.beats ?? [])
-        (failed, recoveries) = (report.failed ?? [], report.recoveries ?? 0)
+        generation = report.generation
+        statefile = report.statefilePath
+        certificates = report.certificates
+        losses = report.losses ?? []
+        featureLevel = report.featureLevel ?? 1
+        beats = report.beats ?? []
+        failed = report.failed ?? []
+        recoveries = report.recoveries ?? 0
     }
 }

@@ -69,7 +69,10 @@ extension PoolRecord {
                 wallSeconds: wallSeconds
             )
         case .found(let vm, let startOrder):
-            update(vm) { ($0.startOrders, $0.search) = ($0.startOrders + [startOrder], nil) }
+            update(vm) {
+                $0.startOrders = $0.startOrders + [startOrder]
+                $0.search = nil
+            }
             update(vm) { $0.sortOrders() }
             update(vm) { $0.noteRun(on: startOrder.host) }
             ledger.add(
@@ -81,10 +84,18 @@ extension PoolRecord {
                 wallSeconds: wallSeconds
             )
         case .turnOn(let vm, let text):
-            update(vm) { ($0.isWantedOn, $0.wantedSince, $0.isStopForced) = (true, version, false) }
+            update(vm) {
+                $0.isWantedOn = true
+                $0.wantedSince = version
+                $0.isStopForced = false
+            }
             ledger.add(.found, vm: vm, host: nil, text: text, wallSeconds: wallSeconds)
         case .leaveOff(let vm, let text):
-            update(vm) { ($0.isWantedOn, $0.wantedSince, $0.moveTo) = (false, version, nil) }
+            update(vm) {
+                $0.isWantedOn = false
+                $0.wantedSince = version
+                $0.moveTo = nil
+            }
             ledger.add(.leftOff, vm: vm, host: nil, text: text, wallSeconds: wallSeconds)
         case .move(let vm, let step):
             apply(step, on: vm, wallSeconds: wallSeconds, name: name)
@@ -94,7 +105,9 @@ extension PoolRecord {
         case .booted(let host): restartMaintenance(of: host)
         case .shutdown(let entry):
             maintenance = (maintenance ?? []).filter { $0.host != entry.host } + [entry]
-        case .restored: (restoredIn, awaitedHosts) = (nil, nil)
+        case .restored:
+            restoredIn = nil
+            awaitedHosts = nil
         case .rules(let rules): settings.rules = rules.isEmpty ? nil : rules
         case .note(let vm, let text):
             update(vm) { $0.note = text }
@@ -138,7 +151,11 @@ extension PoolRecord {
             self.vm(vm)?.startOrders.isEmpty == true,
             "a VM that may be writing is not ordered again"
         )
-        update(vm) { ($0.startOrders, $0.search, $0.failedMoves) = ([startOrder], nil, nil) }
+        update(vm) {
+            $0.startOrders = [startOrder]
+            $0.search = nil
+            $0.failedMoves = nil
+        }
         update(vm) { $0.handovers?.beats[startOrder.host] = nil }
         ledger.add(
             .ordered,

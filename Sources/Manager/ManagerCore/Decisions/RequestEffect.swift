@@ -13,8 +13,12 @@ extension PoolRecord {
         case .stop(let name, let isForced):
             let version = self.version
             update(name) { entry in
-                (entry.isWantedOn, entry.wantedSince, entry.isStopForced) = (false, version, isForced)
-                (entry.moveTo, entry.movedFrom, entry.overrides) = (nil, nil, nil)
+                entry.isWantedOn = false
+                entry.wantedSince = version
+                entry.isStopForced = isForced
+                entry.moveTo = nil
+                entry.movedFrom = nil
+                entry.overrides = nil
             }
         case .remove(let name): remove(name)
         case .move(let name, let host):
@@ -42,9 +46,12 @@ extension PoolRecord {
         let token = "\(version)"
         update(name) { entry in
             guard let host, entry.home != nil, entry.startOrders.isEmpty else {
-                return (entry.moveTo, entry.failedMoves) = (MoveRequest(host: host), nil)
+                entry.moveTo = MoveRequest(host: host)
+                entry.failedMoves = nil
+                return
             }
-            (entry.home, entry.homeHost) = (Home(host: host, token: token), nil)
+            entry.home = Home(host: host, token: token)
+            entry.homeHost = nil
         }
     }
 
@@ -54,8 +61,13 @@ extension PoolRecord {
         entry.holds = request.holds
         entry.diskTrail = request.diskTrail
         // Only a VM with a UUID can have been started by somebody else.
-        if entry.uuid != nil { (entry.search, entry.checkedFrom) = (.everyHost, version) }
-        (entry.homeHost, entry.isWantedOn, entry.wantedSince) = (request.host, request.isStarted, version)
+        if entry.uuid != nil {
+            entry.search = .everyHost
+            entry.checkedFrom = version
+        }
+        entry.homeHost = request.host
+        entry.isWantedOn = request.isStarted
+        entry.wantedSince = version
         add(entry, definition: request.definition)
     }
 
@@ -63,7 +75,10 @@ extension PoolRecord {
         let version = self.version
         if let definition = settings.definition {
             redefine(settings.name, definition)
-            update(settings.name) { ($0.checkedFrom, $0.failures) = (version, 0) }
+            update(settings.name) {
+                $0.checkedFrom = version
+                $0.failures = 0
+            }
         }
         defer { if let newName = settings.newName { rename(settings.name, to: newName) } }
         update(settings.name) { entry in
@@ -88,7 +103,8 @@ extension PoolRecord {
                 entry.overrides = overrides
                 if let overrides { entry.endHolds(by: overrides) }
                 if entry.uuid != nil {
-                    (entry.search, entry.checkedFrom) = (entry.search ?? .answeringHosts, version)
+                    entry.search = entry.search ?? .answeringHosts
+                    entry.checkedFrom = version
                 }
                 if entry.release?.cause == .moved { entry.release?.cause = .requested }
             }
@@ -99,9 +115,10 @@ extension PoolRecord {
             }
             // An operator's start overrides the hold that reserves memory for failover.
             if entry.spec.priority == .bestEffort { entry.release?.cause = .requested }
-            (entry.isWantedOn, entry.wantedSince, entry.isStopForced, entry.failures) = (
-                true, version, false, 0
-            )
+            entry.isWantedOn = true
+            entry.wantedSince = version
+            entry.isStopForced = false
+            entry.failures = 0
         }
     }
 
@@ -232,6 +249,7 @@ extension VMEntry {
             memoryMiB: request.spec.memoryMiB,
             definitionHash: ContentHash.of(request.definition)
         )
-        (spec, needs) = (request.spec, request.needs)
+        spec = request.spec
+        needs = request.needs
     }
 }

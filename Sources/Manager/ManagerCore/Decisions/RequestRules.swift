@@ -57,7 +57,9 @@ package enum RequestRules {
             accepted = ""
         case .restore(let backup) where backup.hostsOff != nil:
             accepted = "imported VMs no longer wait for that host"
-        case .task: (refusal, accepted) = ("hosts answer this request themselves", "")
+        case .task:
+            refusal = "hosts answer this request themselves"
+            accepted = ""
         case .restore(let backup):
             refusal = refusalOf(backup, on: record, liveset: liveset, budget: budget)
             accepted =

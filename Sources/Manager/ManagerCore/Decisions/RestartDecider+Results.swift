@@ -136,12 +136,10 @@ extension RestartDecider {
             if startOrder.mustStop == true {
                 // A host to which it could not migrate may well start it.
                 pacing.forgive(vm.name)
-                (release.cause, release.text) = (
-                    .moved,
-                    "it was stopped for the "
+                release.cause = .moved
+                release.text = "it was stopped for the "
                         + (transaction.isShuttingDown(startOrder.host) ? "shutdown of " : "maintenance of ")
                         + transaction.name(startOrder.host)
-                )
             }
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))
         case .saved:

@@ -38,7 +38,10 @@ extension RestartDecider {
                 let isStuck = ordering.reasons[vm.name] != nil && transaction.hasHeardAllMembers
                 guard isLate || isStuck || !vm.migratesAtShutdown || pacing.failedMoveCount(vm.name) > 1
                 else { continue }
-                transaction.amend(vm.name) { ($0.startOrders[0].mustStop, $0.moveTo) = (true, nil) }
+                transaction.amend(vm.name) {
+                    $0.startOrders[0].mustStop = true
+                    $0.moveTo = nil
+                }
             }
         }
     }
@@ -53,7 +56,10 @@ extension RestartDecider {
             else { continue }
             for step in Evacuation(of: entry.host, transaction, restarts: true).steps
             where step.isRestart && step.target != nil {
-                transaction.amend(step.vm) { ($0.startOrders[0].mustStop, $0.moveTo) = (true, nil) }
+                transaction.amend(step.vm) {
+                    $0.startOrders[0].mustStop = true
+                    $0.moveTo = nil
+                }
             }
         }
     }
@@ -93,7 +99,8 @@ extension RestartDecider {
                     left <= (count - 1) * share || vm.startOrders.allSatisfy({ $0.arrival == nil })
                 else { return }
                 for index in entry.startOrders.indices {
-                    (entry.startOrders[index].mustStop, entry.startOrders[index].graceSeconds) = (true, grace)
+                    entry.startOrders[index].mustStop = true
+                    entry.startOrders[index].graceSeconds = grace
                 }
             }
         }
@@ -135,7 +142,9 @@ extension RecordTransaction {
             guard let report = evidence.report(of: row) else { continue }
             var entry = model
             let former = record.maintenance(of: row)
-            (entry.host, entry.endingBoot, entry.restarts) = (row, report.boot, nil)
+            entry.host = row
+            entry.endingBoot = report.boot
+            entry.restarts = nil
             entry.outlastsBoot =
                 former?.isOver == false && (former?.endingBoot == nil || former?.outlastsBoot == true)
                 ? true : nil

@@ -27,7 +27,8 @@ struct FollowedRecord {
             $0.hypervisor.map { !$0.edits.isEmpty || !$0.drifts.isEmpty } == true
         }
         if pending.isEmpty, !hasDefinitions {
-            (claimed, record) = (base, base)
+            claimed = base
+            record = base
         } else {
             var input = DecisionInput(
                 liveset: liveset,

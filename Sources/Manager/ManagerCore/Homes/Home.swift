@@ -156,7 +156,8 @@ extension HomeStore {
     }
 
     mutating func forget(_ uuid: String) {
-        (tokens[uuid], recorded[uuid]) = (nil, nil)
+        tokens[uuid] = nil
+        recorded[uuid] = nil
         lacksHistory.remove(uuid)
     }
 }
@@ -193,7 +194,9 @@ extension PoolRecord {
         case .power(let isOn):
             let version = version
             update(name) { vm in
-                (vm.isWantedOn, vm.wantedSince, vm.isStopForced) = (isOn, version, false)
+                vm.isWantedOn = isOn
+                vm.wantedSince = version
+                vm.isStopForced = false
                 if isOn, !vm.startOrders.isEmpty { vm.startOrders[0].askedAgainAt = wallSeconds }
             }
             log("somebody has \(isOn ? "started" : "stopped") it while high availability was off")

@@ -19,7 +19,10 @@ package struct Ownership: Sendable {
             case claim(Entry)
         }
 
-        package init(_ kind: Kind, on host: Int) { (self.kind, self.host) = (kind, host) }
+        package init(_ kind: Kind, on host: Int) {
+            self.kind = kind
+            self.host = host
+        }
     }
 
     /// A way in which an emulator begins.
@@ -79,7 +82,10 @@ package struct Ownership: Sendable {
     package var uses: [Use] = []
     private let mutation: Mutation
 
-    package init(owner: Int?, mutation: Mutation) { (self.owner, self.mutation) = (owner, mutation) }
+    package init(owner: Int?, mutation: Mutation) {
+        self.owner = owner
+        self.mutation = mutation
+    }
 
     /// Why no emulator may begin on `host` in this way; nil admits it ([OWN-2]).
     ///

@@ -79,7 +79,8 @@ extension RecordTransaction {
                     if endsAll { entry.holds = [] }
                     if let hold { entry.holds.replace(endedBy: .definitionFits, with: [hold]) }
                     if entry.failures > 0, entry.startOrders.isEmpty {
-                        (entry.failures, entry.checkedFrom) = (0, version)
+                        entry.failures = 0
+                        entry.checkedFrom = version
                     }
                 }
             }
@@ -109,7 +110,10 @@ extension RecordTransaction {
             guard vm.home?.host != order.host, !vm.hasMovedOn(from: order.host),
                 evidence.guest(of: vm)?.isExecuting == true
             else { continue }
-            amend(vm.name) { ($0.home, $0.homeHost) = (Home(order), nil) }
+            amend(vm.name) {
+                $0.home = Home(order)
+                $0.homeHost = nil
+            }
         }
     }
 
@@ -149,7 +153,8 @@ extension RecordTransaction {
             if let host = hosts.count == 1 ? hosts.first : hosts.first(where: { $0 == vm.homeHost }) {
                 // Its start waits until that host has reported its definition.
                 return amend(vm.name) {
-                    ($0.home, $0.checkedFrom) = (Home(host: host, token: Home.found), version)
+                    $0.home = Home(host: host, token: Home.found)
+                    $0.checkedFrom = version
                 }
             }
         }

@@ -27,8 +27,12 @@ package struct Problem: Equatable, Sendable {
         title: String,
         sentence: String
     ) {
-        (self.kind, self.alertName, self.subject) = (kind, alertName, subject)
-        (self.level, self.title, self.sentence) = (level, title, sentence)
+        self.kind = kind
+        self.alertName = alertName
+        self.subject = subject
+        self.level = level
+        self.title = title
+        self.sentence = sentence
     }
 
     var key: String { kind + " " + subject }
@@ -40,7 +44,10 @@ package struct IncidentNote: Equatable, Sendable {
     package var wallSeconds: Int64
     package var text: String
 
-    package init(wallSeconds: Int64, text: String) { (self.wallSeconds, self.text) = (wallSeconds, text) }
+    package init(wallSeconds: Int64, text: String) {
+        self.wallSeconds = wallSeconds
+        self.text = text
+    }
 }
 
 /// Everything from the first problem of a pool until it has had none for a while.
@@ -73,7 +80,10 @@ package struct Incident: Equatable, Sendable {
     var stateSince = MonotonicInstant.distantPast
 
     package init(id: String, openedWallSeconds: Int64, level: AlertLevel, title: String) {
-        (self.id, self.openedWallSeconds, self.level, self.title) = (id, openedWallSeconds, level, title)
+        self.id = id
+        self.openedWallSeconds = openedWallSeconds
+        self.level = level
+        self.title = title
     }
 
     package var lasting: [Problem] { problems.filter { $0.untilWallSeconds == nil } }

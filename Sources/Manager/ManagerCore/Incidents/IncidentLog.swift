@@ -35,7 +35,10 @@ package struct IncidentLog: Sendable {
     static let takeoverTimeout = TimeSpan.seconds(45)
 
     /// `inherited` is the mark that the previous manager of this host left.
-    package init(host: String, inherited: IncidentMark?) { (self.host, self.inherited) = (host, inherited) }
+    package init(host: String, inherited: IncidentMark?) {
+        self.host = host
+        self.inherited = inherited
+    }
 
     /// What this host shows to the others.
     package var mark: IncidentMark? { open?.mark ?? inherited }
@@ -57,12 +60,15 @@ package struct IncidentLog: Sendable {
         case .undecided: break
         case .follower(let mark):
             if open?.id != mark?.id { close(as: .superseded, now, wallSeconds) }
-            (open, inherited) = (nil, mark)
+            open = nil
+            inherited = mark
         case .sender(let problems):
             guard var incident = open ?? begin(problems, now, wallSeconds) else { return }
             incident.take(problems, earlyNotes, wallSeconds)
             if incident != open { incident.revision += 1 }
-            (open, inherited, earlyNotes) = (incident, nil, [])
+            open = incident
+            inherited = nil
+            earlyNotes = []
             if !problems.isEmpty {
                 resolvesAt = max(resolvesAt, now + resolveAfter)
             } else if now >= resolvesAt {
@@ -83,7 +89,8 @@ package struct IncidentLog: Sendable {
                 level: level,
                 title: mark.title
             )
-            (incident.isContinued, resolvesAt) = (true, now + IncidentLog.takeoverTimeout)
+            incident.isContinued = true
+            resolvesAt = now + IncidentLog.takeoverTimeout
         } else {
             guard let first = problems.first else { return nil }
             let id = "\(wallSeconds)-\(host)"
@@ -101,9 +108,12 @@ package struct IncidentLog: Sendable {
 
     private mutating func close(as state: Incident.State, _ now: MonotonicInstant, _ wallSeconds: Int64) {
         guard var incident = open else { return }
-        (incident.state, incident.closedWallSeconds, incident.stateSince) = (state, wallSeconds, now)
+        incident.state = state
+        incident.closedWallSeconds = wallSeconds
+        incident.stateSince = now
         incident.revision += 1
-        (open, closed) = (nil, (closed + [incident]).suffix(IncidentLog.closedLimit))
+        open = nil
+        closed = (closed + [incident]).suffix(IncidentLog.closedLimit)
     }
 }
 
@@ -122,7 +132,10 @@ extension Incident {
         for var problem in present where unknown.removeValue(forKey: problem.key) != nil {
             problem.sinceWallSeconds = wallSeconds
             problems.append(problem)
-            if problem.level > level { (level, title) = (problem.level, problem.title) }
+            if problem.level > level {
+                level = problem.level
+                title = problem.title
+            }
         }
         if problems.count - present.count > IncidentLog.endedLimit {
             // Alertmanager has heard of an end after a minute, or lets the alert expire.

@@ -23,7 +23,10 @@ package struct ReceiverSchedule: Sendable {
     package private(set) var droppedCount: UInt64 = 0
 
     /// A schedule that ignores incidents which were closed before `since`.
-    package init(_ pace: AlertPace, since: MonotonicInstant) { (self.pace, self.since) = (pace, since) }
+    package init(_ pace: AlertPace, since: MonotonicInstant) {
+        self.pace = pace
+        self.since = since
+    }
 
     /// Whether the receiver has got a message about this incident from this host.
     package func hasHeard(of incident: Incident) -> Bool { delivered[incident.id] != nil }
@@ -65,11 +68,15 @@ package struct ReceiverSchedule: Sendable {
     @discardableResult
     package mutating func failed(now: MonotonicInstant) -> TimeSpan {
         let wait = min(TimeSpan.seconds(5) * (1 << min(failures, 6)), .seconds(300))
-        (failures, retryAt) = (failures + 1, now + wait)
+        failures = failures + 1
+        retryAt = now + wait
         return wait
     }
 
-    package mutating func retryNow() { (failures, retryAt) = (0, .distantPast) }
+    package mutating func retryNow() {
+        failures = 0
+        retryAt = .distantPast
+    }
 
     /// What one message takes of the hourly allowance.
     private var cost: TimeSpan { pace.messagesPerHour.map { .seconds(3600) / max($0, 1) } ?? .zero }

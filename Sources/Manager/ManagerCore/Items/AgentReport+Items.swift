@@ -36,13 +36,17 @@ extension AgentReport {
 
     private var rest: AgentReport {
         var rest = self
-        (rest.running, rest.requests, rest.hypervisor) = ([], [], nil)
+        rest.running = []
+        rest.requests = []
+        rest.hypervisor = nil
         return rest
     }
 
     private var restOfHypervisor: HypervisorReport? {
         guard var rest = hypervisor else { return nil }
-        (rest.inspection.proofs, rest.inspection.firmware, rest.inspection.obstacles) = (nil, [:], [:])
+        rest.inspection.proofs = nil
+        rest.inspection.firmware = [:]
+        rest.inspection.obstacles = [:]
         return rest
     }
 

@@ -15,7 +15,8 @@ package struct ItemChanges {
     private let coding: any ItemCoding
 
     package init(_ items: [String: String] = [:], coding: any ItemCoding) {
-        (self.items, self.coding) = (items, coding)
+        self.items = items
+        self.coding = coding
     }
 
     mutating func note<Value: Encodable & Equatable>(_ key: String, _ new: Value?, was old: Value?)

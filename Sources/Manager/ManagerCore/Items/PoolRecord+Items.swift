@@ -76,7 +76,8 @@ extension PoolRecord {
     /// The entry without what its key and its other items say.
     private func state(of vm: VMEntry) -> VMEntry {
         var state = vm
-        (state.name, state.needs) = ("", nil)
+        state.name = ""
+        state.needs = nil
         if definitions[vm.definitionHash] != nil { state.definitionHash = "" }
         return state
     }
@@ -84,7 +85,9 @@ extension PoolRecord {
     private var rest: PoolRecord {
         var rest = self
         rest.takeVMs(of: nil, replacing: [:], adding: [:])
-        (rest.settings, rest.released, rest.ledger.entries) = (RecordSettings(), nil, [])
+        rest.settings = RecordSettings()
+        rest.released = nil
+        rest.ledger.entries = []
         return rest
     }
 

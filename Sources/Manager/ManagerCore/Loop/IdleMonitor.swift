@@ -36,7 +36,10 @@ struct IdleMonitor {
         let isNew = inputs != last
         if isNew { changeCount += 1 }
         hasWork = exchange(&wasWaiting, with: isWaiting) || isWaiting || isNew
-        if hasWork { (last, busyAt) = (inputs, now) }
+        if hasWork {
+            last = inputs
+            busyAt = now
+        }
         return now - busyAt > IdleMonitor.alertness(isWoken: isWoken)
     }
 }
@@ -66,7 +69,8 @@ struct RecordDigest {
     init() {}
 
     init(_ record: PoolRecord, host: Int) {
-        (version, needs) = (record.version, PoolNeeds(record))
+        version = record.version
+        needs = PoolNeeds(record)
         resting = record.vms.filter { $0.home?.host == host && !$0.startOrders.contains { $0.host == host } }
         own = record.vms(on: host).flatMap { vm in vm.startOrders.filter { $0.host == host }.map { (vm, $0) }
         }

@@ -178,7 +178,8 @@ extension ManagerLoop {
             if start.attempt.isAllowed {
                 // The operator answers for what no host can tell, but not against a host that works.
                 vm.holds.end(with: .found)
-                (ownership.hasLeft, ownership.isHeld) = (false, !vm.holds.isEmpty)
+                ownership.hasLeft = false
+                ownership.isHeld = !vm.holds.isEmpty
                 ownership.owner = entry == .start ? core.agent.host : ownership.owner
                 ownership.uses.removeAll { core.silentHosts.contains($0.host) }
             }

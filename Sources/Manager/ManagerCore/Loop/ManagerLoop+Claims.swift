@@ -82,7 +82,8 @@ extension ManagerLoop {
             }
             guard let guest else {
                 noteDeparture(of: uuid)
-                (homes.decider.book.claims[uuid], homes.listsAfter[uuid]) = (nil, nil)
+                homes.decider.book.claims[uuid] = nil
+                homes.listsAfter[uuid] = nil
                 continue
             }
             if claim.stage == .sent, guest.state != .leaving,
@@ -103,7 +104,8 @@ extension ManagerLoop {
             former.contains(where: { guest.disks[$0] == nil })
         else { return }
         var needs = GuestNeeds()
-        (needs.uuid, needs.disks) = (guest.uuid, guest.disks)
+        needs.uuid = guest.uuid
+        needs.disks = guest.disks
         homes.decider.book.claims[claim.uuid]?.sharesWith = followed.sharers(of: needs).keys.sorted()
     }
 

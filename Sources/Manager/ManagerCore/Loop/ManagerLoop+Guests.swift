@@ -141,7 +141,8 @@ extension ManagerLoop {
         if let followed = homes.followed, let vm = followed.vms[spec.id],
             let text = followed.record.definition(of: vm)
         {
-            (spec.definition, spec.memoryMiB) = (text, vm.spec.memoryMiB)
+            spec.definition = text
+            spec.memoryMiB = vm.spec.memoryMiB
             spec.deviceMap = followed.record.settings.deviceMap(of: vm, on: settings.host)
         }
         spec.formerClients.deadHostIP = order.unrecordedCephIP(of: spec.id) { core?.payloads[$0]?.report }
@@ -310,7 +311,10 @@ extension RunningGuest {
             memoryMiB: guest.memoryMiB,
             detail: guest.detail
         )
-        (address, migrationBlocker, cephClients) = (guest.address, guest.migrationBlocker, guest.cephClients)
-        (uuid, pause) = (guest.uuid, guest.pause)
+        address = guest.address
+        migrationBlocker = guest.migrationBlocker
+        cephClients = guest.cephClients
+        uuid = guest.uuid
+        pause = guest.pause
     }
 }

@@ -57,7 +57,8 @@ extension ManagerLoop {
         reports[own] = report
         let followed = FollowedRecord(base, liveset: liveset, reports: reports, own: own)
         if followed.pending != homes.followed?.pending ?? [] { digest = RecordDigest() }
-        (homes.followed, homes.basis) = (followed, basis)
+        homes.followed = followed
+        homes.basis = basis
         view.claimed = followed.pending.isEmpty && newestKnownRecord != nil ? nil : followed.claimed
     }
 
@@ -312,7 +313,8 @@ extension TrackedVM {
             isWantedOn: vm.isWantedOn,
             firmware: record.firmwarePlan(of: vm)
         )
-        (name, homes) = (vm.name, vm.diskHomes)
+        name = vm.name
+        homes = vm.diskHomes
         hookProvidesDisks = vm.hookProvidesDisks
         deviceMap = record.settings.deviceMap(of: vm, on: host)
     }

@@ -7,7 +7,10 @@ extension ManagerLoop {
     func watchWrites(_ guests: [Guest], _ now: MonotonicInstant) {
         let routes = guests.reduce(into: WriteRoutes()) { $0.formUnion($1.routes) }
         // The daemon needs them for a tombstone, so it is told in this turn ([WRITE-3]).
-        if routes != supervisor.routes { (supervisor.routes, reportedRunning) = (routes, nil) }
+        if routes != supervisor.routes {
+            supervisor.routes = routes
+            reportedRunning = nil
+        }
         guard let liveset = view.liveset else { return }
         // The report on the statefile proves that a guest is gone. Without it only a fence does.
         let written = core?.payloads[liveset.own]?.report

@@ -13,7 +13,9 @@ extension ManagerLoop {
                 copy.drifts.append(unknownDrift(orderID, .managerStopped))
             }
         }
-        (view.copy, view.hosts, hypervisor.drifts) = (copy, copy.hosts, copy.drifts)
+        view.copy = copy
+        view.hosts = copy.hosts
+        hypervisor.drifts = copy.drifts
         hypervisor.edits = copy.edits ?? []
         homes.decider.book = copy.homes ?? HomeStore()
         inheritedStandIns = copy.drifts.filter { $0.ownersBeat != nil }
@@ -105,10 +107,14 @@ extension ManagerLoop {
         guard let copies, var copy = view.copy ?? firstCopy else { return }
         settle("local-copy", copies.error)
         if let agent = core?.agent, let record = newestKnownRecord {
-            (copy.own, copy.record) = (agent.host, record)
+            copy.own = agent.host
+            copy.record = record
         }
-        (copy.boot, copy.hosts, copy.unwatched) = (settings.boot, view.hosts, [])
-        (copy.drifts, copy.homes) = (hypervisor.drifts, definitions == nil ? nil : homes.decider.book)
+        copy.boot = settings.boot
+        copy.hosts = view.hosts
+        copy.unwatched = []
+        copy.drifts = hypervisor.drifts
+        copy.homes = definitions == nil ? nil : homes.decider.book
         copy.edits = hypervisor.edits.filter { $0.diskTrail != nil }
         if let former = view.copy, former.record.version == copy.record.version, former.drifts == copy.drifts,
             former.hosts == copy.hosts, former.homes == copy.homes, former.boot == copy.boot,

@@ -71,7 +71,8 @@ extension ManagerLoop {
                 continue
             }
             var registration = Registration(name: domain.name, spec: spec, definition: live.text)
-            (registration.needs, registration.isStarted) = (live.needs, domain.isRunning)
+            registration.needs = live.needs
+            registration.isStarted = domain.isRunning
             if spec.memoryMiB == 0 { registration.spec.memoryMiB = live.needs?.memoryMiB ?? domain.memoryMiB }
             let request = HostRequest(id: uuid, by: by, kind: .register(registration))
             let answer = RequestRules.answer(request, transaction)

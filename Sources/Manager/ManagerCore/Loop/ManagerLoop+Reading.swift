@@ -19,7 +19,10 @@ struct ReadingState {
     /// How often this host's own area is checked for damage; that also keeps its session alive.
     static let checkInterval = TimeSpan.seconds(60)
 
-    mutating func wantAll() { (announced, begunAt) = (nil, .distantPast) }
+    mutating func wantAll() {
+        announced = nil
+        begunAt = .distantPast
+    }
 
     /// Ends the current reading, and returns whether it took all areas.
     mutating func end(now: MonotonicInstant) -> Bool {
@@ -38,7 +41,9 @@ extension ManagerLoop {
             checksOwnArea: now - reading.checkedAt >= ReadingState.checkInterval
         )
         if scope.checksOwnArea { reading.checkedAt = now }
-        (reading.current, reading.begunAt, reading.announced) = ((scope, now), now, [])
+        reading.current = (scope, now)
+        reading.begunAt = now
+        reading.announced = []
         store.read(number, scope)
     }
 

@@ -27,7 +27,8 @@ extension ManagerLoop {
                 if trialObstacle != nil { tester.abortTrial() }
                 return
             }
-            (trials.current, trials.nextAt) = (nil, now + ManagerLoop.trialPause)
+            trials.current = nil
+            trials.nextAt = now + ManagerLoop.trialPause
             let (name, outcome) = (homes.followed?.vms[uuid]?.name ?? uuid, tester.lastTrial)
             let text = "trial of '\(name)': this host \(outcome.text)"
             if outcome.result == .failed { log.warning(text, metadata: ["vm": name]) } else { log.info(text) }

@@ -27,7 +27,8 @@ extension ManagerLoop {
         if let (version, since) = checking, tracker.hasListed(since: since),
             tracker.hasInspectedAll || now - since > ManagerLoop.inspectionLimit
         {
-            (hypervisor.checked, checking) = (version, nil)
+            hypervisor.checked = version
+            checking = nil
         }
         hypervisor.inspection = tracker.inspection
         if tracker.hasInspectedAll { homes.report.checkedChange = homes.followed?.pending.last ?? 0 }
@@ -133,7 +134,8 @@ extension ManagerLoop {
         -> GuestSupervisor.Observation
     {
         var seen = GuestSupervisor.Observation(vm: vm, order: order, guest: guest)
-        (seen.wallSeconds, seen.isHypervisorDown) = (host.wallSeconds, hypervisor.isDown)
+        seen.wallSeconds = host.wallSeconds
+        seen.isHypervisorDown = hypervisor.isDown
         seen.hasStatefile = view.liveset.map { $0.canReport($0.own) } ?? false
         if supervisor.awaitsReadiness(vm, order),
             let check = vm.spec.policy?.ready.flatMap(ReadinessCheck.init)

@@ -96,7 +96,8 @@ package final class ManagerLoop {
         tracker = driver as? any GuestTracker
         definitions = driver as? any DefinitionStore
         homes.decider.mutation = settings.mutation
-        (self.store, self.copies) = (store, copies)
+        self.store = store
+        self.copies = copies
         self.host = host
         self.operators = operators
         self.log = log
@@ -204,7 +205,8 @@ package final class ManagerLoop {
             core?.learn(result, isComplete: isComplete, now: host.now())
             noteDamage()
         case .readingFailed(let reason):
-            (reading.current, reading.announced) = (nil, nil)
+            reading.current = nil
+            reading.announced = nil
             settle("record-reading", reason)
         case .written(let sequence, let budget):
             view.writtenAt = host.now()
@@ -238,13 +240,21 @@ package final class ManagerLoop {
             for request in core?.requests ?? [] {
                 operators.settle(HostAnswer(id: request.id, isAccepted: false, text: text))
             }
-            (core, digest, hypervisor, checking) = (nil, RecordDigest(), HypervisorReport(), nil)
-            (view.copy, view.claimed, homes.followed, homes.basis) = (nil, nil, nil, nil)
+            core = nil
+            digest = RecordDigest()
+            hypervisor = HypervisorReport()
+            checking = nil
+            view.copy = nil
+            view.claimed = nil
+            homes.followed = nil
+            homes.basis = nil
             homes.decider.book.changes = []
         }
         if core == nil, case .payload(_, let former) = opened.areas[opened.own] { recall(former.report) }
-        (generation, view.hosts) = (opened.generation, opened.hostNames)
-        (reading, isMoving) = (ReadingState(checkedAt: host.now()), false)
+        generation = opened.generation
+        view.hosts = opened.hostNames
+        reading = ReadingState(checkedAt: host.now())
+        isMoving = false
         settle("record-place", nil)
         let budget = opened.budget
         var core =
@@ -344,9 +354,11 @@ package final class ManagerLoop {
         do throws(DaemonFailure) {
             var command = GuestsCommand(running: running)
             if canRead(host.now()) { command.beat = core?.slotBeat }
-            (command.hasWritten, command.routes) = (hasWritten, supervisor.routes)
+            command.hasWritten = hasWritten
+            command.routes = supervisor.routes
             try daemon.report(command)
-            (reportedRunning, reportedRunningAt) = (running, host.now())
+            reportedRunning = running
+            reportedRunningAt = host.now()
         } catch {
             reportedRunning = nil
         }
@@ -366,7 +378,9 @@ package final class ManagerLoop {
 
     /// Hands the present view to the other threads.
     package func publish() {
-        (view.core, view.errors, view.turnedAt) = (core, errors, host.now())
+        view.core = core
+        view.errors = errors
+        view.turnedAt = host.now()
         view.hasStandIn = trials.current != nil
         view.totalMiB = driver.totalMiB
         if rest.hasWork { view.guests = driver.guests().map { RunningGuest($0) } }

@@ -7,7 +7,8 @@ extension RecordTransaction {
     func plan(_ needs: [PlannerVM]) -> RestartPlan {
         guard !needs.isEmpty else { return RestartPlan() }
         var planner = FailoverPlanner(hosts: plannerHosts())
-        (planner.rules, planner.failures) = (fitness.rules, record.failuresToTolerateNow ?? 0)
+        planner.rules = fitness.rules
+        planner.failures = record.failuresToTolerateNow ?? 0
         let inService = planner.hosts.filter(\.isInService).map(\.index.row)
         let asked = Set(needs.map(\.name))
         for vm in record.vms {

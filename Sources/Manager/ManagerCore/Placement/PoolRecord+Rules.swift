@@ -82,7 +82,8 @@ extension RecordTransaction {
             if let group = vm.spec.antiAffinityGroup { join(PlacementRule(group, .apart, vms: [vm.name])) }
             add(.rules(rules))
             amend(vm.name, "its affinity is a rule now; see 'holdfast rule list'") {
-                ($0.spec.affinity, $0.spec.antiAffinityGroup) = (nil, nil)
+                $0.spec.affinity = nil
+                $0.spec.antiAffinityGroup = nil
             }
         }
     }
@@ -131,9 +132,8 @@ extension RecordTransaction {
     func refusal(toStart vm: VMEntry, on host: Int?, _ overrides: StartOverrides?) -> String? {
         guard let host, vm.startOrders.isEmpty else { return nil }
         var named = vm
-        (named.homeHost, named.overrides) = (
-            vm.boundHost == nil || overrides?.trustsRecord == true ? host : vm.homeHost, overrides
-        )
+        named.homeHost = vm.boundHost == nil || overrides?.trustsRecord == true ? host : vm.homeHost
+        named.overrides = overrides
         if let reason = fitness.binding(of: named, on: host) {
             return
                 "\(name(host)) \(reason); --force binds '\(vm.name)' to \(name(host)), with that host's devices"

@@ -22,7 +22,9 @@ extension RestartDecider {
         failback.lookedAt = now
         let names = candidates(forFailback: transaction)
         guard transaction.isActive, !names.isEmpty else {
-            return (failback.since, failback.isWaiting) = (nil, false)
+            failback.since = nil
+            failback.isWaiting = false
+            return
         }
         guard transaction.hasHeardAllMembers,
             !record.vms.contains(where: {
@@ -50,7 +52,8 @@ extension RestartDecider {
             let host = transaction.input.liveset.hosts.firstIndex(of: move.host)
         else { return failback.since = nil }
         let since = failback.since ?? now
-        (failback.since, failback.isWaiting) = (since, true)
+        failback.since = since
+        failback.isWaiting = true
         guard now - since >= FailbackSchedule.settling else { return }
         for name in move.vms {
             transaction.amend(name, "the pool migrates it to \(move.host): \(move.reason)") {

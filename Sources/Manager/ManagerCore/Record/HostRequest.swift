@@ -61,7 +61,10 @@ package struct HostRequest: Codable, Hashable, Sendable {
     package var askedAt = MonotonicInstant.distantPast
 
     package init(id: String, by: String, kind: Kind, askedAt: MonotonicInstant = .distantPast) {
-        (self.id, self.by, self.kind, self.askedAt) = (id, by, kind, askedAt)
+        self.id = id
+        self.by = by
+        self.kind = kind
+        self.askedAt = askedAt
     }
 
     package var addressee: Addressee {

@@ -19,7 +19,10 @@ package struct LocalCopy: Codable, Sendable {
     package var homes: HomeStore?
 
     package init(boot: String, hosts: [String], own: Int, record: PoolRecord) {
-        (self.boot, self.hosts, self.own, self.record) = (boot, hosts, own, record)
+        self.boot = boot
+        self.hosts = hosts
+        self.own = own
+        self.record = record
     }
 }
 

@@ -162,7 +162,8 @@ extension PoolRecord {
             update(vm) { entry in
                 entry.startOrders.removeAll { $0.orderID == orderID }
                 if isEvacuated { entry.movedFrom = entry.movedFrom ?? source }
-                (entry.moveTo, entry.failedMoves) = (nil, nil)
+                entry.moveTo = nil
+                entry.failedMoves = nil
             }
             for startOrder in startOrders where startOrder.arrival?.of == orderID {
                 alter(vm, startOrder.orderID) { $0.arrival?.stage = .freed }

@@ -7,10 +7,9 @@ extension PoolBackup {
         vms = record.vms.map { entry in
             let definition = record.definition(of: entry) ?? ""
             var request = Registration(name: entry.name, spec: entry.spec, definition: definition)
-            (request.host, request.isStarted, request.needs) = (
-                entry.agileObstacle == nil ? entry.home?.host ?? entry.homeHost : entry.boundHost,
-                entry.isWantedOn, entry.needs
-            )
+            request.host = entry.agileObstacle == nil ? entry.home?.host ?? entry.homeHost : entry.boundHost
+            request.isStarted = entry.isWantedOn
+            request.needs = entry.needs
             request.firmwareSerials = entry.firmwareSerials
             request.holds = entry.holds
             request.diskTrail = entry.diskTrail

@@ -71,7 +71,8 @@ package struct PoolRecord: Codable, Hashable, Sendable {
 
     func firmwarePlan(of vm: VMEntry) -> FirmwarePlan {
         var plan = FirmwarePlan()
-        (plan.serials, plan.directory) = (vm.firmwareSerials ?? [:], settings.guestStateDirectory)
+        plan.serials = vm.firmwareSerials ?? [:]
+        plan.directory = settings.guestStateDirectory
         return plan
     }
 
@@ -149,7 +150,8 @@ package struct PoolRecord: Codable, Hashable, Sendable {
         replacing entries: [String: VMEntry?],
         adding texts: [String: String]
     ) {
-        (vms, definitions) = (other?.vms ?? [], other?.definitions ?? [:])
+        vms = other?.vms ?? []
+        definitions = other?.definitions ?? [:]
         var (added, removed) = ([VMEntry](), Set<String>())
         for (name, entry) in entries {
             switch (entry, index(of: name)) {

@@ -14,7 +14,8 @@ package struct RecordBudget: Sendable {
 
     /// `storedSize` says how much room some bytes take in the area; the core itself cannot compress.
     package init(bytes: Int, storedSize: @escaping @Sendable ([UInt8]) -> Int = { $0.count }) {
-        (self.bytes, self.storedSize) = (bytes, storedSize)
+        self.bytes = bytes
+        self.storedSize = storedSize
     }
 
     var newVMBytes: Int { RecordRoom.limitBytes(ofArea: bytes) }

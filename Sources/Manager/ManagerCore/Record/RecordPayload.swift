@@ -16,7 +16,8 @@ package struct RecordPayload: Codable, Hashable, Sendable {
     /// Whether only the sign of life differs from `other`.
     package func saysTheSame(as other: RecordPayload) -> Bool {
         var report = report
-        (report.beat, report.beatWallSeconds) = (other.report.beat, other.report.beatWallSeconds)
+        report.beat = other.report.beat
+        report.beatWallSeconds = other.report.beatWallSeconds
         return master?.version == other.master?.version && report == other.report
     }
 

@@ -110,9 +110,9 @@ extension GuestSpec {
             orderID: "\(order.orderID)",
             incarnation: IncarnationNumber(order.number)
         )
-        (uuid, isProtected, overrides) = (
-            vm.uuid, vm.spec.priority != .unprotected, vm.overrides ?? StartOverrides()
-        )
+        uuid = vm.uuid
+        isProtected = vm.spec.priority != .unprotected
+        overrides = vm.overrides ?? StartOverrides()
         // Every earlier order is released, which takes the proof that its guest is gone.
         if vm.startOrders.count == 1, !order.isRunning { formerClients.ended = vm.cephClients ?? [] }
     }

@@ -14,7 +14,9 @@ package struct AgentCall: Hashable, Sendable {
     package let action: Action
 
     package init(id: Int, agent: FenceAgent, action: Action) {
-        (self.id, self.agent, self.action) = (id, agent, action)
+        self.id = id
+        self.agent = agent
+        self.action = action
     }
 
     /// Whether `input` needs the agent's metadata.

@@ -66,7 +66,8 @@ struct AgentSequence: Sendable {
     private(set) var calls: [AgentCall] = []
 
     init(_ actions: [AgentCall.Action], by agents: [FenceAgent]) {
-        (self.agents, self.actions) = (agents, actions[...])
+        self.agents = agents
+        self.actions = actions[...]
     }
 
     mutating func advance(_ book: inout AgentCalls, now: MonotonicInstant) -> Outcome {

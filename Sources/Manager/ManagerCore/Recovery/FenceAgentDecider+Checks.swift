@@ -68,7 +68,9 @@ extension FenceAgentDecider {
         guard var running = check.take() else { return }
         let level = running.level
         var found = health[level.id] ?? LevelHealth()
-        (found.power, found.answerTime, found.error) = (nil, nil, nil)
+        found.power = nil
+        found.answerTime = nil
+        found.error = nil
         switch running.sequence.advance(&book, now: now) {
         case .running:
             check = running
@@ -78,12 +80,14 @@ extension FenceAgentDecider {
             found.error = "the pool has no host '\(level.host)'; correct 'host' in [[fencing.agent]]"
         case .done(let stillOn, let took):
             let isOn = stillOn.count == level.agents.count
-            (found.power, found.answerTime) = (isOn ? "on" : stillOn.isEmpty ? "off" : "mixed", took)
+            found.power = isOn ? "on" : stillOn.isEmpty ? "off" : "mixed"
+            found.answerTime = took
             guard let number = running.member else { break }
             if isOn {
                 if running.trustsAgain { trust.set(level.id, isTrusted: true) }
             } else if stillOn.isEmpty {
-                (claims[level.id], found.awaitsVerdict) = (OffClaim(number: number, saidAt: now), true)
+                claims[level.id] = OffClaim(number: number, saidAt: now)
+                found.awaitsVerdict = true
             } else {
                 found.error =
                     "only some agents say on: a power supply is off, or an agent has a wrong outlet"

@@ -57,9 +57,8 @@ extension FenceAgentDecider {
                 else {
                     return end(run, "it is not an empty member of an active pool any more")
                 }
-                (run.before, run.stage) = (
-                    host, .switchingOff(AgentSequence([.off, .status], by: run.level.agents))
-                )
+                run.before = host
+                run.stage = .switchingOff(AgentSequence([.off, .status], by: run.level.agents))
             }
         case .switchingOff(var sequence):
             switch sequence.advance(&book, now: now) {
@@ -113,7 +112,8 @@ extension FenceAgentDecider {
     }
 
     private func switchOn(_ run: inout Verification, after failure: String?) {
-        (run.failure, run.stage) = (failure, .switchingOn(AgentSequence([.on], by: run.level.agents)))
+        run.failure = failure
+        run.stage = .switchingOn(AgentSequence([.on], by: run.level.agents))
     }
 
     /// Why the host's return does not show that it was without power; nil if it does.

@@ -43,7 +43,8 @@ package struct FenceAgentDecider: Sendable {
         mutation: Mutation = Mutation()
     ) {
         levels = FenceLevel.all(of: agents, machines: machines)
-        (self.checkInterval, self.mutation) = (checkInterval, mutation)
+        self.checkInterval = checkInterval
+        self.mutation = mutation
     }
 
     package mutating func step(_ event: Event, now: MonotonicInstant, into orders: inout [AgentOrder]) {
@@ -86,13 +87,13 @@ package struct FenceAgentDecider: Sendable {
                     level: level.number,
                     agents: level.agents.map(\.name)
                 )
-                (row.power, row.error) = (health.power, health.error)
+                row.power = health.power
+                row.error = health.error
                 row.state = health.error != nil ? .failing : health.checkedAt == nil ? .untested : .working
                 if !trust.trusts(level.id) { row.state = .distrusted }
                 row.isBeingChecked = health.request != nil || check?.level == level || health.awaitsVerdict
-                (row.isVerified, row.verificationError) = (
-                    trust.isVerified(level.proofID), health.verificationError
-                )
+                row.isVerified = trust.isVerified(level.proofID)
+                row.verificationError = health.verificationError
                 if verification?.level == level { row.verificationStep = verification?.words }
                 row.checkAgeMilliseconds = health.checkedAt.map { (now - $0).inMilliseconds }
                 row.answerMilliseconds = health.answerTime?.inMilliseconds

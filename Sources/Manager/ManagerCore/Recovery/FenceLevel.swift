@@ -23,7 +23,9 @@ package struct FenceLevel: Hashable, Sendable {
     }
 
     private init(_ agents: [FenceAgent], _ machine: String) {
-        (host, number, self.agents) = (agents[0].host, agents[0].level, agents)
+        host = agents[0].host
+        number = agents[0].level
+        self.agents = agents
         let devices = agents.map { "\($0.program) \($0.options.map { "\($0)=\($1)" }.sorted())" }
         id = String(ContentHash.of(([host] + devices.sorted()).joined(separator: "\n")).prefix(16))
         let switches = agents.flatMap(\.falseOptions).sorted().joined(separator: " ")

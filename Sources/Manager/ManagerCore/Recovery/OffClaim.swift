@@ -17,7 +17,10 @@ struct OffClaim: Sendable {
     private var finalSign: MonotonicInstant?
 
     /// The life `number` must have begun before the agents were started.
-    init(number: UInt32, saidAt: MonotonicInstant) { (self.number, self.saidAt) = (number, saidAt) }
+    init(number: UInt32, saidAt: MonotonicInstant) {
+        self.number = number
+        self.saidAt = saidAt
+    }
 
     mutating func judge(_ host: IncarnationsReport.Host?, _ lives: IncarnationsReport) -> Verdict {
         guard let host, host.newestNumber <= number, host.number <= number else { return .obsolete }

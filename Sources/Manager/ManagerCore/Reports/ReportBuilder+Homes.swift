@@ -11,10 +11,12 @@ extension ReportBuilder {
         return liveset.rows.flatMap { row in
             (reports[row]?.homes?.others ?? []).filter { !inside.contains($0.uuid) }.map { domain in
                 var vm = VMReport()
-                (vm.name, vm.uuid, vm.memoryMiB, vm.home) = (
-                    domain.name, domain.uuid, domain.memoryMiB, name(row)
-                )
-                (vm.host, vm.isWantedOn) = (domain.isRunning ? name(row) : nil, domain.isRunning)
+                vm.name = domain.name
+                vm.uuid = domain.uuid
+                vm.memoryMiB = domain.memoryMiB
+                vm.home = name(row)
+                vm.host = domain.isRunning ? name(row) : nil
+                vm.isWantedOn = domain.isRunning
                 vm.state = silent.contains(row) ? "unknown" : domain.isRunning ? "running" : "off"
                 vm.note = "\(domain.isRunning ? "runs" : "is defined") on \(name(row)), outside the pool"
                 return vm
@@ -41,8 +43,10 @@ extension ReportBuilder {
         let rows = liveset.rows.filter { reports[$0] != nil && view.core?.silentHosts.contains($0) == false }
         armed.liveset.epoch = max(liveset.epoch, 1)
         armed.liveset.members = Dictionary(uniqueKeysWithValues: rows.map { ($0, reports[$0]?.number ?? 0) })
-        (armed.liveset.liveset, armed.liveset.storageLive) = (Set(liveset.rows), Set(rows))
-        (armed.liveset.certificates, armed.liveset.failed) = ([], [])
+        armed.liveset.liveset = Set(liveset.rows)
+        armed.liveset.storageLive = Set(rows)
+        armed.liveset.certificates = []
+        armed.liveset.failed = []
         for row in rows {
             armed.reports[row]?.epoch = armed.liveset.epoch
             armed.reports[row]?.facts?.phase = "member"
@@ -68,7 +72,8 @@ extension ReportBuilder {
                 return order
             }
             record.update(vm.name) { entry in
-                (entry.startOrders, entry.search) = (order.map { [$0] } ?? [], nil)
+                entry.startOrders = order.map { [$0] } ?? []
+                entry.search = nil
                 entry.isWantedOn = host != nil || vm.isWantedOn
                 entry.note =
                     host.map { "runs on \(name($0))" }

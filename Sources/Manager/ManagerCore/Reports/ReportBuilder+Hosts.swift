@@ -31,7 +31,8 @@ extension ReportBuilder {
 
     private func summary(of row: Int, _ now: MonotonicInstant, _ wallSeconds: Int64) -> HostSummary {
         var summary = HostSummary()
-        (summary.name, summary.isMaster) = (name(row), liveset.master == row)
+        summary.name = name(row)
+        summary.isMaster = liveset.master == row
         guard let core = view.core else { return summary }
         let report = core.payloads[row]?.report
         let lastSign = core.lastSign(of: row)

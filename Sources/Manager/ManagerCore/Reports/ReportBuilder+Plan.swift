@@ -6,7 +6,8 @@ import PoolModel
 extension ReportBuilder {
     package func plan(_ outlook: PoolOutlook) -> PoolPlanReport {
         var report = PoolPlanReport()
-        (report.pool, report.answer) = (outlook.pool, outlook.answer)
+        report.pool = outlook.pool
+        report.answer = outlook.answer
         report.failuresToTolerate = record?.settings.failuresToTolerate
         report.failuresToTolerateNow = outlook.failuresToTolerate
         report.isOvercommitted = outlook.isOvercommitted
@@ -56,11 +57,11 @@ extension ReportBuilder {
                 isMoving: next != nil
             )
             if let vm = record.vm(step.vm), vm.startOrders.first?.host == row {
-                (line.isRestart, line.failure) = (step.isRestart ? true : nil, vm.failedMoves?.text)
+                line.isRestart = step.isRestart ? true : nil
+                line.failure = vm.failedMoves?.text
                 if next == nil, !step.isRestart {
-                    (line.waitsFor, line.isGivenUp) = (
-                        transaction.job(of: vm), transaction.hasGivenUp(vm) ? true : nil
-                    )
+                    line.waitsFor = transaction.job(of: vm)
+                    line.isGivenUp = transaction.hasGivenUp(vm) ? true : nil
                 }
                 line.atShutdown = atShutdown(vm, from: row, target: next?.host ?? step.target, transaction)
             }

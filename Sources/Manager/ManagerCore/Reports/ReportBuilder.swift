@@ -27,11 +27,17 @@ package struct ReportBuilder {
 
     func vm(_ entry: VMEntry) -> VMReport {
         var report = VMReport()
-        (report.name, report.memoryMiB, report.note) = (entry.name, entry.spec.memoryMiB, entry.note)
-        (report.haRestartPriority, report.order) = (entry.spec.priority.rawValue, entry.spec.order)
-        (report.startDelaySeconds, report.failures) = (entry.spec.startDelaySeconds, entry.failures)
+        report.name = entry.name
+        report.memoryMiB = entry.spec.memoryMiB
+        report.note = entry.note
+        report.haRestartPriority = entry.spec.priority.rawValue
+        report.order = entry.spec.order
+        report.startDelaySeconds = entry.spec.startDelaySeconds
+        report.failures = entry.failures
         report.isWantedOn = entry.isWantedOn
-        (report.uuid, report.policy, report.doubt) = (entry.uuid, entry.spec.policy, entry.holds.reason)
+        report.uuid = entry.uuid
+        report.policy = entry.spec.policy
+        report.doubt = entry.holds.reason
         if let media = entry.missingMedia { report.note += "; its drive lacks \(media)" }
         report.home = entry.home.map { name($0.host) }
         if let own = entry.home.flatMap({ reports[$0.host] }),
@@ -48,11 +54,13 @@ package struct ReportBuilder {
             report.state = !view.hasReadAreas ? "unknown" : entry.isWantedOn ? "waiting" : "off"
             return report
         }
-        (report.host, report.orderID) = (name(startOrder.host), "\(startOrder.orderID)")
+        report.host = name(startOrder.host)
+        report.orderID = "\(startOrder.orderID)"
         // Without a view, a host that is not in the liveset is not known to be dead.
         guard view.hasReadAreas, liveset.epoch > 0 else {
             let own = view.guests.first { $0.isRun(of: entry) }
-            (report.state, report.detail) = (own?.state.rawValue ?? "unknown", own?.detail)
+            report.state = own?.state.rawValue ?? "unknown"
+            report.detail = own?.detail
             if own == nil { report.note = "was last known on \(name(startOrder.host))" }
             return report
         }
@@ -74,13 +82,13 @@ package struct ReportBuilder {
         var report = VMListReport()
         report.vms = record?.vms.map(vm) ?? []
         addProofs(to: &report.vms)
-        (report.outside, report.unlistedHosts) = (outside, unlistedHosts)
+        report.outside = outside
+        report.unlistedHosts = unlistedHosts
         report.record = record?.version ?? .zero
         report.master = liveset.master.map(name)
         report.warnings = warnings()
-        (report.stopGraceSeconds, report.awaitedHosts) = (
-            record?.settings.stopGraceSeconds, record?.awaitedHosts
-        )
+        report.stopGraceSeconds = record?.settings.stopGraceSeconds
+        report.awaitedHosts = record?.awaitedHosts
         return report
     }
 
@@ -98,9 +106,8 @@ package struct ReportBuilder {
 
     package func rules() -> RuleListReport {
         var report = RuleListReport()
-        (report.rules, report.broken) = (
-            record?.settings.rules ?? [], record.map { transaction($0).brokenRules } ?? []
-        )
+        report.rules = record?.settings.rules ?? []
+        report.broken = record.map { transaction($0).brokenRules } ?? []
         return report
     }
 
@@ -201,7 +208,8 @@ package struct ReportBuilder {
             now: .distantPast,
             wallSeconds: 0
         )
-        (input.silent, input.budget) = (view.core?.silentHosts ?? [], budget ?? input.budget)
+        input.silent = view.core?.silentHosts ?? []
+        input.budget = budget ?? input.budget
         return RecordTransaction(input)
     }
 
@@ -239,7 +247,8 @@ package struct ReportBuilder {
 
     package func ledger(vm: String?, since: UInt64) -> LedgerReport {
         var report = LedgerReport()
-        (report.hosts, report.count) = (view.hosts, record?.ledger.count ?? 0)
+        report.hosts = view.hosts
+        report.count = record?.ledger.count ?? 0
         report.entries =
             record?.ledger.entries.filter { entry in
                 entry.number > since && (vm == nil || entry.vm == vm)
@@ -250,7 +259,8 @@ package struct ReportBuilder {
     package func status(now: MonotonicInstant) -> ManagerStatusReport {
         var report = ManagerStatusReport()
         report.host = view.host
-        (report.running, report.hasStandIn) = (view.guests, view.hasStandIn ? true : nil)
+        report.running = view.guests
+        report.hasStandIn = view.hasStandIn ? true : nil
         report.totalMiB = view.totalMiB
         report.freeMiB = view.totalMiB - view.guests.reduce(0) { $0 + $1.memoryMiB }
         func age(_ instant: MonotonicInstant?) -> Int64? {
@@ -262,13 +272,16 @@ package struct ReportBuilder {
         if let record {
             var list = VMListReport()
             list.vms = record.vms.filter { $0.spec.priority == .unprotected }.map(vm)
-            (list.outside, list.unlistedHosts) = (outside, unlistedHosts)
+            list.outside = outside
+            list.unlistedHosts = unlistedHosts
             report.unprotected = list.unprotectedWords
         }
         report.warnings = warnings()
         guard let core = view.core else { return report }
         report.record = record?.version ?? .zero
-        (report.seen, report.epoch, report.waiting) = (core.agent.seen, core.agent.epoch, core.agent.waiting)
+        report.seen = core.agent.seen
+        report.epoch = core.agent.epoch
+        report.waiting = core.agent.waiting
         report.silent = core.silentHosts.sorted().map(name)
         report.role =
             switch core.role {

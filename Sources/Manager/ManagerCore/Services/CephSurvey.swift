@@ -31,7 +31,11 @@ struct CephSurvey {
     /// Takes the worker's result; `error` says why Ceph gave no answer.
     mutating func ended(_ found: CephDuty?, error: String?, now: MonotonicInstant) {
         defer { dueAt = now + (duty == nil ? CephSurvey.calmInterval : CephSurvey.interval) }
-        guard let error else { return (duty, hasAnswered) = (found, true) }
+        guard let error else {
+            duty = found
+            hasAnswered = true
+            return
+        }
         if hasAnswered {
             duty?.objection = "its state is unknown (\(error))"
         } else {

@@ -12,7 +12,8 @@ package struct HostFindings: Sendable {
     package var libvirt: HostAudit.Libvirt?
 
     package init(nfsMounts: [NFSMount]?, watchdogObstacles: [String]?) {
-        (self.nfsMounts, self.watchdogObstacles) = (nfsMounts, watchdogObstacles)
+        self.nfsMounts = nfsMounts
+        self.watchdogObstacles = watchdogObstacles
     }
 }
 

@@ -21,7 +21,9 @@ package struct RearmingPlan: Hashable, Sendable {
     package var hasBeenOff: Bool
 
     package init(wallSeconds: Int64, by: String, hasBeenOff: Bool = false) {
-        (self.wallSeconds, self.by, self.hasBeenOff) = (wallSeconds, by, hasBeenOff)
+        self.wallSeconds = wallSeconds
+        self.by = by
+        self.hasBeenOff = hasBeenOff
     }
 
     /// Whether its time has come.

@@ -5,7 +5,8 @@ import PoolModel
 // Brings alerts to the history, the journal, the hooks and the receivers.
 extension ServiceLoop {
     func raiseAlerts(surveyed: [Condition]) {
-        (seen.hasReceivers, seen.resolveAfter) = (alertPort.hasReceivers, alertPort.resolveAfter)
+        seen.hasReceivers = alertPort.hasReceivers
+        seen.resolveAfter = alertPort.resolveAfter
         let found = alerts.step(seen, agents: agents.report(now: seen.now), surveyed: surveyed).map(makeEvent)
         found.forEach(alertPort.show)
         owed.add(found, now: seen.now)

@@ -20,7 +20,8 @@ extension ServiceLoop {
             livesError = error.description
             return agents.isBusy || awaitsLocks
         }
-        (seen.now, livesError) = (work.now(), nil)
+        seen.now = work.now()
+        livesError = nil
         step(.livesSeen(lives))
         var alerts: [PoolAlert] = []
         orders += locks.due(lives, reports, now: seen.now, into: &alerts).map { .begin(.takeOver($0)) }

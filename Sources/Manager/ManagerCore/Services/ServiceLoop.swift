@@ -81,10 +81,16 @@ package final class ServiceLoop {
         shared: any ServiceSharedPort,
         log: LoopLog
     ) {
-        (self.settings, self.daemon, self.work) = (settings, daemon, work)
-        (self.alertPort, self.shared, self.log) = (alertPort, shared, log)
-        (seen, busyAt) = (ServiceSnapshot(ManagerView(host: settings.host)), work.now())
-        (agents, alerts) = (settings.makeAgents(), AlertDecider(host: settings.host, inherited: nil))
+        self.settings = settings
+        self.daemon = daemon
+        self.work = work
+        self.alertPort = alertPort
+        self.shared = shared
+        self.log = log
+        seen = ServiceSnapshot(ManagerView(host: settings.host))
+        busyAt = work.now()
+        agents = settings.makeAgents()
+        alerts = AlertDecider(host: settings.host, inherited: nil)
         for case .incident(let mark) in settings.files {
             alerts = AlertDecider(host: settings.host, inherited: mark)
         }
@@ -101,7 +107,8 @@ package final class ServiceLoop {
                 step(.testAsked(host: host, trustsAgain: trustsAgain))
             case .verifyAgents(let asked): step(.verificationAsked(asked))
             case .rearm(let plan):
-                (rearming.plan, lookedAt) = (plan, .distantPast)
+                rearming.plan = plan
+                lookedAt = .distantPast
                 // The control socket writes that file too.
                 saved[ServiceFile.rearming(plan).name] = nil
             }
@@ -126,7 +133,8 @@ package final class ServiceLoop {
 
     private func readView() {
         let known = seen.view.liveset
-        (seen.view, seen.now) = (shared.view, work.now())
+        seen.view = shared.view
+        seen.now = work.now()
         // The view of a loop that hangs says nothing about the present.
         if seen.now - (seen.view.turnedAt ?? .distantPast) > ManagerLoop.idleInterval * 2 {
             seen.view.isIdle = false
@@ -135,7 +143,10 @@ package final class ServiceLoop {
         if !seen.view.isIdle { busyAt = seen.now }
         let tasks = seen.view.tasks
         // A new task is begun with a new status.
-        if tasks != seen.tasks { (seen.tasks, lookedAt) = (tasks, .distantPast) }
+        if tasks != seen.tasks {
+            seen.tasks = tasks
+            lookedAt = .distantPast
+        }
     }
 
     private func look() {
@@ -144,11 +155,12 @@ package final class ServiceLoop {
             // A daemon without an engine has a status, but no liveset.
             if let liveset = try? daemon.liveset() { seen.view.liveset = liveset }
         } catch {
-            (seen.status, seen.statusError) = (nil, error.description)
+            seen.status = nil
+            seen.statusError = error.description
         }
-        (seen.now, seen.wallSeconds, seen.outlook) = (
-            work.now(), work.wallMilliseconds / 1000, shared.outlook
-        )
+        seen.now = work.now()
+        seen.wallSeconds = work.wallMilliseconds / 1000
+        seen.outlook = shared.outlook
         lookedAt = seen.now
         let mark = alerts.book.mark
         raiseAlerts(surveyed: surveyed)
@@ -225,8 +237,10 @@ package final class ServiceLoop {
         view.facts?.sshKeys = settings.sshKeys
         view.facts?.agentTrust = agents.trust.counters.isEmpty ? nil : agents.trust
         view.facts?.incident = alerts.book.mark
-        (view.answers, view.problems) = (tasks.answers, alerts.problems)
-        (view.agents, view.livesError) = (agents, livesError)
+        view.answers = tasks.answers
+        view.problems = alerts.problems
+        view.agents = agents
+        view.livesError = livesError
         view.ownConditions = alerts.ownConditions
         view.conditions = alerts.conditions
         shared.publish(view)

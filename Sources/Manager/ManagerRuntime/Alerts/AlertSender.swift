@@ -42,7 +42,8 @@ package final class AlertSender: Sendable {
 
     /// A sender without receivers.
     package init(host: String, log: Logger) {
-        (self.host, self.log) = (host, log)
+        self.host = host
+        self.log = log
     }
 
     package var settings: AlertSettings { state.withLock { $0.settings } }
@@ -54,10 +55,13 @@ package final class AlertSender: Sendable {
         state.withLock { state in
             guard state.settings != settings else { return }
             let former = state.routes
-            (state.settings, state.routes) = (settings, [:])
+            state.settings = settings
+            state.routes = [:]
             for receiver in settings.receivers {
                 guard var route = former[receiver.name] ?? open(receiver) else { continue }
-                (route.receiver, route.schedule.pace, route.isChecked) = (receiver, receiver.pace, false)
+                route.receiver = receiver
+                route.schedule.pace = receiver.pace
+                route.isChecked = false
                 route.schedule.retryNow()
                 state.routes[receiver.name] = route
             }
@@ -69,7 +73,8 @@ package final class AlertSender: Sendable {
     package func take(_ incidents: [Incident], isSender: Bool) {
         state.withLock { state in
             guard state.incidents != incidents || state.isSender != isSender else { return }
-            (state.incidents, state.isSender) = (incidents, isSender)
+            state.incidents = incidents
+            state.isSender = isSender
             for name in Array(state.routes.keys) { state.routes[name]?.schedule.keep(incidents) }
             for route in state.routes.values { route.waker.wake() }
         }
@@ -103,7 +108,8 @@ package final class AlertSender: Sendable {
         state.withLock { state in
             state.routes.sorted { $0.key < $1.key }.map { name, route in
                 var report = route.report
-                (report.name, report.kind) = (name, route.receiver.kind.rawValue)
+                report.name = name
+                report.kind = route.receiver.kind.rawValue
                 report.droppedCount = route.schedule.droppedCount
                 report.waitingCount = route.schedule.waitingCount(state.sendable)
                 return report
@@ -194,7 +200,8 @@ package final class AlertSender: Sendable {
                 route.report.failedCount += 1
             }
             if incident.state == .test {
-                (route.report.isTesting, route.report.testError) = (false, error)
+                route.report.isTesting = false
+                route.report.testError = error
                 if error == nil { route.schedule.retryNow() }
             } else if error == nil {
                 route.schedule.sent(incident, now: now)
@@ -229,7 +236,8 @@ package final class AlertSender: Sendable {
             level: .warning,
             title: title
         )
-        (incident.state, incident.problems) = (.test, [problem])
+        incident.state = .test
+        incident.problems = [problem]
         return incident
     }
 }

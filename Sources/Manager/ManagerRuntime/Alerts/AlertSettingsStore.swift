@@ -22,7 +22,10 @@ package struct AlertSettingsStore {
 
     /// `former` is in force while the pool record has no alert settings.
     package init(directory: String, former: AlertSettings, log: Logger) {
-        (self.directory, self.former, self.log, settings) = (directory, former, log, former)
+        self.directory = directory
+        self.former = former
+        self.log = log
+        settings = former
         text = (try? SmallFile.read(path, limit: 1 << 20)).map { String(decoding: $0, as: UTF8.self) }
         _ = read(from: path)
     }

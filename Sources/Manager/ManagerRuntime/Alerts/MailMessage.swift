@@ -55,7 +55,8 @@ extension IncidentText {
         var (encoded, width) = ("", 0)
         for (index, byte) in bytes.enumerated() {
             guard byte != 0x0A else {
-                (encoded, width) = (encoded + "\r\n", 0)
+                encoded = encoded + "\r\n"
+                width = 0
                 continue
             }
             let endsLine = index + 1 == bytes.count || bytes[index + 1] == 0x0A

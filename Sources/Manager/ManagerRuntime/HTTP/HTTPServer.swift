@@ -9,7 +9,9 @@ package final class HTTPServer: Sendable {
         var body: String
 
         package init(status: UInt32 = 200, type: String = "text/plain; charset=utf-8", _ body: String) {
-            (self.status, self.type, self.body) = (status, type, body)
+            self.status = status
+            self.type = type
+            self.body = body
         }
     }
     private let answer: @Sendable (_ path: String, _ accept: String) -> Reply

@@ -27,8 +27,10 @@ extension PoolFigures {
             return host
         }
         let list = ReportBuilder(view).list()
-        (vms, unprotectedCount) = (list.vms, list.unprotectedCount)
-        (failuresTolerated, failuresToTolerate) = (outlook?.answer.maxFailures, record.failuresToTolerateNow)
+        vms = list.vms
+        unprotectedCount = list.unprotectedCount
+        failuresTolerated = outlook?.answer.maxFailures
+        failuresToTolerate = record.failuresToTolerateNow
         totals = record.ledger.totals ?? LedgerTotals()
     }
 }

@@ -66,9 +66,12 @@ extension ManagerRouter {
         }
         router.on(HostMaintenanceCommand.self) { command, peer throws(AdminFailure) in
             var request = MaintenanceRequest(host: try row(command.host, shared.view), isOn: command.isOn)
-            (request.movesBack, request.ignoresCeph) = (command.movesBack ?? false, command.ignoresCeph)
-            (request.confirmsOff, request.staysMember) = (command.confirmsOff, command.staysMember)
-            (request.restarts, request.poolShutdown) = (command.restarts, command.poolShutdown)
+            request.movesBack = command.movesBack ?? false
+            request.ignoresCeph = command.ignoresCeph
+            request.confirmsOff = command.confirmsOff
+            request.staysMember = command.staysMember
+            request.restarts = command.restarts
+            request.poolShutdown = command.poolShutdown
             if command.poolShutdown != nil { request.boots = shared.view.runningBoots }
             if command.isShutdown == true {
                 guard command.host == shared.view.host else {

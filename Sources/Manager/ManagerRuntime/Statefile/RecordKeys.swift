@@ -10,7 +10,8 @@ package struct RecordKeys: Sendable {
     let refresh: @Sendable () -> [String]?
 
     package init(_ live: LiveValue<KeySet>, refresh: @escaping @Sendable () -> [String]?) {
-        (self.live, self.refresh) = (live, refresh)
+        self.live = live
+        self.refresh = refresh
     }
 
     /// A `KeyedDigest`; it is too short to pass for the code of a message.

@@ -29,7 +29,8 @@ package final class RecordMedium {
                     + " (\(hostNames.joined(separator: ", "))); fix the name"
             )
         }
-        (self.own, self.keys) = (own, keys)
+        self.own = own
+        self.keys = keys
         areas = RecordAreas(
             codec: session.header.codec,
             own: own,

@@ -62,7 +62,10 @@ package final class RecordStore: RecordPort, Sendable {
             work(medium)
             _ = ownWaker.wait(until: BootClock().now() + .seconds(60))
         }
-        jobs.withLock { ($0.write, $0.reading) = (nil, nil) }
+        jobs.withLock {
+            $0.write = nil
+            $0.reading = nil
+        }
     }
 
     /// Asks for a reading; its event carries `number`.
@@ -113,7 +116,10 @@ package final class RecordStore: RecordPort, Sendable {
                     generation: medium.session.header.generation
                 )
                 // Drop the jobs for the previous areas.
-                jobs.withLock { ($0.write, $0.reading) = (nil, nil) }
+                jobs.withLock {
+                    $0.write = nil
+                    $0.reading = nil
+                }
                 log(.opened(opened))
                 return medium
             case .waiting(let error):
@@ -129,7 +135,10 @@ package final class RecordStore: RecordPort, Sendable {
     private func work(_ medium: RecordMedium) {
         while true {
             let (write, reading) = jobs.withLock { jobs in
-                defer { (jobs.write, jobs.reading) = (nil, nil) }
+                defer {
+                    jobs.write = nil
+                    jobs.reading = nil
+                }
                 return (jobs.write, jobs.reading)
             }
             guard write != nil || reading != nil else { return }

@@ -12,7 +12,10 @@ package struct StatefileProbe: Sendable {
     private let keys: RecordKeys
 
     /// `source` supplies this host's credentials.
-    package init(source: StatefileSource, keys: RecordKeys) { (self.source, self.keys) = (source, keys) }
+    package init(source: StatefileSource, keys: RecordKeys) {
+        self.source = source
+        self.keys = keys
+    }
 
     /// Why this host cannot use the statefile; nil if it can.
     ///
