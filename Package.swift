@@ -166,7 +166,12 @@ let package = Package(
         program("Daemon/holdfast-cluster-stack", ["ClusterStack", "Dom0", "LinuxPlatform", "PoolModel"]),
         library(
             "Daemon/DaemonRuntime",
-            ["ByteFormat", "ClusterStack", "Config", "Control", "DaemonAPI", "DaemonRules", "Dom0", "FlightFormat", "Health", "HeartbeatWire", "LinuxPlatform", "LivesetEngine", "MessageAuthentication", "NodeRuntime", "PoolChange", "PoolModel", "Statefile", "StatefileLayout"]
+            [
+                "ByteFormat", "ClusterStack", "Config", "Control", "DaemonAPI", "DaemonRules", "Dom0",
+                "FlightFormat", "Health", "HeartbeatWire", "LinuxPlatform", "LivesetEngine",
+                "MessageAuthentication", "NodeRuntime", "PoolChange", "PoolModel", "Statefile",
+                "StatefileLayout",
+            ]
         ),
         program(
             "Daemon/holdfast-xapi-tool",
@@ -196,10 +201,17 @@ let package = Package(
             ["CLibvirt", "CXML", "CephAccess", "LinuxPlatform", "ManagerAPI", "Mounts", "PoolModel"]
         ),
         library("Manager/ManagerAPI", ["DaemonAPI", "Health", "PoolModel"]),
-        library("Manager/ManagerCore", ["DaemonAPI", "FailoverPlanner", "Health", "ManagerAPI", "PoolModel"]),
+        library(
+            "Manager/ManagerCore",
+            ["DaemonAPI", "FailoverPlanner", "Health", "ManagerAPI", "PoolModel"]
+        ),
         library(
             "Manager/ManagerRuntime",
-            ["ByteFormat", "CLZ4", "CMicroHTTP", "CZstd", "Health", "RecordStorage", "Config", "Control", "DaemonAPI", "FailoverPlanner", "LinuxPlatform", "ManagerAPI", "ManagerCore", "MessageAuthentication", "Mounts", "PoolModel", "Statefile", "StatefileLayout", logging]
+            [
+                "ByteFormat", "CLZ4", "CMicroHTTP", "CZstd", "Health", "RecordStorage", "Config", "Control",
+                "DaemonAPI", "FailoverPlanner", "LinuxPlatform", "ManagerAPI", "ManagerCore",
+                "MessageAuthentication", "Mounts", "PoolModel", "Statefile", "StatefileLayout", logging,
+            ]
         ),
         library(
             "Manager/RecordStorage",
@@ -208,12 +220,20 @@ let package = Package(
         library("Manager/StorageAccess", ["LinuxPlatform", "ManagerAPI", "Mounts", "PoolModel"]),
         program(
             "Manager/holdfast-manager",
-            ["CephAccess", "Config", "Control", "DaemonAPI", "FailoverPlanner", "Health", "Hypervisors", "LinuxPlatform", "ManagerAPI", "ManagerCore", "ManagerRuntime", "MessageAuthentication", "PoolChange", "PoolModel", "Statefile", "StorageAccess", argumentParser, logging]
+            [
+                "CephAccess", "Config", "Control", "DaemonAPI", "FailoverPlanner", "Health", "Hypervisors",
+                "LinuxPlatform", "ManagerAPI", "ManagerCore", "ManagerRuntime", "MessageAuthentication",
+                "PoolChange", "PoolModel", "Statefile", "StorageAccess", argumentParser, logging,
+            ]
         ),
 
         program(
             "CommandLine/holdfast",
-            ["ByteFormat", "ClusterStack", "Config", "Control", "DaemonAPI", "Dom0", "FailoverPlanner", "Health", "LinuxPlatform", "ManagerAPI", "MessageAuthentication", "Mounts", "NodeRuntime", "PoolChange", "PoolModel", "Statefile", "StatefileLayout", "StorageAccess", argumentParser]
+            [
+                "ByteFormat", "ClusterStack", "Config", "Control", "DaemonAPI", "Dom0", "FailoverPlanner",
+                "Health", "LinuxPlatform", "ManagerAPI", "MessageAuthentication", "Mounts", "NodeRuntime",
+                "PoolChange", "PoolModel", "Statefile", "StatefileLayout", "StorageAccess", argumentParser,
+            ]
         ),
 
         cLibrary("Proof/CAllocationCount"),
@@ -228,7 +248,11 @@ let package = Package(
         ),
         library(
             "Proof/Simulator",
-            ["ByteFormat", "DaemonAPI", "DaemonRules", "FailoverPlanner", "Health", "HeartbeatWire", "LivesetEngine", "ManagerAPI", "ManagerCore", "NodeRuntime", "PoolChange", "PoolModel", "RecordStorage", "RuntimeFakes", "StatefileLayout"]
+            [
+                "ByteFormat", "DaemonAPI", "DaemonRules", "FailoverPlanner", "Health", "HeartbeatWire",
+                "LivesetEngine", "ManagerAPI", "ManagerCore", "NodeRuntime", "PoolChange", "PoolModel",
+                "RecordStorage", "RuntimeFakes", "StatefileLayout",
+            ]
         ),
         library("Proof/SimulatorProof", ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios"]),
         library(
@@ -395,15 +419,27 @@ let package = Package(
         ),
         tests(
             "Manager/ManagerTests",
-            ["ByteFormat", "Config", "Control", "DaemonAPI", "FailoverPlanner", "Health", "HypervisorContract", "Hypervisors", "LinuxPlatform", "ManagerAPI", "ManagerCore", "ManagerRuntime", "MessageAuthentication", "PoolModel", "RecordStorage", "RuntimeFakes", "SlowSuites", "Statefile", "StatefileLayout", logging]
+            [
+                "ByteFormat", "Config", "Control", "DaemonAPI", "FailoverPlanner", "Health",
+                "HypervisorContract", "Hypervisors", "LinuxPlatform", "ManagerAPI", "ManagerCore",
+                "ManagerRuntime", "MessageAuthentication", "PoolModel", "RecordStorage", "RuntimeFakes",
+                "SlowSuites", "Statefile", "StatefileLayout", logging,
+            ]
         ),
         tests(
             "Manager/MonitoringTests",
-            ["Config", "DaemonAPI", "Health", "LinuxPlatform", "ManagerAPI", "ManagerCore", "ManagerRuntime", "PoolChange", "PoolModel"]
+            [
+                "Config", "DaemonAPI", "Health", "LinuxPlatform", "ManagerAPI", "ManagerCore",
+                "ManagerRuntime", "PoolChange", "PoolModel",
+            ]
         ),
         tests(
             "CommandLine/HoldfastTests",
-            ["Config", "Control", "DaemonAPI", "FailoverPlanner", "Health", "ManagerAPI", "MessageAuthentication", "PoolChange", "PoolModel", "Statefile", "StatefileLayout", "holdfast", argumentParser]
+            [
+                "Config", "Control", "DaemonAPI", "FailoverPlanner", "Health", "ManagerAPI",
+                "MessageAuthentication", "PoolChange", "PoolModel", "Statefile", "StatefileLayout",
+                "holdfast", argumentParser,
+            ]
         ),
         tests("Proof/ExplorerTests", ["Explorer", "LivesetEngine", "PoolModel", "SlowSuites"]),
         tests(

@@ -101,7 +101,9 @@ struct HabitTests {
     }
 
     private func managersAndShells() throws -> [SourceFile] {
-        try SourceTree.files(in: "Sources").filter { ["Manager", "CommandLine", "Daemon"].contains($0.folder) }
+        try SourceTree.files(in: "Sources").filter {
+            ["Manager", "CommandLine", "Daemon"].contains($0.folder)
+        }
     }
 
     @Test("types have standard names: monitor, snapshot, schedule, log, listener")

@@ -36,7 +36,8 @@ package enum OwnMounts {
     package static func nfsMounts(in table: MountTable, hostName: String, identifier: String?) -> [NFSMount] {
         let mounts = table.mounts.compactMap { line -> NFSMount? in
             let options = line.options
-            guard ["nfs", "nfs4"].contains(line.type), let server = options["addr"], let version = options["vers"]
+            guard ["nfs", "nfs4"].contains(line.type), let server = options["addr"],
+                let version = options["vers"]
             else { return nil }
             var mount = NFSMount(folder: line.folder, server: server, version: version)
             if let port = options["port"].flatMap({ UInt16($0) }), port != 0 { mount.port = port }
@@ -44,7 +45,9 @@ package enum OwnMounts {
             if ["4.1", "4.2"].contains(version), isPlain, options["xprtsec"] ?? "none" == "none" {
                 mount.client = "Linux NFSv\(version) " + (identifier.map { $0 + "/" } ?? "") + hostName
             }
-            if version == "3", !["posix", "all"].contains(options["local_lock"]) { mount.lockName = hostName }
+            if version == "3", !["posix", "all"].contains(options["local_lock"]) {
+                mount.lockName = hostName
+            }
             return mount
         }
         return Array(mounts.prefix(limit))

@@ -136,7 +136,9 @@ final class HostProbes: Sendable {
             hostCount: status.members.isEmpty ? status.hosts.count : status.members.count,
             extra: .milliseconds((survey.graceSeconds - CephPoolSurvey.usualGraceSeconds) * 1000)
         )
-        if !cover.isEnough, status.members.count != 1 { audit.warnings[Condition.Code.storageStall.rawValue] = ["\(cover)"] }
+        if !cover.isEnough, status.members.count != 1 {
+            audit.warnings[Condition.Code.storageStall.rawValue] = ["\(cover)"]
+        }
     }
 
     /// The part of the audit that needs no call to libvirtd.

@@ -156,7 +156,8 @@ extension Condition.Kind {
             .error,
             "no VM is protected: the hosts only log what an armed pool would do",
             consequence: "No VM is restarted when its host fails.",
-            remedy: "Read the verdict with 'holdfast pool rehearsal', then go live with 'holdfast pool ha-enable'.",
+            remedy:
+                "Read the verdict with 'holdfast pool rehearsal', then go live with 'holdfast pool ha-enable'.",
             headline: Headline("Rehearsal: nothing is armed", .warning)
         ),
         Self(
@@ -214,7 +215,7 @@ extension Condition.Kind {
             consequence: "It takes no VMs, and does not know the state of the pool.",
             remedy:
                 "You may reboot it or switch it off. Afterwards, run 'holdfast host maintenance off'. For"
-                    + " the state of the pool, run 'holdfast status' on another host.",
+                + " the state of the pool, run 'holdfast status' on another host.",
             headline: Headline("This host is in maintenance", .info)
         ),
         Self(
@@ -289,7 +290,8 @@ extension Condition.Kind {
             .error,
             "{host} is not heard over the network",
             consequence: "The pool is divided, and a host will be fenced unless it is holding.",
-            remedy: "Check the power and the network of {host}, and the firewall for the heartbeat's UDP port."
+            remedy:
+                "Check the power and the network of {host}, and the firewall for the heartbeat's UDP port."
         ),
         Self(
             .heartbeatsLate,
@@ -360,7 +362,7 @@ extension Condition.Kind {
             "its clock is {seconds} s {direction} this host's",
             consequence:
                 "Times in logs do not match, and tokens and certificates expire at the wrong time. "
-                    + "Fencing does not use this clock.",
+                + "Fencing does not use this clock.",
             remedy: "Run chrony or systemd-timesyncd on every host."
         ),
         Self(
@@ -414,7 +416,11 @@ extension Condition.Kind {
             "the statefile {path} cannot be used by any host: {error}",
             consequence: "Nobody is fenced for it, and nothing is restarted until it is back.",
             remedy: "Repair the storage. If the statefile is lost for good, run 'holdfast pool recover'.",
-            alert: Alert(.statefileLost, end: (.statefileBack, "the statefile {path} is back"), endDelay: Alert.settling)
+            alert: Alert(
+                .statefileLost,
+                end: (.statefileBack, "the statefile {path} is back"),
+                endDelay: Alert.settling
+            )
         ),
         Self(
             .statefileUnusable,
@@ -422,7 +428,11 @@ extension Condition.Kind {
             "the statefile {path} cannot be used: {error}",
             consequence: "The host gets no VMs, and depends on its peers.",
             remedy: "Repair this host's path to the storage.",
-            alert: Alert(.hostStorageLost, end: (.hostStorageBack, "{host} reaches the statefile again"), endDelay: Alert.settling)
+            alert: Alert(
+                .hostStorageLost,
+                end: (.hostStorageBack, "{host} reaches the statefile again"),
+                endDelay: Alert.settling
+            )
         ),
         Self(
             .storageLost,
@@ -430,7 +440,11 @@ extension Condition.Kind {
             "{host} has lost its storage",
             consequence: "It gets no VMs, and depends on its peers.",
             remedy: "Repair the path from {host} to the storage.",
-            alert: Alert(.hostStorageLost, end: (.hostStorageBack, "{host} reaches the statefile again"), endDelay: Alert.settling)
+            alert: Alert(
+                .hostStorageLost,
+                end: (.hostStorageBack, "{host} reaches the statefile again"),
+                endDelay: Alert.settling
+            )
         ),
         Self(
             .majorityLease,
@@ -491,7 +505,8 @@ extension Condition.Kind {
         Self(
             .cephAccess,
             .critical,
-            consequence: "A daemon that restarts cannot take over the statefile. The Ceph pool was not checked.",
+            consequence:
+                "A daemon that restarts cannot take over the statefile. The Ceph pool was not checked.",
             remedy: "Run the Ceph command that the message names."
         ),
         Self(
@@ -501,8 +516,9 @@ extension Condition.Kind {
                 + "loss of {lost} of its hosts; that takes 'ceph osd pool set {pool} size {needed}'",
             consequence:
                 "After those failures Ceph stops serving the statefile. No VM is restarted, and the other"
-                    + " hosts may be reset.",
-            remedy: "Keep more copies, on as many hosts, or tolerate fewer failures. Do not lower min_size to 1."
+                + " hosts may be reset.",
+            remedy:
+                "Keep more copies, on as many hosts, or tolerate fewer failures. Do not lower min_size to 1."
         ),
         Self(
             .storageStall,
@@ -516,7 +532,8 @@ extension Condition.Kind {
             "the statefile has one iSCSI portal",
             consequence:
                 "When that address fails, all hosts lose the statefile, and no VM is restarted until it is back.",
-            remedy: "Add a second portal to the statefile's address, unless this one moves between controllers."
+            remedy:
+                "Add a second portal to the statefile's address, unless this one moves between controllers."
         ),
         Self(
             .oneServer,
@@ -537,10 +554,11 @@ extension Condition.Kind {
             .warning,
             "a statefile request took {longest} ms since the daemon's start; the profile's deadline is "
                 + "{deadline} ms, and {allowed} ms leave a safe margin",
-            consequence: "A somewhat slower request misses its deadline, and several in a row can fence the host.",
+            consequence:
+                "A somewhat slower request misses its deadline, and several in a row can fence the host.",
             remedy:
                 "One slow request does no harm; 'holdfast status --verbose' shows the usual times. If it "
-                    + "recurs, use faster storage, or run 'holdfast pool set timing.profile=conservative'."
+                + "recurs, use faster storage, or run 'holdfast pool set timing.profile=conservative'."
         ),
         Self(
             .noDirectIO,
@@ -631,7 +649,8 @@ extension Condition.Kind {
             .smallPathMTU,
             .warning,
             "packets of {needed} bytes do not reach {peers} on network {network}",
-            consequence: "Heartbeats grow with the pool. Large ones are then lost, and a healthy host can be fenced.",
+            consequence:
+                "Heartbeats grow with the pool. Large ones are then lost, and a healthy host can be fenced.",
             remedy: "Set an MTU of at least 1500 on every switch port or tunnel between the hosts."
         ),
         Self(
@@ -674,7 +693,8 @@ extension Condition.Kind {
         Self(
             .smallSendBuffer,
             .warning,
-            consequence: "While several peers are without power, the others may not hear this host for up to 3 s.",
+            consequence:
+                "While several peers are without power, the others may not hear this host for up to 3 s.",
             remedy: "Run the daemon under its systemd unit, or set net.core.wmem_max as the message says."
         ),
     ]
@@ -725,7 +745,8 @@ extension Condition.Kind {
         Self(
             .nowayout,
             .note,
-            consequence: "A process feeds it while the daemon is stopped. Killing that process resets the host.",
+            consequence:
+                "A process feeds it while the daemon is stopped. Killing that process resets the host.",
             remedy: "None is needed."
         ),
         Self(
@@ -752,7 +773,7 @@ extension Condition.Kind {
             consequence: "The VMs of a host that fences itself restart later than they could.",
             remedy:
                 "On a host with cgroup v2, set fencing.guest-cgroup in holdfast.toml; for libvirt it is "
-                    + "/sys/fs/cgroup/machine.slice."
+                + "/sys/fs/cgroup/machine.slice."
         ),
         Self(
             .sameMachineID,
@@ -871,7 +892,8 @@ extension Condition.Kind {
             .autostart,
             .warning,
             "libvirt starts '{domain}' at boot",
-            consequence: "The VM starts outside the pool. It is not protected, and it keeps its host from leaving.",
+            consequence:
+                "The VM starts outside the pool. It is not protected, and it keeps its host from leaving.",
             remedy: "Run 'holdfast vm protect NAME', or 'virsh autostart --disable NAME'."
         ),
         Self(
@@ -880,11 +902,11 @@ extension Condition.Kind {
             "it cannot migrate to {peer}: {error}",
             consequence:
                 "Maintenance and reboots must stop VMs instead of migrating them. Restarts after a "
-                    + "failure still work.",
+                + "failure still work.",
             remedy:
                 "Try 'virsh -c URI version' there. Over SSH, sshd must run and admit the user "
-                    + "holdfast-ssh; restart holdfast-manager after you install it. Check "
-                    + "manager.migration-uri, the firewall, any certificates, and host_uuid in libvirtd.conf."
+                + "holdfast-ssh; restart holdfast-manager after you install it. Check "
+                + "manager.migration-uri, the firewall, any certificates, and host_uuid in libvirtd.conf."
         ),
         Self(
             .mixedHypervisors,
@@ -892,8 +914,9 @@ extension Condition.Kind {
             "it has {versions}",
             consequence:
                 "Some VMs cannot migrate between these hosts, and one that is defined on a newer host may"
-                    + " fit no older one.",
-            remedy: "Finish the upgrade (docs/how-to/upgrade-libvirt.md). Until then, define VMs on older hosts."
+                + " fit no older one.",
+            remedy:
+                "Finish the upgrade (docs/how-to/upgrade-libvirt.md). Until then, define VMs on older hosts."
         ),
     ]
 
@@ -913,7 +936,7 @@ extension Condition.Kind {
             consequence: "Its data is at risk now.",
             remedy:
                 "Find that copy and end it at once, check the disks, and confirm with 'holdfast vm start "
-                    + "{vm} --force'.",
+                + "{vm} --force'.",
             alert: Alert(.vmTwice, end: (.vmBack, "{vm} is no longer missing"))
         ),
         Self(
@@ -976,7 +999,11 @@ extension Condition.Kind {
             "the pool can tolerate {most}, not {wanted}{reason}",
             consequence: "Some protected VMs would stay down after a host failure.",
             remedy: "See what would make room with 'holdfast pool status'.",
-            alert: Alert(.overcommitted, end: (.planHolds, "the pool can tolerate the configured host failures again"), endDelay: Alert.settling)
+            alert: Alert(
+                .overcommitted,
+                end: (.planHolds, "the pool can tolerate the configured host failures again"),
+                endDelay: Alert.settling
+            )
         ),
         Self(
             .noRoom,
@@ -1034,8 +1061,10 @@ extension Condition.Kind {
         Self(
             .vmMedium,
             .warning,
-            consequence: "On that host the VM runs with an empty drive. A cloud-init guest can lose its address.",
-            remedy: "Put the medium on shared storage, eject it with --config, or give it startupPolicy='mandatory'."
+            consequence:
+                "On that host the VM runs with an empty drive. A cloud-init guest can lose its address.",
+            remedy:
+                "Put the medium on shared storage, eject it with --config, or give it startupPolicy='mandatory'."
         ),
         Self(
             .deadUplink,
@@ -1053,7 +1082,8 @@ extension Condition.Kind {
             .nfsMount,
             .warning,
             consequence: "The locks on the VM's disks delay its restart, or do not protect the disks.",
-            remedy: "Mount the export with vers=4.2 over TCP, use unique host names, and keep the lease short."
+            remedy:
+                "Mount the export with vers=4.2 over TCP, use unique host names, and keep the lease short."
         ),
         Self(
             .vmNotChecked,

@@ -43,7 +43,9 @@ private struct HostConditions {
             found.append(Condition(.poolEnabling))
         }
         if let seconds = report.secondsToJoin {
-            return found + [Condition(hasFaults ? .joiningWithFaults : .joining, own, ["seconds": "\(seconds)"])]
+            return found + [
+                Condition(hasFaults ? .joiningWithFaults : .joining, own, ["seconds": "\(seconds)"])
+            ]
         }
         let state: String
         switch report.phase {
@@ -92,7 +94,10 @@ private struct HostConditions {
         if error.hasPrefix(place) { error.removeFirst(place.count) }
         let details = ["path": statefile.path, "error": error]
         let isGeneral = report.phase == .member && report.lease.ground == .allLost
-        return [isGeneral ? Condition(.statefileLost, .pool, details) : Condition(.statefileUnusable, own, details)]
+        return [
+            isGeneral
+                ? Condition(.statefileLost, .pool, details) : Condition(.statefileUnusable, own, details)
+        ]
     }
 
     private var networks: [Condition] {
@@ -105,7 +110,9 @@ private struct HostConditions {
             case .ok: break
             case .settling where report.phase != .member: break
             case .settling:
-                found.append(Condition(.linkSettling, subject, ["seconds": "\(report.timing.settlingSeconds)"]))
+                found.append(
+                    Condition(.linkSettling, subject, ["seconds": "\(report.timing.settlingSeconds)"])
+                )
             case .unproved: found.append(Condition(.linkUnproved, subject))
             case .down: found.append(Condition(.linkDown, subject))
             }
@@ -159,7 +166,9 @@ private struct HostConditions {
                 default: .hostAbsent
                 }
             guard state != .inMaintenance else { continue }
-            found.append(Condition(code, .host(host.name), code == .hostAbsent ? ["state": state.rawValue] : [:]))
+            found.append(
+                Condition(code, .host(host.name), code == .hostAbsent ? ["state": state.rawValue] : [:])
+            )
         }
         if report.hosts.count == 1, report.isUnderXAPI != true { found.append(Condition(.oneHost)) }
         return found
@@ -167,7 +176,9 @@ private struct HostConditions {
 
     private var coordinator: [Condition] {
         guard report.isUnderXAPI == true else { return [] }
-        guard let master = report.master else { return report.phase == .member ? [Condition(.noCoordinator)] : [] }
+        guard let master = report.master else {
+            return report.phase == .member ? [Condition(.noCoordinator)] : []
+        }
         let isGone = report.hosts.contains { $0.name == master && !$0.isOwn && $0.standing != .member }
         return isGone ? [Condition(.coordinatorGone, .host(master))] : []
     }

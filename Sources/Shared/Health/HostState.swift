@@ -39,7 +39,8 @@ package enum HostState: String, Sendable {
         } else if let fault = HostState.fault(of: host, report) {
             self = fault
         } else {
-            self = isInMaintenance ? .enteringMaintenance : codes.contains(.managerSilent) ? .managerSilent : .ok
+            self =
+                isInMaintenance ? .enteringMaintenance : codes.contains(.managerSilent) ? .managerSilent : .ok
         }
     }
 

@@ -63,12 +63,17 @@ struct OverviewTests {
             overview.headline == "No VM is protected yet" && overview.vms.hasSuffix("Not protected: web.")
         )
         pool.vms?.vms[0].haRestartPriority = "restart"
-        pool.managers?.conditions = [Condition(.vmAtRisk, .vm("web"), ["place": "lab3", "reason": "it is bound"])]
+        pool.managers?.conditions = [
+            Condition(.vmAtRisk, .vm("web"), ["place": "lab3", "reason": "it is bound"])
+        ]
         #expect(overview.problems == ["No other host would restart web if lab3 failed: it is bound."])
         #expect(overview.vms.hasSuffix("Not protected: web.") && overview.tolerance == nil)
     }
 
-    @Test("every condition that reduces protection changes the headline and the exit status", arguments: Condition.Code.allCases)
+    @Test(
+        "every condition that reduces protection changes the headline and the exit status",
+        arguments: Condition.Code.allCases
+    )
     mutating func everyCode(code: Condition.Code) {
         pool.managers?.conditions = [Condition(code, .host("lab2"))]
         let reduces = code.kind.severity.reducesProtection
@@ -79,21 +84,27 @@ struct OverviewTests {
 
     @Test("an acknowledged warning leaves the first screen, and a critical one cannot")
     mutating func acknowledged() throws {
-        report.warnings = [WarningReport(.softdog, message: "soft"), WarningReport(.maySleep, message: "sleepy")]
+        report.warnings = [
+            WarningReport(.softdog, message: "soft"), WarningReport(.maySleep, message: "sleepy"),
+        ]
         #expect(overview.warnings == ["soft."])
         pool.managers?.acknowledged = [.softdog, .maySleep]
         #expect(overview.warnings.isEmpty && overview.problems == ["sleepy."])
         let settings = try RecordSettings().applying(["acknowledged-warnings": "softdog,one-network"])
         #expect(settings.acknowledgedCodes == [.softdog, .oneNetwork])
         for wrong in ["may-sleep", "softdgo"] {
-            #expect(throws: SettingError.self) { try RecordSettings().applying(["acknowledged-warnings": wrong]) }
+            #expect(throws: SettingError.self) {
+                try RecordSettings().applying(["acknowledged-warnings": wrong])
+            }
         }
     }
 
     @Test("of many VMs that are down, three are spelt out")
     mutating func many() {
         pool.managers?.conditions = (1...10).map { Condition(.vmDown, .vm("v\($0)"), ["state": "waits"]) }
-        #expect(overview.problems.count == 4 && overview.problems[3].hasSuffix("v4, v5, v6, v7, v8 and 2 more."))
+        #expect(
+            overview.problems.count == 4 && overview.problems[3].hasSuffix("v4, v5, v6, v7, v8 and 2 more.")
+        )
     }
 
     @Test("a late heartbeat shows before the host is unheard, and a rehearsal says that nothing is armed")

@@ -38,7 +38,11 @@ struct PoolAuditTests {
             return host
         }
         changeHosts(&list.hosts)
-        let audit = PoolAudit(list, results: Dictionary(uniqueKeysWithValues: zip(names, results)), vms: ["web"])
+        let audit = PoolAudit(
+            list,
+            results: Dictionary(uniqueKeysWithValues: zip(names, results)),
+            vms: ["web"]
+        )
         var report = AuditReport()
         report.take(audit.conditions, ignoring: codes)
         return report
@@ -142,7 +146,9 @@ struct PoolAuditTests {
 
     @Test("hosts share a finding, and an ignored one is counted but changes no exit status")
     func text() {
-        func change(_ results: inout [HostAudit]) { for host in 0..<3 { results[host].storage.pathCount = 1 } }
+        func change(_ results: inout [HostAudit]) {
+            for host in 0..<3 { results[host].storage.pathCount = 1 }
+        }
         var report = audit(results: change)
         let lines = report.text(Ink(isColoured: false)).split(separator: "\n")
         #expect(

@@ -119,7 +119,10 @@ struct AgentCheckTests {
             <parameter name="lanplus"><content type="boolean" default="0"/></parameter>
             <parameter name="ssl_secure"><content type="boolean" default="1"/></parameter>
             """
-        let input = AgentCall(id: 1, agent: agent, action: .off).input(secrets: [:], metadata: try metadata(parameters))
+        let input = AgentCall(id: 1, agent: agent, action: .off).input(
+            secrets: [:],
+            metadata: try metadata(parameters)
+        )
         #expect(input == "action=off\nssl-secure=0\n")
     }
 }

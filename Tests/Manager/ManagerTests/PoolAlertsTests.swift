@@ -181,7 +181,10 @@ struct PoolAlertsTests {
         #expect(watch.look(after: 60).isEmpty)
     }
 
-    @Test("each critical condition of another host is alerted once when it has lasted", arguments: Condition.Kind.all.filter { $0.severity == .critical }.map(\.code))
+    @Test(
+        "each critical condition of another host is alerted once when it has lasted",
+        arguments: Condition.Kind.all.filter { $0.severity == .critical }.map(\.code)
+    )
     func critical(code: Condition.Code) throws {
         let (watch, condition) = (Watch(), Condition(code, .host("lab3")))
         let alert = try #require(code.kind.alert)
@@ -209,7 +212,10 @@ struct PoolAlertsTests {
 
     @Test("the table has one row for each code, and a code of a later version is not fine")
     func table() throws {
-        #expect(Condition.Kind.all.map(\.code).sorted { $0.rawValue < $1.rawValue } == Condition.Code.allCases.sorted { $0.rawValue < $1.rawValue })
+        #expect(
+            Condition.Kind.all.map(\.code).sorted { $0.rawValue < $1.rawValue }
+                == Condition.Code.allCases.sorted { $0.rawValue < $1.rawValue }
+        )
         let text = #"{"code": "later", "subject": {"host": {"_0": "lab2"}}, "details": {}}"#
         let condition = try JSONDecoder().decode(Condition.self, from: Data(text.utf8))
         #expect(![condition].isProtected && condition.message().hasPrefix("lab2 reports a problem"))

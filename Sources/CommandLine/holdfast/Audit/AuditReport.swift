@@ -26,7 +26,9 @@ struct AuditReport: Codable {
         var lines: [String] = []
         for (index, finding) in findings.enumerated() {
             if index == 0 || findings[index - 1].code != finding.code {
-                let paint = [.critical: ink.bad, .error: ink.bad, .warning: ink.warning][finding.severity] ?? ink.faint
+                let paint =
+                    [.critical: ink.bad, .error: ink.bad, .warning: ink.warning][finding.severity]
+                    ?? ink.faint
                 lines.append(paint(finding.severity.rawValue) + " " + ink.strong(finding.code.rawValue))
             }
             lines.append("  " + PlainWords.printable(finding.line))

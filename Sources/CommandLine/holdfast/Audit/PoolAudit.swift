@@ -58,7 +58,9 @@ struct PoolAudit {
     private mutating func judgePool() {
         if hosts.count == 2 { conditions.append(Condition(.twoHosts)) }
         let versions = Set(hosts.compactMap { $0.facts?.version }).subtracting([""]).sorted()
-        if versions.count > 1 { conditions.append(Condition(.mixedVersions, .pool, ["versions": versions.listed])) }
+        if versions.count > 1 {
+            conditions.append(Condition(.mixedVersions, .pool, ["versions": versions.listed]))
+        }
         for host in unanswered { add(.noAnswer, host) }
     }
 
@@ -67,15 +69,23 @@ struct PoolAudit {
             add(.cannotArm, host.name, ["message": obstacle])
         }
         if let ahead = host.clockAheadSeconds, abs(ahead) > EnableCheck.Host.clockSeconds {
-            add(.clockApart, host.name, ["seconds": "\(abs(ahead))", "direction": ahead > 0 ? "ahead of" : "behind"])
+            add(
+                .clockApart,
+                host.name,
+                ["seconds": "\(abs(ahead))", "direction": ahead > 0 ? "ahead of" : "behind"]
+            )
         }
     }
 
     private mutating func judgeCables(_ host: String, _ result: HostAudit) {
         let networks = result.networks
         let ports = Set(networks.flatMap(\.ports))
-        guard networks.allSatisfy({ !$0.ports.isEmpty }), ports.count == 1, let port = ports.first else { return }
-        if networks.count > 1 { add(.sharedPort, host, ["networks": networks.map(\.name).listed, "port": port]) }
+        guard networks.allSatisfy({ !$0.ports.isEmpty }), ports.count == 1, let port = ports.first else {
+            return
+        }
+        if networks.count > 1 {
+            add(.sharedPort, host, ["networks": networks.map(\.name).listed, "port": port])
+        }
         if Set(result.storage.ports) == ports { add(.oneCable, host, ["port": port]) }
     }
 
@@ -83,7 +93,9 @@ struct PoolAudit {
     private mutating func judgeHearing(_ host: String, _ networks: [HostAudit.Network]) {
         for network in networks {
             let unheard = network.unheard.filter { peer in networks.contains { !$0.unheard.contains(peer) } }
-            if !unheard.isEmpty { add(.networkUnheard, host, ["peers": unheard.listed, "network": network.name]) }
+            if !unheard.isEmpty {
+                add(.networkUnheard, host, ["peers": unheard.listed, "network": network.name])
+            }
         }
     }
 
@@ -105,7 +117,9 @@ struct PoolAudit {
     }
 
     private mutating func judge(_ host: String, _ storage: HostAudit.Storage) {
-        if storage.pathCount == 1 { add(["iscsi": .onePortal, "nfs": .oneServer][storage.transport] ?? .onePath, host) }
+        if storage.pathCount == 1 {
+            add(["iscsi": .onePortal, "nfs": .oneServer][storage.transport] ?? .onePath, host)
+        }
         for path in storage.failedPaths { add(.pathFailed, host, ["path": path]) }
         let allowed = storage.deadlineMilliseconds / SafeProfile.margin
         guard storage.longestMilliseconds > allowed else { return }
@@ -142,7 +156,9 @@ extension PoolCheckReport {
     /// Patch releases do not count.
     private var mixedVersions: [Condition] {
         let versions = versions ?? [:]
-        guard Set(versions.values.map { [$0.libvirt.prefix(2), $0.qemu.prefix(2)] }).count > 1 else { return [] }
+        guard Set(versions.values.map { [$0.libvirt.prefix(2), $0.qemu.prefix(2)] }).count > 1 else {
+            return []
+        }
         return versions.sorted { $0.key < $1.key }.map {
             Condition(.mixedHypervisors, .host($0.key), ["versions": "\($0.value)"])
         }

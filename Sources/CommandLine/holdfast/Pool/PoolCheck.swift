@@ -76,7 +76,10 @@ struct PoolCheck: ParsableCommand {
             report.unanswered.append(host)
             found.append(Condition(.noAnswer, .host(host)))
         }
-        report.take(found, ignoring: managers.acknowledged + ignore.compactMap { Condition.Code(rawValue: $0) })
+        report.take(
+            found,
+            ignoring: managers.acknowledged + ignore.compactMap { Condition.Code(rawValue: $0) }
+        )
         return report
     }
 

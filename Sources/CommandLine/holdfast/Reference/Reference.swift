@@ -71,16 +71,20 @@ struct Reference: ParsableCommand {
         let helps = commands().map {
             "### holdfast \($0.words)\n\n```text\n\(Holdfast.helpMessage(for: $0.type, columns: 100))\n```"
         }
-        return ([head] + settings + [conditions, "## Exit status", ExitStatus.help, "## Commands"] + helps).joined(
-            separator: "\n\n"
-        )
+        return ([head] + settings + [conditions, "## Exit status", ExitStatus.help, "## Commands"] + helps)
+            .joined(
+                separator: "\n\n"
+            )
     }
 
     private static var conditions: String {
         let rows = Condition.Severity.allCases.flatMap { severity in
             Condition.Kind.all.filter { $0.severity == severity }.map { kind in
-                let texts = [kind.message, kind.consequence, kind.remedy].map { Template($0).filled { $0.uppercased() } }
-                let cells = ["`\(kind.code.rawValue)`", severity.rawValue, kind.alert?.event.rawValue ?? ""] + texts
+                let texts = [kind.message, kind.consequence, kind.remedy].map {
+                    Template($0).filled { $0.uppercased() }
+                }
+                let cells =
+                    ["`\(kind.code.rawValue)`", severity.rawValue, kind.alert?.event.rawValue ?? ""] + texts
                 return "| \(cells.joined(separator: " | ")) |"
             }
         }

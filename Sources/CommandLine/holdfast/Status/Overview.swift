@@ -34,7 +34,12 @@ struct Overview: Codable, Equatable {
     init(_ report: StatusReport, _ picture: PoolPicture) {
         var pool = picture
         if !pool.managerAnswers {
-            pool = PoolPicture(managerAnswers: false, ledger: pool.ledger, events: pool.events, losses: pool.losses)
+            pool = PoolPicture(
+                managerAnswers: false,
+                ledger: pool.ledger,
+                events: pool.events,
+                losses: pool.losses
+            )
         }
         let conditions = pool.conditions(with: report)
         tone = conditions.headline.tone
@@ -44,10 +49,14 @@ struct Overview: Codable, Equatable {
         let atRisk = conditions.filter { $0.code == .vmAtRisk }.map(\.subject.name)
         vms = Self.words(of: pool.vms, report, atRisk: atRisk)
         incident = IncidentStory(report, pool).text
-        warnings = conditions.filter { $0.severity == .warning && pool.managers?.acknowledged.contains($0.code) != true }
-            .map { PlainWords.sentence($0.message(for: report.host)) }
+        warnings = conditions.filter {
+            $0.severity == .warning && pool.managers?.acknowledged.contains($0.code) != true
+        }
+        .map { PlainWords.sentence($0.message(for: report.host)) }
         add(conditions.filter(\.severity.reducesProtection), viewer: report.host)
-        guard report.phase == .member, !report.isHAOff, !report.isRehearsing, let list = pool.vms else { return }
+        guard report.phase == .member, !report.isHAOff, !report.isRehearsing, let list = pool.vms else {
+            return
+        }
         if !conditions.contains(where: { $0.severity == .critical }), let promise = pool.promise {
             tolerance = Self.tolerance(promise.answer, list, report)
         }
@@ -69,12 +78,15 @@ struct Overview: Codable, Equatable {
         advice = advice.uniqued
     }
 
-    private static func tolerance(_ answer: PoolAnswer, _ list: VMListReport, _ report: StatusReport) -> String? {
+    private static func tolerance(_ answer: PoolAnswer, _ list: VMListReport, _ report: StatusReport)
+        -> String?
+    {
         // The plan counts hosts that are in trouble until they are removed.
         let isSure = report.hosts.allSatisfy {
             $0.standing != .member || report.readsSlot(of: $0) && !report.isLate($0)
         }
-        guard isSure, report.poolState == .active, list.vms.contains(where: { $0.haRestartPriority == "restart" })
+        guard isSure, report.poolState == .active,
+            list.vms.contains(where: { $0.haRestartPriority == "restart" })
         else { return nil }
         let most = min(answer.maxFailures, max(0, report.members.count - 1))
         // Ceph may run on these very hosts, and the plan knows only their room for VMs.
@@ -123,10 +135,20 @@ struct Overview: Codable, Equatable {
 }
 
 extension Overview.Row {
-    fileprivate init(_ host: HostReport, _ report: StatusReport, _ managers: [Condition], _ summary: HostSummary?) {
+    fileprivate init(
+        _ host: HostReport,
+        _ report: StatusReport,
+        _ managers: [Condition],
+        _ summary: HostSummary?
+    ) {
         let state = HostState(of: host, in: report, managers, hasReported: summary?.facts != nil)
         let isKnown = report.isHAOff || report.statefile.isLive && !report.hasLeft
-        self.init(name: host.name, state: state.rawValue, tone: state.tone, vmCount: isKnown ? summary?.vmCount : nil)
+        self.init(
+            name: host.name,
+            state: state.rawValue,
+            tone: state.tone,
+            vmCount: isKnown ? summary?.vmCount : nil
+        )
     }
 }
 

@@ -71,7 +71,9 @@ struct Status: ParsableCommand {
         guard !watch else { return try lookAgainAndAgain(&pool) }
         let report = try connection.ask(.daemon, StatusCommand())
         try show(report, &pool)
-        guard pool.picture.conditions(with: report).isProtected else { throw ExitCode(ExitStatus.reduced.rawValue) }
+        guard pool.picture.conditions(with: report).isProtected else {
+            throw ExitCode(ExitStatus.reduced.rawValue)
+        }
     }
 
     /// Prints the daemon's report with what the manager adds to it.

@@ -193,7 +193,8 @@ struct StatusText {
             : []
         let lines = conditions.map { condition in
             let code = condition.code.rawValue
-            let mark = condition.severity.reducesProtection ? ink.bad("  ! \(code): ") : ink.warning("  ~ \(code): ")
+            let mark =
+                condition.severity.reducesProtection ? ink.bad("  ! \(code): ") : ink.warning("  ~ \(code): ")
             return mark + PlainWords.printable(condition.message(for: report.host))
         }
         return (head + lines).joined(separator: "\n")

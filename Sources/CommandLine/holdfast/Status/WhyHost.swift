@@ -58,7 +58,9 @@ struct WhyHost {
     /// What the daemon finds wrong; empty if the question is about a peer.
     private var ownFaults: [String] {
         guard host.isOwn else { return [] }
-        return report.conditions(with: []).filter(\.severity.reducesProtection).map { $0.message(for: report.host) }
+        return report.conditions(with: []).filter(\.severity.reducesProtection).map {
+            $0.message(for: report.host)
+        }
     }
 
     /// Whether the event concerns the host.

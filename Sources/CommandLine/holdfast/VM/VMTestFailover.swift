@@ -33,7 +33,9 @@ struct VMTestFailover: ParsableCommand {
         for host in hosts {
             var outcome = status.answers?[host]?.trial ?? TrialOutcome(.notTried, "has not answered")
             // A stand-in does not need the VM's disks and firmware state, so the other checks count too.
-            if let reason = check.findings.first(where: { $0.host == host })?.reason, outcome.result != .failed {
+            if let reason = check.findings.first(where: { $0.host == host })?.reason,
+                outcome.result != .failed
+            {
                 outcome.result = .failed
                 outcome.text = reason
             }

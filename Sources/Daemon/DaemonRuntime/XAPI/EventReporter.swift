@@ -75,7 +75,8 @@ struct EventReporter: ~Copyable {
         // `EventRule` reports the storage. A coordinator that is gone reports nothing.
         let conditions = status.conditions(with: []).filter {
             $0.kind.alert?.event == .condition
-                && (status.master == status.host || $0.subject == .host(status.host) || $0.code == .coordinatorGone)
+                && (status.master == status.host || $0.subject == .host(status.host)
+                    || $0.code == .coordinatorGone)
         }
         return timer.update(conditions, now: now).begun.map { condition in
             let host = condition.subject.name

@@ -12,8 +12,12 @@ extension AgentMetadata {
         let parameters = tree["parameters"]?.all("parameter") ?? []
         let actions = tree["actions"]?.all("action") ?? []
         self.init(
-            defaults: parameters.map { ($0.attributes["name"] ?? "", $0["content"]?.attributes["default"] ?? "") },
-            leavesPowerOn: actions.contains { $0.attributes["name"] == "on" && $0.attributes["automatic"] == "1" }
+            defaults: parameters.map {
+                ($0.attributes["name"] ?? "", $0["content"]?.attributes["default"] ?? "")
+            },
+            leavesPowerOn: actions.contains {
+                $0.attributes["name"] == "on" && $0.attributes["automatic"] == "1"
+            }
         )
     }
 }

@@ -27,7 +27,8 @@ extension LibvirtDriver {
         return live
     }
 
-    private func definition(of guest: PeerGuest, _ seen: PeerMonitor.Seen, recorded: String) -> LiveDefinition?
+    private func definition(of guest: PeerGuest, _ seen: PeerMonitor.Seen, recorded: String)
+        -> LiveDefinition?
     {
         guard seen.listedAt > guest.reportedAt else { return nil }
         let now = clock.now()

@@ -267,7 +267,13 @@ final class LibvirtMonitor: Sendable {
             found[uuid] = nil
             look()
         }
-        let sight = LibvirtSnapshot(begun: begun, confirmed: begun, domains: domains, texts: found, stored: stored)
+        let sight = LibvirtSnapshot(
+            begun: begun,
+            confirmed: begun,
+            domains: domains,
+            texts: found,
+            stored: stored
+        )
         shared.withLock { shared in
             shared.connection = connection
             shared.sight = sight

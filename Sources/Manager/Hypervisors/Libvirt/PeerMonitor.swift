@@ -74,7 +74,9 @@ final class PeerMonitor: Sendable {
     private func follow(_ connection: LibvirtConnection) throws(LibvirtError) {
         var isBusy: Bool { shared.withLock { $0.polls || clock.now() - $0.eventAt < PeerMonitor.echo } }
         while connection.isAlive, !shared.withLock({ $0.isClosed }) {
-            _ = waker.wait(until: clock.now() + (isBusy ? PeerMonitor.pollInterval : PeerMonitor.restInterval))
+            _ = waker.wait(
+                until: clock.now() + (isBusy ? PeerMonitor.pollInterval : PeerMonitor.restInterval)
+            )
             if isBusy { try list(connection) }
         }
     }

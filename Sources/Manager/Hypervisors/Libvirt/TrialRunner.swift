@@ -82,7 +82,8 @@ final class TrialRunner: Sendable {
     private func run() {
         // Without the file, every VM is tried again.
         let bytes = (try? SmallFile.read("\(directory)/\(TrialRunner.bookName)", limit: 16 << 20)) ?? []
-        let entries = (try? JSONDecoder().decode([String: TrialSchedule.Entry].self, from: Data(bytes))) ?? [:]
+        let entries =
+            (try? JSONDecoder().decode([String: TrialSchedule.Entry].self, from: Data(bytes))) ?? [:]
         shared.withLock { $0.book.entries = entries }
         var (shapes, lookedAt) = ([String: Shape](), MonotonicInstant.distantPast)
         weak var known: LibvirtConnection?

@@ -38,7 +38,10 @@ extension MetricsText {
     package mutating func addConditions(_ conditions: [Condition]) {
         gauge("condition", "Something that is wrong or not known, with the host or VM that it is about.")
         for one in conditions.map({ Condition($0.code, $0.subject) }).uniqued where one.severity != .note {
-            add(["code": one.code.rawValue, "severity": one.severity.rawValue, "subject": one.subject.name], 1)
+            add(
+                ["code": one.code.rawValue, "severity": one.severity.rawValue, "subject": one.subject.name],
+                1
+            )
         }
     }
 

@@ -54,7 +54,8 @@ struct StartTimer {
             wallSeconds <= end
             ? "an NFSv4 server lets go by \(clock) UTC"
             : "the server has not let go by \(clock) UTC, and NFSv3 may keep the lock until \(owner) boots"
-        let text = "its disk is still locked for \(owner), which is certified dead; \(outlook); trying every 2 s"
+        let text =
+            "its disk is still locked for \(owner), which is certified dead; \(outlook); trying every 2 s"
         // The driver reports a try's failure at the next call, which starts nothing. So try again at once.
         starts[order.orderID] = Start(since: now, lock: text)
         return true

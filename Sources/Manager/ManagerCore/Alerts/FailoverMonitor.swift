@@ -12,7 +12,8 @@ struct FailoverMonitor: Sendable {
     private var since: MonotonicInstant?
 
     mutating func update(_ view: ManagerView, _ status: StatusReport?, now: MonotonicInstant) {
-        let cause = if let status { FailoverMonitor.cause(view, status) } else { FailoverMonitor.noDaemon(view) }
+        let cause =
+            if let status { FailoverMonitor.cause(view, status) } else { FailoverMonitor.noDaemon(view) }
         // A daemon that restarts ends nothing.
         if status == nil, cause == nil, standing != nil, !FailoverMonitor.knowsWorkingHost(view) { return }
         guard let cause else {

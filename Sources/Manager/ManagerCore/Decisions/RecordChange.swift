@@ -125,7 +125,14 @@ extension PoolRecord {
             update(entry.name) { $0 = entry }
             if let text {
                 let event: EventKind? = lacksMedium ? .mediumMissing : nil
-                ledger.add(.found, vm: entry.name, host: nil, text: text, event: event, wallSeconds: wallSeconds)
+                ledger.add(
+                    .found,
+                    vm: entry.name,
+                    host: nil,
+                    text: text,
+                    event: event,
+                    wallSeconds: wallSeconds
+                )
             }
         }
     }

@@ -137,9 +137,10 @@ extension RestartDecider {
                 // A host to which it could not migrate may well start it.
                 pacing.forgive(vm.name)
                 release.cause = .moved
-                release.text = "it was stopped for the "
-                        + (transaction.isShuttingDown(startOrder.host) ? "shutdown of " : "maintenance of ")
-                        + transaction.name(startOrder.host)
+                release.text =
+                    "it was stopped for the "
+                    + (transaction.isShuttingDown(startOrder.host) ? "shutdown of " : "maintenance of ")
+                    + transaction.name(startOrder.host)
             }
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))
         case .saved:

@@ -1,4 +1,3 @@
-package import DaemonAPI
 package import ManagerAPI
 package import PoolModel
 
@@ -107,6 +106,14 @@ package struct HostRequest: Codable, Hashable, Sendable {
 }
 
 extension HostRequest {
+    private struct TextKey: CodingKey {
+        let stringValue: String
+        var intValue: Int? { nil }
+
+        init(stringValue: String) { self.stringValue = stringValue }
+        init?(intValue: Int) { nil }
+    }
+
     /// Reads a request of any version, so that a new kind does not make its sender's report unreadable.
     package init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)
@@ -118,11 +125,16 @@ extension HostRequest {
         }
         // An enumeration is an object with the name of its case as the only key.
         let cases = try fields.nestedContainer(keyedBy: TextKey.self, forKey: .kind)
-        guard let values = try? cases.nestedContainer(keyedBy: TextKey.self, forKey: TextKey("task")) else {
+        guard
+            let values = try? cases.nestedContainer(
+                keyedBy: TextKey.self,
+                forKey: TextKey(stringValue: "task")
+            )
+        else {
             kind = .unknown(name: cases.allKeys.first?.stringValue ?? "")
             return
         }
-        let tasks = try values.nestedContainer(keyedBy: TextKey.self, forKey: TextKey("_0"))
+        let tasks = try values.nestedContainer(keyedBy: TextKey.self, forKey: TextKey(stringValue: "_0"))
         kind = .task(.unknown(name: tasks.allKeys.first?.stringValue ?? ""))
     }
 

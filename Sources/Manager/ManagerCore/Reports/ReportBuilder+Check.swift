@@ -131,7 +131,11 @@ extension RecordTransaction {
                 fitness.obstacle(vm, on: row)
                 ?? fitness.rules.conflict(of: vm.name, on: HostIndex(row), onlyClaims: true, places)
             guard let reason else { continue }
-            var finding = PoolCheckReport.Finding(vm: vm.name, text: "\(name(row)) \(reason)", kind: .obstacle)
+            var finding = PoolCheckReport.Finding(
+                vm: vm.name,
+                text: "\(name(row)) \(reason)",
+                kind: .obstacle
+            )
             finding.host = name(row)
             finding.reason = reason
             findings.append(finding)

@@ -15,9 +15,12 @@ extension ReportBuilder {
         guard liveset.isMember else { return departures }
         let transaction = transaction(record)
         let users = DiskUsers(transaction, vms: record.vms)
-        var found = departures + record.vms.flatMap { $0.hasLeft ? [] : conditions(of: $0, transaction, users) }
+        var found =
+            departures + record.vms.flatMap { $0.hasLeft ? [] : conditions(of: $0, transaction, users) }
         found += transaction.brokenRules.map { Condition(.ruleBroken, .rule($0.name), ["message": $0.text]) }
-        if record.vms.allSatisfy({ $0.spec.priority == .unprotected }) { found.append(Condition(.noVMProtected)) }
+        if record.vms.allSatisfy({ $0.spec.priority == .unprotected }) {
+            found.append(Condition(.noVMProtected))
+        }
         return found + autostarts(record)
     }
 
@@ -46,7 +49,9 @@ extension ReportBuilder {
         var found = ["record-opening", "record-writing", "local-copy"].compactMap { part in
             view.errors[part].map { Condition(.managerFailed, own, ["message": $0]) }
         }
-        if let error = view.errors["hypervisor"] { found.append(Condition(.libvirtDown, own, ["error": error])) }
+        if let error = view.errors["hypervisor"] {
+            found.append(Condition(.libvirtDown, own, ["error": error]))
+        }
         if let turnedAt = view.turnedAt, now - turnedAt > ManagerState.silence {
             found.append(Condition(.managerSilent, own))
         }
@@ -54,12 +59,15 @@ extension ReportBuilder {
     }
 
     private func room(_ outlook: PoolOutlook?) -> [Condition] {
-        guard let outlook, record != nil, view.hasReadAreas, liveset.isMember else { return [Condition(.notChecked)] }
+        guard let outlook, record != nil, view.hasReadAreas, liveset.isMember else {
+            return [Condition(.notChecked)]
+        }
         let answer = outlook.answer
         if outlook.isOvercommitted {
             let details = [
                 "most": PoolAnswer.Explanation.words(answer.maxFailures),
-                "wanted": "\(outlook.failuresToTolerate ?? 0)", "reason": answer.breach.map { ": \($0.sentence)" } ?? "",
+                "wanted": "\(outlook.failuresToTolerate ?? 0)",
+                "reason": answer.breach.map { ": \($0.sentence)" } ?? "",
             ]
             return [Condition(.overCommitted, .pool, details)]
         }
@@ -73,7 +81,9 @@ extension ReportBuilder {
         return vm.condition(.vmMissing, ["state": protection + vm.holdSentence(name)])
     }
 
-    private func conditions(of vm: VMEntry, _ transaction: RecordTransaction, _ users: DiskUsers) -> [Condition] {
+    private func conditions(of vm: VMEntry, _ transaction: RecordTransaction, _ users: DiskUsers)
+        -> [Condition]
+    {
         var found: [Condition] = []
         let hosts = Set(vm.startOrders.filter(\.isRunning).map(\.host)).sorted()
         if hosts.count > 1 {
@@ -99,9 +109,13 @@ extension ReportBuilder {
     /// Nil if a current report shows that the VM runs.
     private func outage(of vm: VMEntry, _ transaction: RecordTransaction) -> Condition? {
         if vm.spec.priority == .restart {
-            if let error = transaction.evidence.guest(of: vm)?.error { return vm.condition(.vmHalted, ["state": error]) }
+            if let error = transaction.evidence.guest(of: vm)?.error {
+                return vm.condition(.vmHalted, ["state": error])
+            }
             if !vm.startOrders.contains(where: \.isRunning) {
-                guard vm.holds.isEmpty else { return vm.condition(.vmHalted, ["state": vm.holdSentence(name)]) }
+                guard vm.holds.isEmpty else {
+                    return vm.condition(.vmHalted, ["state": vm.holdSentence(name)])
+                }
                 return vm.condition(.vmDown, ["state": vm.note])
             }
         }
@@ -120,7 +134,9 @@ extension ReportBuilder {
         for row in liveset.members.keys {
             domains[name(row)] = reports[row]?.homes?.others?.filter(\.autostarts).map(\.name)
         }
-        return Condition.ofAutostarts(domains, vms: Set(record.vms.map(\.name))).filter { $0.code == .autostartTwice }
+        return Condition.ofAutostarts(domains, vms: Set(record.vms.map(\.name))).filter {
+            $0.code == .autostartTwice
+        }
     }
 }
 

@@ -27,11 +27,13 @@ struct AlertDecider {
     init(host: String, inherited: IncidentMark?) { book = IncidentLog(host: host, inherited: inherited) }
 
     /// Returns the alerts that are new; `surveyed` are the conditions that this host has found on itself.
-    mutating func step(_ seen: ServiceSnapshot, agents: FenceListReport, surveyed: [Condition]) -> [PoolAlert] {
+    mutating func step(_ seen: ServiceSnapshot, agents: FenceListReport, surveyed: [Condition]) -> [PoolAlert]
+    {
         failover.update(seen.view, seen.status, now: seen.now)
         let liars = Set(agents.levels.filter { $0.state == .distrusted }.map(\.host)).sorted()
         ownConditions =
-            surveyed + liars.map { Condition(.fenceAgentLied, .host($0)) } + [failover.standing].compactMap(\.self)
+            surveyed + liars.map { Condition(.fenceAgentLied, .host($0)) }
+            + [failover.standing].compactMap(\.self)
         conditions = seen.status.map { $0.conditions(with: managersConditions(seen)) }
         // What happens while the daemon is slow to answer is reported once it does.
         let happened = seen.status.map { events.update(seen.view, seen.outlook, $0, now: seen.now) } ?? []
@@ -76,7 +78,8 @@ struct AlertDecider {
     /// A host outside the pool cannot judge it. The hook refuses a missing VM also while high availability is off.
     private func canJudge(_ condition: Condition, _ seen: ServiceSnapshot) -> Bool {
         if condition.code == .cannotFailOver || events.standing != nil { return true }
-        return seen.view.liveset?.poolState == .disabled && [.vmMissing, .vmMayRunTwice].contains(condition.code)
+        return seen.view.liveset?.poolState == .disabled
+            && [.vmMissing, .vmMayRunTwice].contains(condition.code)
     }
 
     /// A condition also vanishes when this host can no longer see it, or when a worse one takes its place.
@@ -102,7 +105,8 @@ struct AlertDecider {
         let standsIn = standIn(seen.view).map { $0 == seen.view.liveset?.own } == true
         speaks = standsIn || failover.speaks(seen.status)
         if let liveset = seen.view.liveset, let status = seen.status {
-            speaks = speaks || liveset.isActingMaster || liveset.master == liveset.own && !status.statefile.isLive
+            speaks =
+                speaks || liveset.isActingMaster || liveset.master == liveset.own && !status.statefile.isLive
         }
         let losses = seen.status == nil ? nil : events.standing
         let isKnown = losses != nil || standsIn || failover.standing != nil || isOff && !lasting.isEmpty
