@@ -140,8 +140,8 @@ extension LibvirtConnection {
     ///
     /// It is asked for the time, because a raw ping would taint the domain.
     package func agentAnswers(_ uuid: String) -> Bool {
-        var (seconds, nanoseconds): Int64 = 0
-        UInt32 = 0
+        var seconds: Int64 = 0
+        var nanoseconds: UInt32 = 0
         do throws(LibvirtError) {
             try unsafe call(uuid, "ask the agent") { unsafe virDomainGetTime($0, &seconds, &nanoseconds, 0) }
             return true

@@ -35,8 +35,8 @@ extension LibvirtConnection {
     func versions() -> HypervisorVersions? {
         let connection = unsafe borrow()
         defer { unsafe giveBack(connection) }
-        var (libvirt, qemu): UInt = 0
-        UInt = 0
+        var libvirt: UInt = 0
+        var qemu: UInt = 0
         guard unsafe virConnectGetLibVersion(connection, &libvirt) == 0,
             unsafe virConnectGetVersion(connection, &qemu) == 0
         else { return nil }

@@ -166,8 +166,8 @@ import Synchronization
         guard let uuid = unsafe uuid(of: domain), let name = unsafe virDomainGetName(domain) else {
             return nil
         }
-        var (state, reason): Int32 = 0
-        Int32 = 0
+        var state: Int32 = 0
+        var reason: Int32 = 0
         guard unsafe virDomainGetState(domain, &state, &reason, 0) == 0 else { return nil }
         let known: LibvirtDomain.State
         switch virDomainState(rawValue: UInt32(bitPattern: state)) {
@@ -256,8 +256,8 @@ import Synchronization
         // In the tunnel the guest's memory is encrypted, and needs neither a further port nor a name in DNS.
         if uri.hasPrefix(SSHKeys.uriPrefix) { flags |= VIR_MIGRATE_TUNNELLED.rawValue }
         var parameters: virTypedParameterPtr?
-        var (count, room): Int32 = 0
-        Int32 = 0
+        var count: Int32 = 0
+        var room: Int32 = 0
         // libvirt copies the text into a list that this function must free.
         defer { unsafe virTypedParamsFree(parameters, count) }
         if let definition {
