@@ -140,6 +140,35 @@ def test_an_added_disk_does_not_end_the_wait_for_the_operator(pool):
     assert not happens(30, guest.emulators), "nobody has said which copy of vdb is the right one"
 
 
+def test_an_allowed_migration_does_not_take_an_old_copy(pool):
+    guest = Guest(pool, "db").at_work("lab2").define("lab3")
+    pool.virsh("lab3", "desc", "db", "--config", "--title", "old")
+    pool.virsh("lab2", "desc", "db", "--config", "--title", "newest")
+    guest.wait_until_recorded("newest")
+    time.sleep(4)
+    pool.allow_start("lab3", guest)
+    run("kill", "-STOP", pool.pid("lab3", "holdfast-manager"))
+    assert guest.migrate_by_hand("lab2", "lab3")
+    pool.fault("kill-manager", "lab3")
+    guest.wait_until_running(besides="lab2")
+    guest.settles()
+    time.sleep(5)
+    assert "newest" in guest.virsh("dumpxml", "--inactive") and guest.is_recorded("newest")
+
+
+def test_a_storage_migration_by_hand_leaves_the_old_disk(pool):
+    guest = Guest(pool, "db").without_locks().at_work("lab2")
+    stale, new, text = guest.disk, guest.new_disk(), pool.work / "new.xml"
+    text.write_text(guest.virsh("dumpxml", "--migratable").replace(str(stale), str(new)))
+    assert guest.migrate_by_hand("lab2", "lab3", "--xml", text, "--dname", "db2", "--copy-storage-all", "--migrate-disks", "vdb")
+    guest.disk = new
+    assert not pool.try_virsh("lab2", "start", "db")
+    guest.wait_until_running(besides="lab2")
+    guest.counts_on()
+    run("kill", "-KILL", *guest.emulators())
+    guest.keeps_off(stale, 25)
+
+
 def test_a_migration_with_an_old_text_is_refused(pool):
     guest, old = Guest(pool, "db").at_work("lab3"), pool.work / "old.xml"
     old.write_text(guest.virsh("dumpxml", "--migratable"))

@@ -1,5 +1,7 @@
 """Definitions that name an old disk, and paths that lead to another disk than they seem to."""
 
+import time
+
 import pytest
 
 from lab import run, within
@@ -41,6 +43,62 @@ def test_an_old_definition_boots_only_if_the_operator_names_its_disk(pool):
     guest.ask("start", "--accept-old-disk", old)
     guest.disk = old
     guest.counts_on()
+
+
+def plug_in_for_a_look(guest, stale):
+    guest.virsh("attach-device", "/dev/stdin", "--live", input=disk_xml(stale, "sda").replace("virtio", "scsi"))
+    guest.wait_until_recorded(stale)
+    guest.virsh("detach-disk", "sda", "--live")
+    within(20, "it is unplugged", lambda: not guest.is_recorded(stale))
+    guest.stop()
+
+
+def boot_without_the_new_disk(guest, stale):
+    guest.stop()
+    guest.virsh("detach-disk", "vdb", "--config")
+    within(20, "the edit is recorded", lambda: not guest.is_recorded(guest.disk))
+    guest.virsh("start", "--paused")
+    time.sleep(5)
+    guest.stop()
+
+
+def name_it_as_a_volume(guest, stale):
+    guest.stop()
+    guest.xml = guest.as_volume(stale, *guest.pool.hosts)
+
+
+def release_and_protect(guest, stale):
+    guest.stop()
+    guest.ask("release")
+    guest.pool.protect(guest.define("lab3"))
+
+
+@pytest.mark.parametrize("meanwhile", [plug_in_for_a_look, boot_without_the_new_disk, name_it_as_a_volume, release_and_protect])
+def test_an_old_disk_is_not_forgotten(pool, meanwhile):
+    # The lab's guest does not confirm an unplugging, and SCSI needs no confirmation.
+    guest = Guest(pool, "db", "<controller type='scsi' model='virtio-scsi'/>").at_work("lab3")
+    stale = guest.copy_disk_on("lab3")
+    guest.wait_until_recorded(guest.disk)
+    meanwhile(guest, stale)
+    guest.define("lab3").wait_until_recorded(stale.name)
+    guest.ask("start", "--no-wait", check=False)
+    guest.keeps_off(stale, 10)
+    guest.says("--accept-old-disk")
+
+
+def test_an_edited_target_and_a_move_are_seen_together(pool):
+    """The stored definition has the old disk under a new target, so libvirt does not update it."""
+    guest = Guest(pool, "db").at_work("lab3")
+    pool.hide_libvirt("lab3")
+    manager = pool.pid("lab3", "holdfast-manager")
+    run("kill", "-STOP", manager)
+    guest.xml = guest.xml.replace("'vdb'", "'vdd'")
+    stale = guest.define("lab3").copy_disk_on("lab3")
+    run("kill", "-CONT", manager)
+    guest.wait_until_recorded("vdd")
+    time.sleep(10)
+    run("kill", "-KILL", *guest.emulators())
+    guest.keeps_off(stale, 25)
 
 
 def test_pending_edits_apply_at_a_failover(pool):

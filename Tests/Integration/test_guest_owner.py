@@ -2,7 +2,6 @@
 
 import signal
 import time
-import uuid
 
 import pytest
 
@@ -58,22 +57,63 @@ def test_a_departure_that_is_found_after_the_restart_is_an_alert(pool):
     assert guest.emulators() == emulators
 
 
-def test_a_migration_that_loses_its_client_holds_the_vm(pool):
+@pytest.mark.parametrize("how", ["off", "hidden"])
+def test_a_namesake_does_not_hide_a_departure(pool, how):
+    """libvirt's log is named after the domain. No other host can report the migration."""
+    pool.make_outsider("lab3")
+    guest = Guest(pool, "db").on_nbd().at_work("lab2")
+    pool.disable() if how == "off" else pool.hide_libvirt("lab2")
+    pool.stop_manager("lab2")
+    assert guest.migrate_by_hand("lab2", "lab3", "--persistent", "--undefinesource")
+    Guest(pool, "db").create("lab2")
+    pool.virsh("lab2", "destroy", "db")
+    pool.fault("kill-manager", "lab2")
+    if how == "off":
+        time.sleep(8)
+        pool.enable()
+    guest.stays_single(30)
+    guest.says("may run anywhere")
+
+
+def test_a_departure_after_an_aborted_migration_of_the_pool_holds_the_vm(pool):
+    pool.make_outsider("lab3")
+    guest = Guest(pool, "db").on_nbd().at_work("lab2")
+    run(*pool.on_network("lab2"), "tc", *"qdisc replace dev mgmt root tbf rate 600kbit burst 16k latency 100ms".split())
+    guest.ask("migrate", "--host", "lab1", "--no-wait")
+    guest.wait_until_it_sends("lab2")
+    time.sleep(2)
+    pool.stop_manager("lab2")
+    pool.virsh("lab2", "domjobabort", "db")
+    run(*pool.on_network("lab2"), "tc", *"qdisc del dev mgmt root".split())
+    within(20, "it leaves", lambda: guest.migrate_by_hand("lab2", "lab3", "--persistent"))
+    pool.fault("kill-manager", "lab2")
+    within(10, "one emulator is left", lambda: len(guest.emulators()) == 1)
+    guest.stays_single(40)
+
+
+@pytest.mark.parametrize("is_enabled", [True, False], ids=["on", "off"])
+def test_a_migration_that_loses_its_client_holds_the_vm(pool, is_enabled):
     """The source stays paused, and cannot know whether the destination runs."""
     pool.make_outsider("lab3")
     guest = Guest(pool, "db").on_nbd().at_work("lab2")
-    guest.virsh("migrate-setspeed", 1)
-    guest.virsh("migrate-setmaxdowntime", 10)
+    if not is_enabled:
+        pool.disable()
+    pool.virsh("lab2", "migrate-setspeed", "db", 1)
+    pool.virsh("lab2", "migrate-setmaxdowntime", "db", 10)
     client = pool.spawn("virsh", "-c", pool.uri("lab2"), "migrate", "db", "--live", pool.uri("lab3"), f"tcp://{pool.address('lab3')}")
-    log = pool.root / "lab2/state/libvirt/log/qemu/db.log"
-    within(30, "the migration begins", lambda: "initiating migration" in log.read_text(), every=0.01)
+    guest.wait_until_it_sends("lab2")
     client.send_signal(signal.SIGSTOP)
-    within(30, "the source has sent all", lambda: "paused" in guest.virsh("domstate"))
+    within(30, "the source has sent all", lambda: "paused" in pool.virsh("lab2", "domstate", "db"))
     time.sleep(2)
     client.kill()
     within(30, "the pool holds it", lambda: "may run anywhere" in guest.entry.get("doubt", ""))
-    pool.power_off("lab2")
-    within(60, "the host is lost", lambda: pool.alerted("host-lost", "lab2"))
+    if is_enabled:
+        pool.power_off("lab2")
+        within(60, "the host is lost", lambda: pool.alerted("host-lost", "lab2"))
+    else:
+        pool.virsh("lab2", "destroy", "db")
+        assert "may run anywhere" in pool.virsh("lab2", "start", "db", check=False)
+        pool.enable()
     assert not happens(10, guest.emulators)
     guest.ask("start", "--force")
     guest.counts_on()
@@ -104,14 +144,41 @@ def test_a_migration_of_the_pool_ends_although_it_is_disabled_meanwhile(pool):
     assert stale.read_bytes() == content
 
 
-def test_a_start_after_a_failed_migration_does_not_pass_as_one(pool):
+@pytest.mark.parametrize("home, answer", [("answers", "lab2"), ("is hidden", "admitted as a migration")], ids=["asked", "hidden"])
+def test_a_start_after_a_failed_migration_does_not_pass_as_one(pool, home, answer):
     guest = Guest(pool, "db").on_nbd().at_work("lab2")
+    if home == "is hidden":
+        pool.hide_libvirt("lab2")
     # libvirt makes this call for a migration, and no further one if that fails early.
     pool.beside_libvirt("lab3", "/etc/libvirt/hooks/qemu.d/holdfast", "db", "migrate", "begin", "-", input=guest.xml)
-    assert "admitted as a migration" in pool.virsh("lab3", "create", "/dev/stdin", input=guest.xml, check=False)
+    assert answer in pool.virsh("lab3", "create", "/dev/stdin", input=guest.xml, check=False)
     guest.stays_single(5)
     guest.counts_on()
     assert guest.host == "lab2"
+
+
+def test_a_start_after_an_offline_migration_is_no_arrival(pool):
+    """The site has a hook of its own, which delays Holdfast's call after a start by 4 s."""
+    guest = Guest(pool, "db").on_nbd().at_work("lab2")
+    own = pool.hook("lab3").with_name("firewall")
+    own.write_text('#!/bin/sh\n[ "$2" != started ] || sleep 4\n')
+    own.chmod(0o755)
+    pool.virsh("lab2", "migrate", "db", "--offline", "--persistent", "--p2p", pool.migration_uri("lab3"))
+    pool.virsh("lab3", "undefine", "db")
+    assert not pool.try_virsh("lab3", "create", "/dev/stdin", input=guest.xml)
+    guest.stays_single(5)
+
+
+@pytest.mark.ci
+def test_a_twin_from_outside_is_not_received(pool):
+    """A copy with its own disk runs outside. It migrates in, onto the disk of the VM that runs on lab2."""
+    pool.make_outsider("lab3")
+    guest = Guest(pool, "db").without_locks().at_work("lab2")
+    own, text = guest.new_disk(), pool.work / "in.xml"
+    pool.virsh("lab3", "create", "/dev/stdin", input=guest.xml.replace(str(guest.disk), str(own)))
+    text.write_text(pool.virsh("lab3", "dumpxml", "db", "--migratable").replace(str(own), str(guest.disk)))
+    assert not guest.migrate_by_hand("lab3", "lab1", "--xml", text)
+    guest.counts_on()
 
 
 @pytest.mark.ci
@@ -158,7 +225,7 @@ def test_no_copy_starts_while_the_pool_is_off_and_has_no_statefile(pool):
 @pytest.mark.ci
 def test_a_clone_on_the_disk_of_a_vm_never_runs_beside_it(pool):
     guest = Guest(pool, "db").on_nbd().at_work("lab2")
-    clone = guest.xml.replace(guest.uuid, str(uuid.uuid4())).replace("<name>db", "<name>clone")
+    clone = guest.clone()
     assert not pool.try_virsh("lab3", "create", "/dev/stdin", input=clone)
     guest.stop()
     pool.virsh("lab3", "create", "/dev/stdin", input=clone)
@@ -166,6 +233,28 @@ def test_a_clone_on_the_disk_of_a_vm_never_runs_beside_it(pool):
     guest.ask("start", "--wait", 8, check=False)
     assert not guest.emulators()
     assert not pool.try_virsh("lab2", "start", "db")
+
+
+def test_a_clone_that_names_the_disk_as_a_volume_does_not_start(pool):
+    guest = Guest(pool, "db").without_locks().at_work("lab2")
+    time.sleep(5)
+    assert "'db'" in pool.virsh("lab3", "create", "/dev/stdin", input=guest.clone(guest.as_volume(guest.disk, "lab3")), check=False)
+    guest.counts_on()
+
+
+def test_the_hook_alone_knows_odd_names(pool):
+    """One name needs escaping in XML, and one NBD export has no name."""
+    odd = Guest(pool, "odd", disk=Guest(pool, "x").new_disk().rename(pool.shared / "R&D.img")).without_locks()
+    odd.xml = odd.xml.replace("R&D", "R&amp;D")
+    net = Guest(pool, "net")
+    pool.spawn(*pool.on_network("lab1"), "qemu-nbd", "-f", "raw", "--persistent", "--shared=0", "-p", 10900, net.disk)
+    net.set_source("network", f"<source protocol='nbd'><host name='{pool.address('lab1')}' port='10900'/></source>")
+    for guest in odd, net:
+        guest.at_work("lab2")
+    time.sleep(4)
+    pool.stop_manager("lab3")
+    for guest in odd, net:
+        assert "holdfast" in pool.virsh("lab3", "create", "/dev/stdin", input=guest.clone(), check=False)
 
 
 @pytest.mark.ci

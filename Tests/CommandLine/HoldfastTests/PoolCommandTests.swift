@@ -1,4 +1,5 @@
 import DaemonAPI
+import Health
 import ManagerAPI
 import Testing
 

@@ -118,6 +118,8 @@ struct StatusTests {
     @Test("colours are written only with a coloured pen")
     func colours() {
         let report = SampleReports.healthy()
-        #expect(StatusText(report: report, ink: Ink(isColoured: true)).text.contains("\u{1B}[32m"))
+        #expect(
+            StatusText(report: report, conditions: [], ink: Ink(isColoured: true)).text.contains("\u{1B}[32m")
+        )
     }
 }

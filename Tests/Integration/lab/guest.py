@@ -41,6 +41,21 @@ class Guest:
         head, tail = self.xml.split(f"<source file='{self.disk}'/>")
         self.xml = f"'{kind}'".join(head.rsplit("'file'", 1)) + source + tail
 
+    def as_volume(self, disk, *hosts):
+        """Names a file of the shared folder as a volume of a storage pool, which it starts on these hosts."""
+        for host in hosts:
+            self.pool.virsh(host, "pool-create-as", "images", "dir", "--target", self.pool.shared)
+        head, tail = self.xml.split(f"<source file='{disk}'/>")
+        return "'volume'".join(head.rsplit("'file'", 1)) + f"<source pool='images' volume='{disk.name}'/>" + tail
+
+    def clone(self, xml=None):
+        """The text of another domain on the same disks."""
+        return (xml or self.xml).replace(self.uuid, str(uuid.uuid4())).replace(f"<name>{self.name}", f"<name>{self.name}-clone")
+
+    def wait_until_it_sends(self, host):
+        log = self.pool.root / f"{host}/state/libvirt/log/qemu/{self.name}.log"
+        within(40, "the migration begins", lambda: "initiating migration" in log.read_text(), every=0.01)
+
     def without_locks(self):
         """No file lock stops a second emulator. A case about double runs needs this, or `on_nbd`."""
         self.xml = self.xml.replace("<devices>", f"<devices><emulator>{Path(__file__).with_name('qemu-without-locks')}</emulator>")

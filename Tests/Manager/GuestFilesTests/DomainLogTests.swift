@@ -10,7 +10,10 @@ struct DomainLogTests {
     /// One line a second, from the second 0 on.
     private func log(_ lines: [String], since: Int64 = 0) -> DomainLog {
         DomainLog(
-            text: lines.enumerated().map { "1970-01-01 00:00:0\($0).500+0000: \($1)\n" }.joined(),
+            text: lines.enumerated().map {
+                $1.hasPrefix("-") ? "\($1)\n" : "1970-01-01 00:00:0\($0).500+0000: \($1)\n"
+            }.joined(),
+            uuid: "own",
             since: since
         )
     }
@@ -26,6 +29,14 @@ struct DomainLogTests {
         #expect(log(Self.sent, since: 2) == .silent)
     }
 
+    @Test("the run of another domain with the same name neither hides a migration nor is one")
+    func namesake() {
+        let other = [Self.begun, "-uuid other \\"]
+        #expect(log(Self.sent + other + ["shutting down, reason=destroyed"]) == .migrated)
+        #expect(log(["shutting down, reason=crashed"] + other + Self.sent) == .ended)
+        #expect(log(Self.sent + other + [Self.begun, "-uuid own \\"]) == .silent)
+    }
+
     @Test("a migration is open until the log has an end")
     func outcome() {
         #expect(log([Self.begun, "initiating migration"]) == .migrating)
@@ -39,10 +50,12 @@ struct DomainLogTests {
             "<source protocol='rbd' name='rbd/a'><host name='mon' port='6789'/></source>",
             "<source protocol='iscsi' name='iqn.2026-01.org.example:array/1'><host name='san'/></source>",
             "<source protocol='nbd'><host transport='unix' socket='/run/a.sock'/></source>",
+            "<source protocol='nbd'><host name='nas' port='10900'/></source>",
+            "<source file='/srv/R&amp;D &apos;&lt;a&gt;&quot;.img'/>",
         ]
     )
     func patterns(source: String) throws {
         let disk = try #require(DomainDisk(try XMLTree(parsing: "<disk>\(source)</disk>")).identity)
-        #expect(source.contains(try #require(LibvirtFolders.pattern(of: disk))))
+        #expect(source.contains(LibvirtFolders.pattern(of: disk)))
     }
 }

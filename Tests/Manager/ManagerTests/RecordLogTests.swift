@@ -99,7 +99,7 @@ struct RecordLogTests {
         let bench = try AreaBench(mebibytes: 1, hosts: 4)
         var pool = SamplePool(vms: 3)
         let (writer, noise) = (bench.areas(of: 0), (0..<11_000).map { _ in "\(pool.chance.next())" }.joined())
-        pool.report.requests = [HostRequest(id: "1", by: "", kind: .note(noise))]
+        pool.report.requests = [HostRequest(id: "1", by: "", kind: .remove(name: noise))]
         _ = try writer.write(pool.payload())
         pool.record.redefine(pool.record.vms[0].name, NewDefinition(text: noise, basedOn: nil))
         _ = try writer.write(pool.payload())

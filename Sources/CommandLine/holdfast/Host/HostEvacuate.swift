@@ -49,8 +49,8 @@ struct HostEvacuate: ParsableCommand {
     /// A shutdown cannot be called off, but systemd stops Ceph's daemons only after this command.
     private func awaitCeph(_ host: String, latest: MonotonicInstant) throws(CommandFailure) {
         let deadline = min(latest, BootClock().now() + .seconds(Double(cephWait)))
-        var (objection, shown): String? = nil
-        String? = nil
+        var objection: String?
+        var shown: String?
         while true {
             // The manager may be restarting.
             if let report = try? connection.ask(.manager, HostEvacuationCommand(host: host)) {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import DaemonAPI
 import Health
 import LinuxPlatform
 import ManagerAPI

@@ -136,7 +136,13 @@ struct IncidentStory {
 
     private func wall(_ nanoseconds: Int64) -> Int64? { bootedAt.map { $0 + nanoseconds / 1_000_000 } }
 
-    private func span(_ milliseconds: Int64) -> String { WatchText.age(Int(milliseconds) + 500) }
+    /// A length of time, rounded to the unit that a person would say it in.
+    private func span(_ milliseconds: Int64) -> String {
+        let seconds = (milliseconds + 500) / 1000
+        if seconds < 120 { return "\(seconds) s" }
+        if seconds < 7200 { return "\(seconds / 60) min" }
+        return seconds < 172_800 ? "\(seconds / 3600) h" : "\(seconds / 86_400) d"
+    }
 
     /// `at 10:46:11 UTC`, with the date unless that is today's.
     private func time(_ wallMilliseconds: Int64) -> String {

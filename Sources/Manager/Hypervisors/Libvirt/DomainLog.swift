@@ -18,16 +18,30 @@ enum DomainLog: Equatable {
     private static let tailBytes: UInt64 = 256 << 10
 
     /// Reads the lines from `since` on, in seconds since 1970.
-    init(text: String, since: Int64) {
+    ///
+    /// The log is named after the domain, so it also has the runs of a namesake with another UUID.
+    init(text: String, uuid: String, since: Int64) {
         let first = Date(timeIntervalSince1970: Double(since)).ISO8601Format().replacing("T", with: " ")
             .prefix(19)
         self = .silent
-        for line in text.split(separator: "\n") where line.prefix(19) >= first {
+        // What was known before the newest start; nil if there was none since `since`.
+        var beforeStart: DomainLog?
+        var isNamesake = false
+        for line in text.split(separator: "\n") {
+            // The emulator's command line follows each start, with one option a line.
+            if let former = beforeStart, line.hasPrefix("-uuid "), !line.contains(uuid) {
+                self = former
+                isNamesake = true
+            }
             // libvirt's own lines begin like "2026-12-29 05:00:00.123+0000: ".
             let rest = line.dropFirst(23)
-            if rest.hasPrefix("+0000: starting up libvirt") { self = .silent }
+            guard line.prefix(19) >= first else { continue }
+            if rest.hasPrefix("+0000: starting up libvirt") {
+                beforeStart = exchange(&self, with: .silent)
+                isNamesake = false
+            }
             // A start that the hook refuses adds an end without a beginning.
-            guard self == .silent || self == .migrating else { continue }
+            guard !isNamesake, self == .silent || self == .migrating else { continue }
             if rest == "+0000: initiating migration" { self = .migrating }
             if rest.hasPrefix("+0000: shutting down, reason=") {
                 self = rest.hasSuffix("=migrated") ? .migrated : .ended
@@ -35,10 +49,10 @@ enum DomainLog: Equatable {
         }
     }
 
-    init(of name: String, since: Int64) {
+    init(of name: String, uuid: String, since: Int64) {
         // virtlogd and logrotate move the older lines to these files.
         let parts = [".1", ".0", ""].map { DomainLog.tail(of: "\(DomainLog.folder)/\(name).log\($0)") }
-        self.init(text: parts.joined(separator: "\n"), since: since)
+        self.init(text: parts.joined(separator: "\n"), uuid: uuid, since: since)
         let free = (try? FileManager.default.attributesOfFileSystem(forPath: DomainLog.folder))?[
             .systemFreeSize
         ]

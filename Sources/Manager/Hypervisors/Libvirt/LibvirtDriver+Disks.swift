@@ -3,37 +3,41 @@ package import ManagerAPI
 import PoolModel
 import Synchronization
 
-/// The checks of disks for starts that libvirt's hook has asked about.
-final class DiskChecks: Sendable {
+/// The checks of one kind for the starts that libvirt's hook has asked about.
+final class HookChecks<Verdict: Sendable>: Sendable {
     /// By request.
-    private let verdicts = Mutex<[String: (verdict: DiskVerdict, askedAt: MonotonicInstant)]>([:])
+    private let verdicts = Mutex<[String: (verdict: Verdict, askedAt: MonotonicInstant)]>([:])
     /// The driver's other queues can be full of calls that wait for the hook.
     private let queue: CallQueue
     private let changed: @Sendable () -> Void
+    private let pending: Verdict
+    private let timeout: TimeSpan
+    private let late: Verdict
 
-    /// The hook has given up long before.
-    private static let memory = TimeSpan.seconds(60)
-
-    private static let timeout = TimeSpan.seconds(5)
-
-    init(changed: @escaping @Sendable () -> Void) throws(SystemError) {
+    /// A check is `pending` until it ends, and `late` if it takes longer than `timeout`.
+    init(pending: Verdict, timeout: TimeSpan, late: Verdict, changed: @escaping @Sendable () -> Void)
+        throws(SystemError)
+    {
+        self.pending = pending
+        self.timeout = timeout
+        self.late = late
         self.changed = changed
         queue = try CallQueue(threadCount: 2)
     }
 
     deinit { queue.close() }
 
-    /// Runs `check` once for each request, on a thread of its own, because a dead file server can hang it.
-    func verdict(for request: String, check: @escaping @Sendable () -> DiskVerdict) -> DiskVerdict {
+    /// Runs `check` once for each request, on a thread of its own, because a dead server can hang it.
+    func verdict(for request: String, check: @escaping @Sendable () -> Verdict) -> Verdict {
         if let known = verdicts.withLock({ $0[request] }) { return known.verdict }
         let now = BootClock().now()
-        let pending = DiskVerdict.pending("its storage has not answered yet")
         verdicts.withLock { all in
-            all = all.filter { now - $0.value.askedAt < DiskChecks.memory }
+            // The hook has given up long before.
+            all = all.filter { now - $0.value.askedAt < .seconds(60) }
             all[request] = (pending, now)
         }
         queue.add { [self] in
-            let verdict = BoundedCall.within(DiskChecks.timeout, check) ?? pending
+            let verdict = BoundedCall.within(now + timeout - BootClock().now(), check) ?? late
             verdicts.withLock { $0[request]?.verdict = verdict }
             changed()
         }
@@ -42,16 +46,30 @@ final class DiskChecks: Sendable {
 }
 
 extension LibvirtDriver {
+    package func checkSource(of uuid: String, at address: String, request: String) -> SourceVerdict {
+        sourceChecks.verdict(for: "\(request) \(address)") {
+            do throws(LibvirtError) {
+                return try LibvirtConnection(uri: address).keepsRunning(uuid) ? .keepsRunning : .mayBeSource
+            } catch {
+                return .unreachable
+            }
+        }
+    }
+
     package func checkDisks(of definition: String, request: String, isIncoming: Bool) -> DiskVerdict {
         let domain: DomainXML
         do throws(DomainXMLError) { domain = try DomainXML(definition) } catch {
             return .refused("its definition cannot be read: \(error)")
         }
-        let verdict = diskChecks.verdict(for: request) { [inspector] in
-            PlacedDisks(domain, volumes: inspector.volumes).verdict(
-                inspector.knowledge(nil),
-                isIncoming: isIncoming
-            )
+        let verdict = diskChecks.verdict(for: request) { [inspector, connection = watch.connection] in
+            guard domain.volumes.isEmpty || connection != nil else {
+                return .pending("libvirtd does not answer")
+            }
+            // The storage driver does not wait for the hook, so it can say where a volume is.
+            let placed =
+                connection.map { StartChecks(domain: domain, connection: $0).placed }
+                ?? PlacedDisks(domain, volumes: [:])
+            return placed.verdict(inspector.knowledge(nil), isIncoming: isIncoming)
         }
         // The source of a migration is a client of the same images.
         guard case .checked = verdict, !isIncoming, inspector.definition(of: domain.uuid) != nil else {
@@ -71,7 +89,7 @@ extension LibvirtDriver {
 extension PlacedDisks {
     func verdict(_ knowledge: DiskKnowledge, isIncoming: Bool) -> DiskVerdict {
         if let mismatch = mismatch(knowledge) { return .refused("this host \(mismatch)") }
-        if !isIncoming, knowledge.vms[uuid] != nil, let hold = overlay(knowledge) {
+        if !isIncoming, knowledge.vms[uuid] != nil, let hold = leftDisk(knowledge) ?? overlay(knowledge) {
             return .refused("\(hold); \(hold.remedy(home: "this host"))")
         }
         let sharers = knowledge.register.sharers(of: files, besides: uuid)

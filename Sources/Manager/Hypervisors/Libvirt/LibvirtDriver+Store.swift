@@ -42,7 +42,7 @@ extension LibvirtDriver: DefinitionStore {
         if let run = runs[query.uuid], run.isPaused, run.step == .running, !run.isStranded,
             run.record.sentAt == nil
         {
-            definition?.hasLeft = sight.domain(query.uuid)?.isIncoming == true
+            definition?.hasLeft = sight.domain(query.uuid)?.isPausedByMigration == true
         }
         return definition
     }
@@ -108,7 +108,7 @@ extension LibvirtDriver: DefinitionStore {
     package func mayHaveLeft(_ uuid: String, named name: String, since: Int64, isThisBoot: Bool) -> Bool {
         let event = isThisBoot ? watch.lastEnding(of: uuid, since: since) : nil
         guard event != .migrated, address.folders != nil else { return event == .migrated }
-        return switch DomainLog(of: name, since: since) {
+        return switch DomainLog(of: name, uuid: uuid, since: since) {
         case .migrated: true
         case .ended, .silent: false
         case .migrating, .unusable: isThisBoot && event ?? .unknown == .unknown

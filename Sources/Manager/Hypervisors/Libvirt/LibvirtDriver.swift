@@ -20,7 +20,8 @@ package final class LibvirtDriver: HypervisorDriver {
     /// For calls that must neither wait for starts and migrations, nor hold them up.
     let sideQueue: CallQueue
     let inspector: Inspector
-    let diskChecks: DiskChecks
+    let diskChecks: HookChecks<DiskVerdict>
+    let sourceChecks: HookChecks<SourceVerdict>
     let carrier: FirmwareCarrier
     let trials: TrialRunner
     let media: MediaMonitor
@@ -98,7 +99,19 @@ package final class LibvirtDriver: HypervisorDriver {
                 settings,
                 runDirectory: address.runDirectory
             )
-            diskChecks = try DiskChecks(changed: changed)
+            let silence = DiskVerdict.pending("its storage has not answered yet")
+            diskChecks = try HookChecks(
+                pending: silence,
+                timeout: .seconds(5),
+                late: silence,
+                changed: changed
+            )
+            sourceChecks = try HookChecks(
+                pending: .pending,
+                timeout: .seconds(3),
+                late: .unreachable,
+                changed: changed
+            )
             trials = try TrialRunner(
                 address,
                 watch: watch,

@@ -38,20 +38,24 @@ package struct LibvirtFolders: Sendable {
     func list(_ uuids: Set<String>, disks: Set<String>) throws(SystemError) {
         let lists = [
             "vms": [program, runDirectory, StartHook.probeUUID] + uuids.sorted(),
-            "disks": disks.compactMap(LibvirtFolders.pattern).sorted(),
+            "disks": disks.map(LibvirtFolders.pattern).sorted(),
         ]
         for folder in [StartHook.folder, own] {
             for (name, lines) in lists { try write(lines.map { $0 + "\n" }.joined(), as: name, in: folder) }
         }
     }
 
-    /// The text by which the hook finds a disk of `GuestNeeds.disks` in domain XML.
-    static func pattern(of disk: String) -> String? {
+    /// The text by which the hook finds a disk of `GuestNeeds.disks` in domain XML, as libvirt writes that.
+    static func pattern(of disk: String) -> String {
+        let entities = [("&", "&amp;"), ("<", "&lt;"), (">", "&gt;"), ("'", "&apos;"), ("\"", "&quot;")]
+        let disk = entities.reduce(disk) { $0.replacing($1.0, with: $1.1) }
         guard !disk.hasPrefix("/") else { return "'\(disk)'" }
         // A server or storage pool comes first, and has an attribute of its own.
-        let place = disk.components(separatedBy: "://").last ?? disk
+        let parts = disk.components(separatedBy: "://")
+        let place = parts.last ?? disk
         let name = place.drop { $0 != "/" }.split(separator: "/").joined(separator: "/")
-        return name.isEmpty ? nil : (place.hasPrefix("/") ? "" : "'") + name + "'"
+        // A server's only export has no name, so any disk of that protocol may be it.
+        return name.isEmpty ? "protocol='\(parts[0])'" : (place.hasPrefix("/") ? "" : "'") + name + "'"
     }
 
     /// Removes the passes of an earlier run, whose orders may have ended.

@@ -6,9 +6,14 @@ import ManagerAPI
 struct PlacedDisks {
     let uuid: String
     let all: [(disk: DomainDisk, name: String, path: String)]
+    private let place: (DomainDisk) -> String?
+    /// With the network disks.
+    private let writtenNames: Set<String>
 
-    init(_ domain: DomainXML, place: (DomainDisk) -> String?) {
+    init(_ domain: DomainXML, place: @escaping (DomainDisk) -> String?) {
         uuid = domain.uuid
+        self.place = place
+        writtenNames = Set(domain.disks.filter { $0.use != .read }.compactMap(\.name))
         all = domain.disks.filter { !$0.isRemovable }.compactMap { disk in
             place(disk).map { (disk, disk.name ?? $0, $0) }
         }
@@ -84,6 +89,20 @@ struct PlacedDisks {
         return outcome
     }
 
+    /// The hold for a disk that the VM has left, under whatever name the definition has it ([OWN-5]).
+    func leftDisk(_ knowledge: DiskKnowledge) -> Hold? {
+        guard let trail = knowledge.vms[uuid]?.trail else { return nil }
+        let keys = Set(files.filter { $0.use != .read }.map(\.key))
+        let holds = trail.holds { name in
+            guard !writtenNames.contains(name) else { return true }
+            guard let path = place(DomainDisk(named: name)), let file = DiskFile(path, use: .write) else {
+                return false
+            }
+            return keys.contains(file.key)
+        }
+        return holds.first
+    }
+
     /// The hold for an overlay that lies beside a written disk.
     func overlay(_ knowledge: DiskKnowledge) -> Hold? {
         let pool = knowledge.pool
@@ -95,6 +114,22 @@ struct PlacedDisks {
             if let overlay { return .newerImage(disk: name, candidates: [overlay], sign: .overlay) }
         }
         return nil
+    }
+}
+
+extension DomainDisk {
+    /// The file, device or volume with this name in `GuestNeeds.disks`; a network disk gets no source.
+    fileprivate init(named name: String) {
+        var tree = XMLTree("disk")
+        if name.hasPrefix("/") { tree["source"] = XMLTree("source", ["file": name]) }
+        if name.hasPrefix(VolumePlace.prefix) {
+            let parts = name.dropFirst(VolumePlace.prefix.count).split(separator: "/", maxSplits: 1)
+            tree["source"] = XMLTree(
+                "source",
+                Dictionary(uniqueKeysWithValues: zip(["pool", "volume"], parts.map(String.init)))
+            )
+        }
+        self.init(tree)
     }
 }
 

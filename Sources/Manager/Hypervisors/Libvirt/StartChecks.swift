@@ -56,6 +56,7 @@ struct StartChecks {
         -> String
     {
         try refreshVolumes(of: order.name)
+        if let hold = placed.leftDisk(knowledge) { throw .held(name: order.name, hold) }
         if !order.overrides.trustsRecord {
             if let wrong = wrongDisk(knowledge) {
                 throw .failed(name: order.name, reason: "this host \(wrong)")

@@ -136,6 +136,25 @@ extension LibvirtConnection {
         try unsafe call(uuid, "abort") { unsafe virDomainAbortJob($0) }
     }
 
+    /// Whether the domain is active here, and has no outgoing migration.
+    ///
+    /// libvirt begins that job before it asks the destination. The corresponding C function is
+    /// `virDomainGetJobStats`.
+    func keepsRunning(_ uuid: String) throws(LibvirtError) -> Bool {
+        guard try domains().contains(where: { $0.uuid == uuid }) else { return false }
+        var kind: Int32 = 0
+        var count: Int32 = 0
+        var operation: Int32 = 0
+        var parameters: virTypedParameterPtr?
+        // libvirt allocates the list, and the one value is copied before it is freed.
+        defer { unsafe virTypedParamsFree(parameters, count) }
+        try unsafe call(uuid, "ask about the job of") {
+            unsafe virDomainGetJobStats($0, &kind, &parameters, &count, 0)
+        }
+        unsafe virTypedParamsGetInt(parameters, count, VIR_DOMAIN_JOB_OPERATION, &operation)
+        return operation != VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT.rawValue
+    }
+
     /// Whether the guest agent answers.
     ///
     /// It is asked for the time, because a raw ping would taint the domain.

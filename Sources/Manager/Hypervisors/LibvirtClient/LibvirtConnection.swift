@@ -187,6 +187,11 @@ import Synchronization
             memoryMiB: Int(virDomainGetMaxMemory(domain) / 1024)
         )
         described.isPersistent = unsafe virDomainIsPersistent(domain) == 1
+        let migrations = [
+            VIR_DOMAIN_PAUSED_MIGRATION, VIR_DOMAIN_PAUSED_POSTCOPY, VIR_DOMAIN_PAUSED_POSTCOPY_FAILED,
+        ]
+        described.isPausedByMigration =
+            state == VIR_DOMAIN_PAUSED.rawValue && migrations.contains { $0.rawValue == reason }
         if state == VIR_DOMAIN_PMSUSPENDED.rawValue {
             described.pause = .asleep
         } else if known == .paused {

@@ -28,6 +28,8 @@ package struct LibvirtDomain: Hashable, Sendable {
     package var memoryMiB: Int
     /// Nil also while libvirt has paused it for work of its own, such as a snapshot.
     package var pause: Guest.Pause?
+    /// A migration has paused it, so its other end may run.
+    package var isPausedByMigration = false
     /// libvirt keeps a definition of it.
     package var isPersistent = false
 

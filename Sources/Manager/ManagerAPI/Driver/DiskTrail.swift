@@ -2,10 +2,17 @@
 ///
 /// Only a running guest and the operator change it. A stored definition does not: it can be an old file.
 package struct DiskTrail: Codable, Hashable, Sendable {
+    /// A disk that the guest has closed while it opened others.
+    package struct LeftDisk: Codable, Hashable, Sendable {
+        package let disk: String
+        /// The disks that have its data now, sorted.
+        package fileprivate(set) var successors: [String]
+    }
+
     /// Sorted.
     package private(set) var written: [String]
     /// Oldest first.
-    package private(set) var left: [String] = []
+    package private(set) var left: [LeftDisk] = []
     /// Grows with each change, so that a late report cannot undo a newer one.
     package private(set) var serial = 0
 
@@ -15,23 +22,31 @@ package struct DiskTrail: Codable, Hashable, Sendable {
     /// The trail of a VM that has never changed its disks.
     package init(_ needs: GuestNeeds?) { written = needs?.writtenDisks.sorted() ?? [] }
 
-    /// Follows a guest that writes `open`, and whose next start would have `needs`.
-    package mutating func follow(open: Set<String>, needs: GuestNeeds?) {
-        let defined = needs?.writtenDisks ?? []
-        let former = self
-        // A disk that was only unplugged has no newer copy.
-        if !open.isSubset(of: written) { left += written.filter { !defined.contains($0) } }
-        left.removeAll(where: open.contains)
+    /// Follows a guest that writes `open`.
+    ///
+    /// A disk that is only plugged in or unplugged changes nothing that is known of the left ones.
+    package mutating func follow(open: Set<String>) {
+        guard open != Set(written) else { return }
+        let closed = written.filter { !open.contains($0) }
+        let opened = open.subtracting(written)
+        written = open.sorted()
+        serial += 1
+        guard !closed.isEmpty, !opened.isEmpty else { return }
+        // The guest has gone back to such a disk, as it does in a block commit.
+        left.removeAll { opened.contains($0.disk) && $0.successors.contains(where: closed.contains) }
+        left.removeAll { closed.contains($0.disk) }
+        for index in left.indices where left[index].successors.contains(where: closed.contains) {
+            left[index].successors = opened.union(left[index].successors).subtracting(closed).sorted()
+        }
+        left += closed.map { LeftDisk(disk: $0, successors: opened.sorted()) }
         // The first disks are those of the oldest definitions, and the last ones those of the newest.
         while left.count > DiskTrail.limit { left.remove(at: DiskTrail.limit / 2) }
-        written = open.union(defined.intersection(written)).sorted()
-        if self != former { serial += 1 }
     }
 
     /// The operator has named these disks as the right ones.
     package mutating func accept(_ disks: [String]) {
-        guard left.contains(where: disks.contains) else { return }
-        left.removeAll(where: disks.contains)
+        guard left.contains(where: { disks.contains($0.disk) }) else { return }
+        left.removeAll { disks.contains($0.disk) }
         serial += 1
     }
 
@@ -40,12 +55,20 @@ package struct DiskTrail: Codable, Hashable, Sendable {
         other.flatMap { $0.serial > serial ? $0 : nil } ?? self
     }
 
-    /// What forbids a boot with `needs`; an old disk beside all current ones is only one more disk.
+    /// What forbids a boot with `needs`.
     package func holds(booting needs: GuestNeeds?) -> [Hold] {
         guard let defined = needs?.writtenDisks else { return [] }
-        let missing = written.filter { !defined.contains($0) }
-        guard !missing.isEmpty else { return [] }
-        return left.filter(defined.contains).map { .leftDisk(disk: $0, successors: missing) }
+        return holds(writing: defined.contains)
+    }
+
+    /// What forbids a boot that writes the disks for which `isWritten` is true.
+    ///
+    /// An old disk beside its successors is only one more disk.
+    package func holds(writing isWritten: (String) -> Bool) -> [Hold] {
+        left.filter { isWritten($0.disk) }.compactMap { old in
+            let missing = old.successors.filter { !isWritten($0) }
+            return missing.isEmpty ? nil : .leftDisk(disk: old.disk, successors: missing)
+        }
     }
 }
 

@@ -39,6 +39,8 @@ package protocol GuestTracker: DefinitionStore {
     ///
     /// It asks the hypervisor about no domain, because that waits for the hook. `request` names the start.
     func checkDisks(of definition: String, request: String, isIncoming: Bool) -> DiskVerdict
+    /// Asks the hypervisor at `address` whether it is migrating the VM away. `request` names the arrival.
+    func checkSource(of uuid: String, at address: String, request: String) -> SourceVerdict
     /// Resumes a guest that a disk error paused or that went to sleep, with a permit as in `start`.
     func unpause(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError)
     /// Aborts an outgoing migration.
@@ -47,6 +49,17 @@ package protocol GuestTracker: DefinitionStore {
     func cancelMigration(_ uuid: String)
     /// Asks the guest's agent, and returns when it last answered; nil for never.
     func askAgent(_ uuid: String) -> MonotonicInstant?
+}
+
+/// What the host that has a VM says, while that VM seems to migrate to this one.
+package enum SourceVerdict: Hashable, Sendable {
+    /// Ask again.
+    case pending
+    /// It migrates the VM, or does not run it.
+    case mayBeSource
+    /// It runs the VM and sends nothing, so what arrives is a second copy.
+    case keepsRunning
+    case unreachable
 }
 
 /// What a host finds behind the paths of a definition.
@@ -106,6 +119,8 @@ package struct TrackedVM: Hashable, Sendable {
     /// The files of its last run, and whether that was on this host.
     package var homes: DiskHomes?
     package var isHome = false
+    /// The disks that it has left; nil if there are none.
+    package var trail: DiskTrail?
     /// Its run on this host, without the files; nil if it has none.
     package var ownRun: DiskHomes?
     /// As in `GuestSpec`.

@@ -84,9 +84,13 @@ package struct ReleasedVM: Codable, Hashable, Sendable {
     /// The host that keeps its definition.
     package var host: Int
     package var autostarts: Bool
+    /// What was known against its disks; it counts again if the VM is protected again ([OWN-5]).
+    package var diskTrail: DiskTrail?
+    package var holds: [Hold]?
 
-    /// How many the pool record remembers.
+    /// How many the pool record remembers, and how many of them with their disks.
     static let limit = 256
+    static let diskLimit = 16
 }
 
 /// What a host reports about stored definitions.
@@ -133,6 +137,8 @@ package struct HomeStore: Codable, Hashable, Sendable {
     var claims: [String: Claim] = [:]
     /// By UUID: the `KnownDomain.digest` of the last stored definition that the pool record was seen to have.
     var recorded: [String: String] = [:]
+    /// By UUID: the `KnownDomain.digest` of each stopped copy of a VM whose home is another host.
+    var strays: [String: String] = [:]
     /// The VMs whose snapshots and checkpoints a migration has left only in the pool record.
     var lacksHistory: Set<String> = []
 
@@ -152,12 +158,14 @@ extension HomeStore {
         boot = try fields.decodeIfPresent(String.self, forKey: .boot)
         claims = try fields.decodeIfPresent([String: Claim].self, forKey: .claims) ?? [:]
         recorded = try fields.decodeIfPresent([String: String].self, forKey: .recorded) ?? [:]
+        strays = try fields.decodeIfPresent([String: String].self, forKey: .strays) ?? [:]
         lacksHistory = try fields.decodeIfPresent(Set<String>.self, forKey: .lacksHistory) ?? []
     }
 
     mutating func forget(_ uuid: String) {
         tokens[uuid] = nil
         recorded[uuid] = nil
+        strays[uuid] = nil
         lacksHistory.remove(uuid)
     }
 }
@@ -227,11 +235,20 @@ extension PoolRecord {
     /// Remembers where the definition of a VM stays when it leaves the pool.
     mutating func noteRelease(of vm: VMEntry) {
         guard let uuid = vm.uuid, let home = vm.home else { return }
-        let entry = ReleasedVM(
+        var entry = ReleasedVM(
             uuid: uuid,
             host: home.host,
             autostarts: vm.autostarts == true && vm.holds.isEmpty
         )
-        released = ((released ?? []).filter { $0.uuid != uuid } + [entry]).suffix(ReleasedVM.limit)
+        if vm.diskTrail?.left.isEmpty == false { entry.diskTrail = vm.diskTrail }
+        let doubts = vm.holds.filter { !$0.candidates.isEmpty }
+        if !doubts.isEmpty { entry.holds = doubts }
+        var all = Array(((released ?? []).filter { $0.uuid != uuid } + [entry]).suffix(ReleasedVM.limit))
+        let withDisks = all.indices.filter { all[$0].diskTrail != nil || all[$0].holds != nil }
+        for index in withDisks.dropLast(ReleasedVM.diskLimit) {
+            all[index].diskTrail = nil
+            all[index].holds = nil
+        }
+        released = all
     }
 }

@@ -156,6 +156,7 @@ struct HomeDecider {
             book.recorded[vm.id] = domain.digest
         }
         guard !domain.isRunning, !mutation.staleCopyKept else { return [] }
+        book.strays[vm.id] = domain.digest
         // The VM needs the place, and the copy is saved first.
         if isStarting { return [.undefine(uuid: vm.id)] }
         // Until the VM has a home, this copy may be the one that the master chooses.

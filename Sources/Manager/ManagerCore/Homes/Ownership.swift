@@ -80,6 +80,8 @@ package struct Ownership: Sendable {
     /// The hosts from which it is known to have moved on, and which may report that late.
     package var formerHosts: Set<Int> = []
     package var uses: [Use] = []
+    /// The owner's hypervisor says that it runs the VM, and migrates nothing.
+    package var ownerKeepsRunning = false
     private let mutation: Mutation
 
     package init(owner: Int?, mutation: Mutation) {
@@ -113,7 +115,9 @@ package struct Ownership: Sendable {
         case .start: return use.host != host
         case .order: return use.host != host || use.kind == .claim(.arrival)
         // The owner is the source. Arrivals take turns, so that their numbers show their order.
-        case .arrival: return use.host != host && (use.host != owner || use.kind == .claim(.arrival))
+        case .arrival:
+            return use.host != host
+                && (use.host != owner || ownerKeepsRunning || use.kind == .claim(.arrival))
         }
     }
 

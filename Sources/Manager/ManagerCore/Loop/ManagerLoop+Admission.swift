@@ -175,6 +175,13 @@ extension ManagerLoop {
                 )
             }
             guard var ownership = ownership(of: vm) else { return .wait("the daemon does not answer") }
+            if entry == .arrival {
+                let source = sourceVerdict(of: vm, request: start.request.id)
+                guard source != .pending else {
+                    return .wait("the home of '\(vm.name)' has not answered yet")
+                }
+                ownership.ownerKeepsRunning = source == .keepsRunning
+            }
             if start.attempt.isAllowed {
                 // The operator answers for what no host can tell, but not against a host that works.
                 vm.holds.end(with: .found)
@@ -192,6 +199,15 @@ extension ManagerLoop {
             return refusal.mayPass ? .wait(text) : .refuse(text)
         }
         return nil
+    }
+
+    /// Asks the VM's home whether the guest that arrives is its own; nil if there is nobody to ask.
+    private func sourceVerdict(of vm: VMEntry, request: String) -> SourceVerdict? {
+        guard let core, let owner = ownership(of: vm), let home = owner.owner, home != core.agent.host,
+            owner.uses.contains(where: { $0.host == home }),
+            let address = core.payloads[home]?.report.facts?.migrationURI
+        else { return nil }
+        return tracker?.checkSource(of: vm.id, at: address, request: request)
     }
 
     /// Whether this host is fit for the VM; nil if it is.

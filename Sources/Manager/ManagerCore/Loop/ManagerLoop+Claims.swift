@@ -26,7 +26,8 @@ extension ManagerLoop {
             entry: .start,
             stage: .running,
             boot: boot,
-            since: wallSeconds - Claim.listAgeSeconds
+            since: wallSeconds - Claim.listAgeSeconds,
+            formerCopy: homes.decider.book.strays[uuid]
         )
     }
 
@@ -143,6 +144,15 @@ extension ManagerLoop {
         else { return }
         homes.decider.book.claims[uuid]?.note(.departed)
         make(.departure(wasArriving: claim.isArriving), of: uuid, by: "")
+    }
+
+    /// Reports that a migration has left the guest paused here, while its destination may run ([OWN-3]).
+    func noteStrandedSource(of uuid: String) {
+        guard homes.decider.book.claims[uuid]?.stage == .running, homes.followed?.vms[uuid]?.hasLeft == false,
+            homes.decider.book.changes.last(where: { $0.uuid == uuid })?.kind
+                != .departure(wasArriving: false)
+        else { return }
+        make(.departure(wasArriving: false), of: uuid, by: "")
     }
 
     /// Takes the VM of a guest that runs here; false if it has to be tried again.

@@ -297,6 +297,8 @@ extension ManagerLoop {
             let former = hypervisor.edits.first { $0.needs?.uuid == vm.uuid }
             guard let recorded = record.definitions[vm.definitionHash] else { return nil }
             let live = isSettled(vm) ? presentDefinition(of: vm, recorded: recorded, former: former) : nil
+            // No order stands for this guest, so no report on a run says that it may have left.
+            if live?.hasLeft == true { noteStrandedSource(of: vm.id) }
             if let live { return NewDefinition(live, of: vm, recorded: recorded, former: former) }
             return former?.basedOn == vm.definitionHash && former?.isNew(for: vm, in: record) == true
                 ? former : nil
@@ -315,6 +317,7 @@ extension TrackedVM {
         )
         name = vm.name
         homes = vm.diskHomes
+        trail = vm.diskTrail.flatMap { $0.left.isEmpty ? nil : $0 }
         hookProvidesDisks = vm.hookProvidesDisks
         deviceMap = record.settings.deviceMap(of: vm, on: host)
     }

@@ -73,6 +73,9 @@ extension ManagerLoop {
             var registration = Registration(name: domain.name, spec: spec, definition: live.text)
             registration.needs = live.needs
             registration.isStarted = domain.isRunning
+            if let former = followed.record.released?.first(where: { $0.uuid == uuid }) {
+                registration.takeDisks(of: former, now: live)
+            }
             if spec.memoryMiB == 0 { registration.spec.memoryMiB = live.needs?.memoryMiB ?? domain.memoryMiB }
             let request = HostRequest(id: uuid, by: by, kind: .register(registration))
             let answer = RequestRules.answer(request, transaction)
@@ -141,5 +144,20 @@ extension ManagerLoop {
             }
         }
         return HostAnswer(id: id, isAccepted: refusals.isEmpty, text: refusals.joined(separator: "\n"))
+    }
+}
+
+extension Registration {
+    /// Continues from what the pool knew of the VM's disks when it released the VM ([OWN-5]).
+    fileprivate mutating func takeDisks(of former: ReleasedVM, now live: LiveDefinition) {
+        diskTrail = former.diskTrail
+        if let open = live.openDisks {
+            // A guest that runs shows which disks are the right ones.
+            diskTrail?.follow(open: open)
+        } else {
+            holds = former.holds ?? []
+            holds.end(with: .newDisk(written: needs?.writtenDisks ?? []))
+        }
+        holds += diskTrail?.holds(booting: needs) ?? []
     }
 }

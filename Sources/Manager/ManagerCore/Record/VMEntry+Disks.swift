@@ -45,7 +45,7 @@ extension NewDefinition {
         // A master of version 1.0.0 takes a definition without its trail.
         let isPending = former?.basedOn == vm.definitionHash || vm.diskTrail != nil
         var trail = known.newest(isPending ? former?.diskTrail : nil)
-        if let open = live.openDisks { trail.follow(open: open, needs: live.needs) }
+        if let open = live.openDisks { trail.follow(open: open) }
         guard live.text != recorded || trail != known else { return nil }
         self.init(text: live.text, basedOn: vm.definitionHash, needs: live.needs)
         if trail != known { diskTrail = trail }

@@ -51,6 +51,7 @@ extension ReportBuilder {
             armed.reports[row]?.epoch = armed.liveset.epoch
             armed.reports[row]?.facts?.phase = "member"
             armed.reports[row]?.results = []
+            armed.reports[row]?.hypervisor?.homes?.mode = nil
         }
         for vm in record.vms {
             guard let home = vm.home?.host else { continue }
@@ -70,6 +71,10 @@ extension ReportBuilder {
                 )
                 order.isRunning = true
                 return order
+            }
+            // From now on the order stands for the guest.
+            if let order, let index = reports[order.host]?.running.firstIndex(where: { $0.isRun(of: vm) }) {
+                armed.reports[order.host]?.running[index].orderID = order.orderID
             }
             record.update(vm.name) { entry in
                 entry.startOrders = order.map { [$0] } ?? []
