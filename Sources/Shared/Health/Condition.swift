@@ -1,9 +1,9 @@
 /// One thing that is wrong, or not known, in a pool.
 ///
-/// `status`, `pool check`, alerts, metrics, the page and XAPI's messages all show conditions, and judge nothing
-/// themselves. `Condition.Kind.all` has the words for each code.
+/// `status`, `pool check`, alerts, metrics, the page and XAPI's messages all show conditions, and judge
+/// nothing themselves. `Condition.Kind.all` has the words for each code.
 package struct Condition: Codable, Hashable, Sendable {
-    package enum Subject: Codable, Hashable, Sendable {
+    package enum Subject: Hashable, Sendable {
         case pool
         case host(String)
         case vm(String)
@@ -72,7 +72,36 @@ package struct Condition: Codable, Hashable, Sendable {
 
     /// Fills one of its kind's texts.
     func fill(_ text: String, _ name: String) -> String {
-        Template(text).filled { Template.subjectKeys.contains($0) ? name : details[$0] ?? "?" }
+        MessageTemplate(text).filled { MessageTemplate.subjectKeys.contains($0) ? name : details[$0] ?? "?" }
+    }
+}
+
+/// In JSON, a subject is like `{"type": "host", "name": "lab1"}`.
+extension Condition.Subject: Codable {
+    private enum CodingKeys: CodingKey { case type, name }
+
+    package init(from decoder: any Decoder) throws {
+        let fields = try decoder.container(keyedBy: CodingKeys.self)
+        let name = try fields.decode(String.self, forKey: .name)
+        switch try fields.decode(String.self, forKey: .type) {
+        case "host": self = .host(name)
+        case "vm": self = .vm(name)
+        case "rule": self = .rule(name)
+        default: self = .pool
+        }
+    }
+
+    package func encode(to encoder: any Encoder) throws {
+        let type =
+            switch self {
+            case .pool: "pool"
+            case .host: "host"
+            case .vm: "vm"
+            case .rule: "rule"
+            }
+        var fields = encoder.container(keyedBy: CodingKeys.self)
+        try fields.encode(type, forKey: .type)
+        try fields.encode(name, forKey: .name)
     }
 }
 
@@ -111,7 +140,7 @@ package struct Headline: Equatable, Sendable {
 }
 
 /// A text with placeholders such as `{host}`.
-package struct Template {
+package struct MessageTemplate {
     /// The placeholders that stand for the subject's name.
     static let subjectKeys: Set = ["host", "vm"]
 
@@ -123,7 +152,7 @@ package struct Template {
     }
 
     var hasSubject: Bool {
-        parts.enumerated().contains { !$0.isMultiple(of: 2) && Template.subjectKeys.contains($1) }
+        parts.enumerated().contains { !$0.isMultiple(of: 2) && MessageTemplate.subjectKeys.contains($1) }
     }
 
     /// The text with a value in place of each placeholder; braces in the values stay as they are.

@@ -6,11 +6,11 @@ extension Condition {
     package struct Kind: Sendable {
         package let code: Code
         package let severity: Severity
-        /// A `Template` for `Condition.text`.
+        /// A `MessageTemplate` for `Condition.text`.
         package let message: String
         /// What follows from it, as whole sentences.
         package let consequence: String
-        /// A `Template` for `Condition.remedy`.
+        /// A `MessageTemplate` for `Condition.remedy`.
         package let remedy: String
         /// It replaces the usual headline if this is the gravest condition.
         package let headline: Headline?
@@ -36,7 +36,7 @@ extension Condition {
         }
 
         /// Whether the message says which host or VM it is about.
-        package var namesSubject: Bool { Template(message).hasSubject }
+        package var namesSubject: Bool { MessageTemplate(message).hasSubject }
 
         fileprivate static let byCode = Dictionary(uniqueKeysWithValues: all.map { ($0.code, $0) })
     }
@@ -46,7 +46,7 @@ extension Condition {
         package let event: EventKind
         /// How long the condition must last.
         package let delay: TimeSpan
-        /// The event for its end, and a `Template` for that event's sentence; nil if there is none.
+        /// The event for its end, and a `MessageTemplate` for that event's sentence; nil if there is none.
         package let end: (event: EventKind, message: String)?
         /// How long the condition must be gone before it counts as ended.
         package let endDelay: TimeSpan

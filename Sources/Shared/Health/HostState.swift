@@ -24,7 +24,7 @@ package enum HostState: String, Sendable {
     case linkDown = "link down"
     case managerSilent = "manager silent"
 
-    /// `conditions` are those that the manager has found, and `hasReported` says that the host's manager works.
+    /// `conditions` are the manager's, and `hasReported` says that the host's manager works.
     package init(of host: HostReport, in report: StatusReport, _ conditions: [Condition], hasReported: Bool) {
         let codes = conditions.filter { $0.subject == .host(host.name) }.map(\.code)
         let isInMaintenance = codes.contains(.hostInMaintenance)

@@ -21,7 +21,7 @@ struct RecordSettingsTests {
             "stop-grace": "9s", "migration-limit": "8s", "guest-state-directory": "/s",
             "on-guest-storage-loss": "wait", "protect-new-vms": "true", "shutdown-limit": "50s",
             "on-uplink-loss": "stay",
-            "test-failover-after": "never",
+            "test-failover-after": "never", "acknowledged-warnings": "softdog",
         ])
         change.alerts = mail(to: "a@x")
         #expect(Set(change.settings.keys) == Set(RecordSettings.keys))

@@ -127,7 +127,10 @@ struct ServiceLoopTests {
         )
         bench.pass(10)
         bench.daemonStatus.poolState = .active
-        bench.pass(40)
+        for _ in 0..<8 {
+            bench.read()
+            bench.pass(5)
+        }
         #expect(bench.deeds == ["enable", "manager"])
     }
 }

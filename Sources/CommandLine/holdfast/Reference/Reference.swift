@@ -82,7 +82,7 @@ struct Reference: ParsableCommand {
         let rows = Condition.Severity.allCases.flatMap { severity in
             Condition.Kind.all.filter { $0.severity == severity }.map { kind in
                 let texts = [kind.message, kind.consequence, kind.remedy].map {
-                    Template($0).filled { $0.uppercased() }
+                    MessageTemplate($0).filled { $0.uppercased() }
                 }
                 let cells =
                     ["`\(kind.code.rawValue)`", severity.rawValue, kind.alert?.event.rawValue ?? ""] + texts

@@ -53,7 +53,7 @@ struct VMAdmit: ParsableCommand {
 struct VMAllowStart: ParsableCommand {
     private static let guarantees = """
         The other hosts may not learn of this start. You must guarantee all of this, or the VM's disks are destroyed:
-          1. The VM runs nowhere else, inside or outside the pool, except on the source of a migration.
+          1. Nothing else uses its disks, inside or outside the pool, except the source of a migration.
           2. Its definition on this host names its newest disks.
           3. No other host starts it. On each, run 'systemctl mask --now holdfast-manager', or keep it switched off.
              Undo that only when 'holdfast status' on this host shows that it has the statefile and its manager works.

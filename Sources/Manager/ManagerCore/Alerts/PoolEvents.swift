@@ -21,7 +21,7 @@ struct PoolEvents: Sendable {
     private var isFirst = true
     private var ledgerCount: UInt64 = 0
 
-    /// The alerts about the hosts that are lost and have not returned; nil if this host cannot judge the pool.
+    /// The alerts about lost hosts that have not returned; nil if this host cannot judge the pool.
     var standing: [PoolAlert]? { isFirst ? nil : losses.alerts }
 
     /// Returns the new events; the first call skips past ones.

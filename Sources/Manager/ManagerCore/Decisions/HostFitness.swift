@@ -3,8 +3,8 @@ import ManagerAPI
 
 /// The one verdict on whether a VM can run on a host, whatever memory the host has.
 ///
-/// Plans, reports, alerts and the master all ask `obstacle`. `PlacementRules.conflict` adds what other VMs rule
-/// out.
+/// Plans, reports, alerts and the master all ask `obstacle`. `PlacementRules.conflict` adds what other VMs
+/// rule out.
 struct HostFitness {
     private let facts: [HostFacts?]
     /// By row, what a host does not have and another one has.

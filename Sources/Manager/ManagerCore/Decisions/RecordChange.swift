@@ -69,20 +69,7 @@ extension PoolRecord {
                 wallSeconds: wallSeconds
             )
         case .found(let vm, let startOrder):
-            update(vm) {
-                $0.startOrders = $0.startOrders + [startOrder]
-                $0.search = nil
-            }
-            update(vm) { $0.sortOrders() }
-            update(vm) { $0.noteRun(on: startOrder.host) }
-            ledger.add(
-                .found,
-                vm: vm,
-                host: startOrder.host,
-                orderID: startOrder.orderID,
-                text: "\(name(startOrder.host)) reports that it runs; the pool record is updated",
-                wallSeconds: wallSeconds
-            )
+            markFound(vm, startOrder, wallSeconds, name)
         case .turnOn(let vm, let text):
             update(vm) {
                 $0.isWantedOn = true
@@ -120,21 +107,38 @@ extension PoolRecord {
         case .rename(let vm, let newName): rename(vm, to: newName)
         case .homeChange(let host, let change, let isAccepted):
             take(change, of: host, named: name(host), isAccepted: isAccepted, wallSeconds: wallSeconds)
-        case .amend(let entry, let text):
-            let lacksMedium = entry.missingMedia != nil && entry.missingMedia != vm(entry.name)?.missingMedia
-            update(entry.name) { $0 = entry }
-            if let text {
-                let event: EventKind? = lacksMedium ? .mediumMissing : nil
-                ledger.add(
-                    .found,
-                    vm: entry.name,
-                    host: nil,
-                    text: text,
-                    event: event,
-                    wallSeconds: wallSeconds
-                )
-            }
+        case .amend(let entry, let text): amend(entry, text, wallSeconds)
         }
+    }
+
+    private mutating func markFound(
+        _ vm: String,
+        _ order: StartOrder,
+        _ wallSeconds: Int64,
+        _ name: (Int) -> String
+    ) {
+        update(vm) {
+            $0.startOrders.append(order)
+            $0.search = nil
+            $0.sortOrders()
+            $0.noteRun(on: order.host)
+        }
+        ledger.add(
+            .found,
+            vm: vm,
+            host: order.host,
+            orderID: order.orderID,
+            text: "\(name(order.host)) reports that it runs; the pool record is updated",
+            wallSeconds: wallSeconds
+        )
+    }
+
+    private mutating func amend(_ entry: VMEntry, _ text: String?, _ wallSeconds: Int64) {
+        let lacksMedium = entry.missingMedia != nil && entry.missingMedia != vm(entry.name)?.missingMedia
+        update(entry.name) { $0 = entry }
+        guard let text else { return }
+        let event: EventKind? = lacksMedium ? .mediumMissing : nil
+        ledger.add(.found, vm: entry.name, host: nil, text: text, event: event, wallSeconds: wallSeconds)
     }
 
     private mutating func restartMaintenance(of host: Int) {

@@ -175,6 +175,10 @@ extension ManagerLoop {
                 )
             }
             guard var ownership = ownership(of: vm) else { return .wait("the daemon does not answer") }
+            // A forced start needs no claim, so this host's last report may lack it.
+            if entry.isOtherDomain, driver.guests().contains(where: { $0.uuid == vm.id }) {
+                ownership.uses.append(Ownership.Use(.guest, on: core.agent.host))
+            }
             if entry == .arrival {
                 let source = sourceVerdict(of: vm, request: start.request.id)
                 guard source != .pending else {
