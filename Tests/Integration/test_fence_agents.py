@@ -182,6 +182,7 @@ def test_liar(pool):
     pool.told("fence-agent-lied", f"said that {host} is off")
     within(30, "the master has heard of it", lambda: pool.levels(host, master)[0]["state"] == "distrusted")
     pool.restart_managers()
+    within(30, "status says so", lambda: pool.refuses(f"said that {host} was off", "status", on=master))
     begun = time.time()
     expect(pool.fail_over(host, pool.isolate)[1] != "power" and not pool.events("power-switched", begun), "it is not asked")
     pool.heal()

@@ -232,9 +232,9 @@ class Pool:
         return all(vm["state"] == "running" for vm in self.vms(on) if vm["isWantedOn"])
 
     def finds_hosts_well(self, host):
-        """Fails on each condition that makes `holdfast status` exit with 3, but for those of VMs and of the room for them."""
+        """Fails on each condition that makes `holdfast status` exit with 3, but for those of VMs, their room and fence agents."""
         faults = [one["text"] for one in self.status(host)["conditions"] if one["severity"] in ("critical", "error", "pending")
-                  and "vm" not in one and one["code"] not in ("one-host", "no-room", "over-committed")]
+                  and "vm" not in one and one["code"] not in ("one-host", "no-room", "over-committed", "fence-agent-lied")]
         expect(not faults, f"{host} finds all hosts well, but: {faults}")
         return True
 

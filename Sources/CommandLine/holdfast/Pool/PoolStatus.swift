@@ -99,8 +99,10 @@ struct PoolStatusText {
     }
 
     private var possible: String {
-        report.answer.holdsNow
-            ? "the most that it can tolerate: \(report.answer.maxFailures)"
+        // Without a protected VM, the plan even holds when no host is left.
+        let most = min(report.answer.maxFailures, hostCount.map { max(0, $0 - 1) } ?? .max)
+        return report.answer.holdsNow
+            ? "the most that it can tolerate: \(most)"
             : ink.bad("the most that it can tolerate: 0; a protected VM already has no place")
     }
 }
