@@ -200,6 +200,17 @@ struct PlacementTests {
         #expect(lab.target("a") == 1)
     }
 
+    @Test("an uplink that returns just after the master has looked is not overlooked")
+    func returningUplink() {
+        var lab = RunningPool(["a": (2, 100)])
+        lab.needs("a") { $0.networks = ["br0"] }
+        for host in 0..<3 { lab.inspect(host) { $0.deadUplinks = ["br0"] } }
+        lab.wait(2)
+        lab.inspect(0) { $0.deadUplinks = nil }
+        lab.pool.decide(&lab.decider)
+        #expect(lab.decider.failback.isWaiting)
+    }
+
     @Test("a bound VM starts only on its host, or where its devices are mapped")
     func bound() throws {
         var lab = RunningPool(["fw": (2, 100), "licensed": (2, 100), "x": (1, 500)])

@@ -18,14 +18,15 @@ extension RestartDecider {
     /// Migrates one VM or group at a time, to mend a rule with failback or to leave a dead uplink.
     mutating func failBack(_ transaction: inout RecordTransaction) {
         let (record, now) = (transaction.record, transaction.input.now)
-        guard now - failback.lookedAt >= .seconds(1) else { return }
-        failback.lookedAt = now
         let names = candidates(forFailback: transaction)
         guard transaction.isActive, !names.isEmpty else {
             failback.since = nil
             failback.isWaiting = false
             return
         }
+        // What has changed since the last look must not be forgotten.
+        guard now - failback.lookedAt >= .seconds(1) else { return failback.isWaiting = true }
+        failback.lookedAt = now
         guard transaction.hasHeardAllMembers,
             !record.vms.contains(where: {
                 $0.moveTo?.isReturn == false && !$0.startOrders.isEmpty
