@@ -200,7 +200,10 @@ class Guest:
     def content(self):
         # A copy that stayed near the disk would look like the target of a block copy.
         with tempfile.NamedTemporaryFile() as copy:
-            run("qemu-img", "convert", "-U", "-O", "raw", self.disk, copy.name)
+            # qemu-img takes the file's length when it opens it, and reads zeros from a cluster that the guest adds later.
+            length = None
+            while length != (length := self.disk.stat().st_size):
+                run("qemu-img", "convert", "-U", "-O", "raw", self.disk, copy.name)
             return Path(copy.name).read_bytes()
 
     def count(self):
