@@ -216,7 +216,7 @@ struct PoolAlertsTests {
             Condition.Kind.all.map(\.code).sorted { $0.rawValue < $1.rawValue }
                 == Condition.Code.allCases.sorted { $0.rawValue < $1.rawValue }
         )
-        let text = #"{"code": "later", "subject": {"host": {"_0": "lab2"}}, "details": {}}"#
+        let text = #"{"code": "later", "subject": {"type": "host", "name": "lab2"}, "details": {}}"#
         let condition = try JSONDecoder().decode(Condition.self, from: Data(text.utf8))
         #expect(![condition].isProtected && condition.message().hasPrefix("lab2 reports a problem"))
     }

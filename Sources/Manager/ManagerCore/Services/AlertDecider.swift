@@ -66,9 +66,10 @@ struct AlertDecider {
 
     /// The alerts for the conditions that have now lasted, or have ended.
     private mutating func changes(_ seen: ServiceSnapshot) -> [PoolAlert] {
-        let judged = conditions?.filter { canJudge($0, seen) } ?? timer.standing
+        let judged =
+            conditions?.filter { canJudge($0, seen) } ?? timer.standing.filter { $0.code != .cannotFailOver }
         // This one needs neither the daemon nor a place in the pool.
-        let present = judged.filter { $0.code != .cannotFailOver } + [failover.standing].compactMap(\.self)
+        let present = [failover.standing].compactMap(\.self) + judged
         let (begun, ended) = timer.update(present, now: seen.now)
         // `FenceAgentDecider` announces a lie itself, with its evidence.
         return begun.filter { $0.code != .fenceAgentLied }.compactMap { PoolAlert($0) }
