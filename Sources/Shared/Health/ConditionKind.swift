@@ -14,7 +14,7 @@ extension Condition {
         package let remedy: String
         /// It replaces the usual headline if this is the gravest condition.
         package let headline: Headline?
-        /// Nil if it is not alerted. Every critical condition is.
+        /// Nil if it is not alerted; every critical condition is.
         package let alert: Alert?
 
         init(

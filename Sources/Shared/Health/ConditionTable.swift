@@ -2,7 +2,7 @@ import DaemonAPI
 import PoolModel
 
 extension Condition {
-    /// The names of the conditions; scripts may rely on them. Each has one row in `Kind.all`.
+    /// The names of the conditions, on which scripts may rely; each has one row in `Kind.all`.
     package enum Code: String, Codable, CaseIterable, Sendable {
         // The pool's state, and this host's place in it.
         case rehearsal
@@ -147,7 +147,7 @@ extension Condition {
 extension Condition.Kind {
     private typealias Alert = Condition.Alert
 
-    /// The table of conditions. Among equally grave ones, an earlier row comes first and gives the headline.
+    /// The table of conditions; among equally grave ones, an earlier row gives the headline.
     package static let all = [standing, hosts, storage, networks, daemon, managers, vms].flatMap(\.self)
 
     private static let standing: [Self] = [

@@ -35,7 +35,7 @@ struct PoolPicture {
     /// The newest loss of each host that this run of the daemon saw.
     var losses: [LossReport] = []
 
-    /// All conditions, with those of the daemon's `report`. What the manager has not said is one too.
+    /// All conditions, with those of the daemon's `report`; what the manager has not said is one too.
     func conditions(with report: StatusReport) -> [Condition] {
         guard report.isUnderXAPI != true else { return report.conditions(with: []) }
         if managerAnswers, let managers { return report.conditions(with: managers.conditions) }

@@ -76,7 +76,7 @@ struct AlertDecider {
             + ended.filter { isRepaired($0, seen) }.compactMap { PoolAlert(endOf: $0) }
     }
 
-    /// A host outside the pool cannot judge it. A missing VM matters also while high availability is off.
+    /// Only a member judges the pool, but a missing VM matters also while high availability is off.
     private func canJudge(_ condition: Condition, _ seen: ServiceSnapshot) -> Bool {
         if condition.code == .cannotFailOver || events.standing != nil { return true }
         return seen.view.liveset?.poolState == .disabled
