@@ -36,17 +36,19 @@ class Guest:
         path.write_bytes(bytes(512 * 1024))
         return path
 
+    def with_source(self, disk, kind, source):
+        """Its text, in which it reaches that disk in another way than as a file."""
+        head, tail = self.xml.split(f"<source file='{disk}'/>")
+        return f"'{kind}'".join(head.rsplit("'file'", 1)) + source + tail
+
     def set_source(self, kind, source):
-        """Lets the VM reach its disk in another way than as a file."""
-        head, tail = self.xml.split(f"<source file='{self.disk}'/>")
-        self.xml = f"'{kind}'".join(head.rsplit("'file'", 1)) + source + tail
+        self.xml = self.with_source(self.disk, kind, source)
 
     def as_volume(self, disk, *hosts):
         """Names a file of the shared folder as a volume of a storage pool, which it starts on these hosts."""
         for host in hosts:
             self.pool.virsh(host, "pool-create-as", "images", "dir", "--target", self.pool.shared)
-        head, tail = self.xml.split(f"<source file='{disk}'/>")
-        return "'volume'".join(head.rsplit("'file'", 1)) + f"<source pool='images' volume='{disk.name}'/>" + tail
+        return self.with_source(disk, "volume", f"<source pool='images' volume='{disk.name}'/>")
 
     def clone(self, xml=None):
         """The text of another domain on the same disks."""
