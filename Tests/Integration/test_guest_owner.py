@@ -144,6 +144,24 @@ def test_a_migration_of_the_pool_ends_although_it_is_disabled_meanwhile(pool):
     assert stale.read_bytes() == content
 
 
+def test_a_vm_that_ends_unseen_after_its_migration_is_restarted(pool):
+    """The destination's manager never sees the domain that it expects."""
+    guest = Guest(pool, "db").without_locks().at_work("lab2")
+    source = pool.pid("lab2", "holdfast-manager")
+    run("kill", "-STOP", source)
+    guest.ask("migrate", "--host", "lab3", "--no-wait")
+    within(30, "lab3 expects it", lambda: "is expected here" in pool.log("lab3", "holdfast-manager"))
+    time.sleep(1)
+    destination = pool.pid("lab3", "holdfast-manager")
+    run("kill", "-STOP", destination)
+    run("kill", "-CONT", source)
+    within(60, "the source has sent all", lambda: "shut off" in pool.virsh("lab2", "domstate", "db"))
+    run("kill", "-KILL", *guest.emulators())
+    within(30, "libvirt has noticed", lambda: "db" not in pool.virsh("lab3", "list"))
+    run("kill", "-KILL", destination)
+    guest.counts_on()
+
+
 @pytest.mark.parametrize("home, answer", [("answers", "lab2"), ("is hidden", "admitted as a migration")], ids=["asked", "hidden"])
 def test_a_start_after_a_failed_migration_does_not_pass_as_one(pool, home, answer):
     guest = Guest(pool, "db").on_nbd().at_work("lab2")

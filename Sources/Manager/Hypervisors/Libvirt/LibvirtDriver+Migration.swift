@@ -18,6 +18,7 @@ extension LibvirtDriver {
             }
             return
         }
+        try throwFailure(of: order, uuid: definition.uuid)
         try awaitVolumes(of: definition, order)
         let now = clock.now()
         let record = DomainRecord(
@@ -170,10 +171,15 @@ extension LibvirtDriver {
         guard run.step == .incoming else {
             throw .preparing(name: name, reason: "libvirt does not say whether it runs; it counts as running")
         }
+        if !run.isMade {
+            // The source has confirmed the transfer. So a later list without the domain shows its end.
+            run.isMade = true
+            run.changedAt = clock.now()
+            run.hasEndedUnwatched = true
+        }
         guard hasArrived(run) else {
             throw .preparing(name: name, reason: "libvirt has not finished its transfer")
         }
-        run.isMade = true
         do throws(HypervisorError) { try enclose(run) } catch {
             try kill(name)
             throw error

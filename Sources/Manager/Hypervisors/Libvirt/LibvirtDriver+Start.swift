@@ -14,9 +14,7 @@ extension LibvirtDriver {
         takeAnswers()
         let definition = try definition(of: order)
         guard let run = runs[definition.uuid] else {
-            if let failure = failures.removeValue(forKey: definition.uuid), failure.orderID == order.orderID {
-                throw failure.error
-            }
+            try throwFailure(of: order, uuid: definition.uuid)
             try begin(order, definition, permit)
             throw .preparing(name: order.name, reason: "libvirt is creating its domain")
         }
@@ -43,6 +41,13 @@ extension LibvirtDriver {
             )
         case .running, .incoming, .migratingOut, .leaving:
             throw .stillRuns(name: order.name, detail: run.guest.detail)
+        }
+    }
+
+    /// Throws why the last run of `order` has failed, once nothing of that run is left.
+    func throwFailure(of order: GuestSpec, uuid: String) throws(HypervisorError) {
+        if let failure = failures.removeValue(forKey: uuid), failure.orderID == order.orderID {
+            throw failure.error
         }
     }
 

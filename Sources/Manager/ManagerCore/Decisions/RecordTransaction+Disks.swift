@@ -22,8 +22,11 @@ extension RecordTransaction {
     }
 
     /// Remembers the disks that a VM no longer uses, so that none is taken for a newer one.
-    mutating func noteLeftDisks(of vm: VMEntry, now needs: GuestNeeds?) {
-        let gone = (vm.needs?.disks ?? [:]).keys.filter { needs?.disks?[$0] == nil }
+    mutating func noteLeftDisks(of vm: VMEntry, now live: NewDefinition) {
+        // The trail also has the disks that the guest has left again before any master recorded them.
+        let passed = Set((live.diskTrail?.left ?? []).map(\.disk))
+            .subtracting((vm.diskTrail?.left ?? []).map(\.disk))
+        let gone = passed.union((vm.needs?.disks ?? [:]).keys).filter { live.needs?.disks?[$0] == nil }
         guard !gone.isEmpty else { return }
         var history = vm.diskHistory ?? DiskHistory()
         let all = (history.left ?? [:]).merging(gone.map { ($0, input.wallSeconds) }) { $1 }

@@ -69,7 +69,7 @@ extension RecordTransaction {
             return .definitionTooLarge(detail: reason)
         }
         add(.redefine(vm: vm.name, live))
-        noteLeftDisks(of: vm, now: live.needs)
+        noteLeftDisks(of: vm, now: live)
         if let name = live.needs?.name, name != vm.needs?.name ?? name, record.vm(name) == nil,
             DefinitionRules.nameRefusal(name, vm.needs) == nil
         {
