@@ -190,7 +190,6 @@ let package = Package(
         ),
         program("Daemon/holdfastd", ["Config", "DaemonRuntime", "PoolModel", argumentParser]),
 
-        system("Manager/CLZ4", pkgConfig: "liblz4", apt: "liblz4-dev"),
         system("Manager/CLibvirt", pkgConfig: "libvirt", apt: "libvirt-dev"),
         system("Manager/CMicroHTTP", pkgConfig: "libmicrohttpd", apt: "libmicrohttpd-dev"),
         system("Manager/CXML", pkgConfig: "libxml-2.0", apt: "libxml2-dev"),
@@ -198,7 +197,10 @@ let package = Package(
         library("Manager/FailoverPlanner", ["ManagerAPI", "PoolModel"]),
         library(
             "Manager/Hypervisors",
-            ["CLibvirt", "CXML", "CephAccess", "LinuxPlatform", "ManagerAPI", "Mounts", "PoolModel"]
+            [
+                "CLibvirt", "CXML", "CephAccess", "Health", "LinuxPlatform", "ManagerAPI", "Mounts",
+                "PoolModel", "StorageAccess",
+            ]
         ),
         library("Manager/ManagerAPI", ["DaemonAPI", "Health", "PoolModel"]),
         library(
@@ -208,16 +210,19 @@ let package = Package(
         library(
             "Manager/ManagerRuntime",
             [
-                "ByteFormat", "CLZ4", "CMicroHTTP", "CZstd", "Health", "RecordStorage", "Config", "Control",
+                "ByteFormat", "CMicroHTTP", "CZstd", "Health", "RecordStorage", "Config", "Control",
                 "DaemonAPI", "FailoverPlanner", "LinuxPlatform", "ManagerAPI", "ManagerCore",
-                "MessageAuthentication", "Mounts", "PoolModel", "Statefile", "StatefileLayout", logging,
+                "MessageAuthentication", "PoolModel", "Statefile", "StatefileLayout", "StorageAccess", logging,
             ]
         ),
         library(
             "Manager/RecordStorage",
             ["ByteFormat", "ManagerAPI", "ManagerCore", "PoolModel", "StatefileLayout"]
         ),
-        library("Manager/StorageAccess", ["LinuxPlatform", "ManagerAPI", "Mounts", "PoolModel"]),
+        library(
+            "Manager/StorageAccess",
+            ["CephAccess", "Health", "LinuxPlatform", "ManagerAPI", "Mounts", "PoolModel", "Statefile"]
+        ),
         program(
             "Manager/holdfast-manager",
             [
@@ -232,7 +237,7 @@ let package = Package(
             [
                 "ByteFormat", "ClusterStack", "Config", "Control", "DaemonAPI", "Dom0", "FailoverPlanner",
                 "Health", "LinuxPlatform", "ManagerAPI", "MessageAuthentication", "Mounts", "NodeRuntime",
-                "PoolChange", "PoolModel", "Statefile", "StatefileLayout", "StorageAccess", argumentParser,
+                "PoolChange", "PoolModel", "Statefile", "StatefileLayout", argumentParser,
             ]
         ),
 
@@ -279,7 +284,7 @@ let package = Package(
         cLibrary("Lab/CLab"),
         // Without these options, the library would load the Swift runtime into every program.
         linked(cLibrary("Lab/CLabClock", ["CLab"]), with: ["-static-stdlib", "-nostartfiles"]),
-        library("Lab/HypervisorContract", ["LinuxPlatform", "ManagerAPI", "PoolModel"]),
+        library("Lab/HypervisorContract", ["LinuxPlatform", "ManagerAPI", "PoolModel", "StorageAccess"]),
         library("Lab/LabPlatform", ["CFuse", "CLab"]),
         embedding("Ceph/cluster.py", in: library("Lab/LabWorld", ["LabPlatform"])),
         program(
@@ -301,7 +306,7 @@ let package = Package(
         program("Lab/holdfast-silence-check", ["LinuxPlatform", "NodeRuntime", "PoolModel"]),
         program(
             "Lab/holdfast-storage-probe",
-            ["Hypervisors", "LinuxPlatform", "ManagerAPI", "StorageAccess"]
+            ["HypervisorContract", "Hypervisors", "LinuxPlatform", "ManagerAPI", "StorageAccess"]
         ),
 
         tests("Engine/ByteFormatTests", ["ByteFormat", "MessageAuthentication", "RuntimeFakes"]),
@@ -409,7 +414,13 @@ let package = Package(
             "Manager/FastRecoveryTests",
             ["DaemonAPI", "Hypervisors", "ManagerAPI", "ManagerCore", "Mounts", "PoolModel", "StorageAccess"]
         ),
-        tests("Manager/GuestFilesTests", ["CephAccess", "Hypervisors", "ManagerAPI", "Mounts", "PoolModel"]),
+        tests(
+            "Manager/GuestFilesTests",
+            [
+                "CephAccess", "HypervisorContract", "Hypervisors", "LinuxPlatform", "ManagerAPI", "Mounts",
+                "PoolModel", "StorageAccess",
+            ]
+        ),
         tests(
             "Manager/HypervisorLibvirtTests",
             [

@@ -109,7 +109,7 @@ def vms(new_pool):
         pool.settle()
         yield 600, "VMs", pool.change(6) | pool.failover("lab3")
         pool.power_on("lab3")
-        within(120, "lab3 takes VMs", lambda: "objection" not in pool.holdfast("host", "list", "--json").stdout)
+        within(120, "lab3 takes VMs", lambda: '"obstacle"' not in pool.holdfast("host", "list", "--json").stdout)
         pool.add(253)
         pool.add(1047, isStarted=False)
         pool.settle()

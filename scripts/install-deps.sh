@@ -23,7 +23,7 @@ set -euo pipefail
 # The libraries of the build, then the tools of the lab.
 packages=(
     pkg-config libssl-dev libfuse3-dev libiscsi-dev libnfs-dev libvirt-dev libxml2-dev libexpat1-dev libmicrohttpd-dev
-    libsystemd-dev liblz4-dev libzstd-dev libtomlplusplus-dev fuse3 nftables iproute2 procps util-linux make git python3
+    libsystemd-dev libzstd-dev libtomlplusplus-dev fuse3 nftables iproute2 procps util-linux make git python3
     libmount-dev librados-dev librbd-dev python3-pytest python3-pytest-xdist python3-jsonschema
 )
 if [ "${1:-}" = --servers ]; then

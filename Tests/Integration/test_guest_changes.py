@@ -122,13 +122,14 @@ LVM = """#!/bin/sh
 case "$*" in
 lvs*) echo "  {group}/data|/dev/{group}/data|/dev/mapper/{group}-data|a|b|" ;;
 *-ay*) ln -s {stale} /dev/{group}/data 2>/dev/null || true ;;
+*-an*) rm -f /dev/{group}/data ;;
 *--refresh*) ln -sf {disk} /dev/{group}/data ;;
 esac
 """
 
 
 @pytest.mark.needs("lvm")
-def test_volumes_are_refreshed_before_each_start_and_migration(pool, request):
+def test_volumes_are_active_only_where_their_vm_is(pool, request):
     guest, group = Guest(pool, "db"), f"hf{pool.name}"
     run("mkdir", "-p", f"/dev/{group}")
     request.addfinalizer(lambda: run("rmdir", f"/dev/{group}"))
@@ -146,6 +147,11 @@ def test_volumes_are_refreshed_before_each_start_and_migration(pool, request):
     guest.ask("migrate", "--host", "lab3")
     within(60, "it runs on lab3", lambda: guest.host == "lab3" and guest.entry["state"] == "running")
     guest.counts_on()
+    within(30, "lab2 has deactivated it", lambda: not (pool.work / "lab2/data").is_symlink())
+    # The hook activates it for a migration by hand.
+    assert guest.migrate_by_hand("lab3", "lab2", "--persistent")
+    guest.counts_on()
+    within(30, "lab3 has deactivated it", lambda: not (pool.work / "lab3/data").is_symlink())
     pool.holdfast("rule", "add", "first", "db", "--hosts", "lab1")
     guest.fail_over()
     guest.counts_on()

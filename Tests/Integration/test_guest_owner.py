@@ -145,16 +145,13 @@ def test_a_migration_of_the_pool_ends_although_it_is_disabled_meanwhile(pool):
 
 
 def test_a_vm_that_ends_unseen_after_its_migration_is_restarted(pool):
-    """The destination's manager never sees the domain that it expects."""
+    """The destination's new manager expects a domain that has come and gone."""
     guest = Guest(pool, "db").without_locks().at_work("lab2")
-    source = pool.pid("lab2", "holdfast-manager")
-    run("kill", "-STOP", source)
+    guest.virsh("migrate-setspeed", 1)
     guest.ask("migrate", "--host", "lab3", "--no-wait")
-    within(30, "lab3 expects it", lambda: "is expected here" in pool.log("lab3", "holdfast-manager"))
-    time.sleep(1)
+    within(30, "it is arriving", lambda: len(guest.emulators()) == 2, every=0.01)
     destination = pool.pid("lab3", "holdfast-manager")
     run("kill", "-STOP", destination)
-    run("kill", "-CONT", source)
     within(60, "the source has sent all", lambda: "shut off" in pool.virsh("lab2", "domstate", "db"))
     run("kill", "-KILL", *guest.emulators())
     within(30, "libvirt has noticed", lambda: "db" not in pool.virsh("lab3", "list"))

@@ -65,6 +65,9 @@ def test_stale_volumes(pool):
     assert b.refresh("/dev/vg/top", "qcow2") == "/dev/vg/top /dev/vg/base"
     b.shell("test -e /dev/vg/base")
     assert b.refresh("/dev/vda") == "/dev/vda"
+    a.shell("lvm lvcreate -y -n new -L 8M vg")
+    b.shell(f"{b.probe} contract /dev/vg/new LVMBackend /dev/vg/none")
+    b.shell(f"{b.probe} contract /dev/vda DeviceBackend /dev/vdz")
 
 
 def test_under_lvmlockd(pool):

@@ -23,7 +23,7 @@ def test_settings_change_whole_and_come_back_from_a_backup(pool):
                for host, one in (("lab2", "restart-budget=5"), ("lab3", "ready-timeout=1min"))]
     assert [change.wait() for change in changes] == [0, 0]
     pool.refuses("is not in 0s ... 3600s", "vm", "set", "extra", "order=1", "start-delay=2000min")
-    pool.refuses("holdfast rule add", "vm", "set", "extra", "order=1", "affinity=lab3")
+    pool.refuses("there is no setting", "vm", "set", "extra", "order=1", "affinity=lab3")
     pool.holdfast("rule", "add", "third", "extra", "--hosts", "lab3:2,lab1", "--required")
     rules = pool.ask("rule", "list")
     spec = {"memory": "64MiB", "order": "-1", "devices": "wan", "restart-budget": "5", "ready-timeout": "60s"}

@@ -184,7 +184,7 @@ def test_a_manager_that_hangs_is_restarted(lab1, lab2):
     lab1.run("kill", "-STOP", former)
     within(45, "the manager is gone", lambda: lab1.succeeds("test", "!", "-e", f"/proc/{former}"))
     wait_for_vm(lab1, 1)
-    within(30, "every host takes VMs", lambda: "objection" not in lab2.run("holdfast", "host", "list", "--json").stdout)
+    within(30, "every host takes VMs", lambda: '"obstacle"' not in lab2.run("holdfast", "host", "list", "--json").stdout)
 
 
 def test_a_reboot_moves_the_vm_and_a_nowayout_watchdog_is_fed(site, lab1, lab2):

@@ -33,7 +33,6 @@ enum Layers {
         "CLibvirt": ["Hypervisors"],
         "CXML": ["Hypervisors"],
         "CMicroHTTP": ["ManagerRuntime"],
-        "CLZ4": ["ManagerRuntime"],
         "CZstd": ["ManagerRuntime"],
         "CFuse": ["LabPlatform"],
         "CLab": ["LabPlatform"],

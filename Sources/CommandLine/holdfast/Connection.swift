@@ -25,7 +25,6 @@ struct Connection: ParsableArguments {
         }
     }
 
-    /// The directory of the sockets.
     var directory: String {
         runDirectory ?? ProcessInfo.processInfo.environment["HOLDFAST_RUN_DIRECTORY"] ?? "/run/holdfast"
     }

@@ -17,7 +17,6 @@ extension LivesetReport {
         poolState = PoolStateWord(view.state)
         if engine.joinObstacle == .poolDisabled { awaitsEnabling = true }
         epoch = view.epoch.rawValue
-        featureLevel = Int(view.featureLevel)
         incarnation = IncarnationReport(engine.incarnation)
         liveset = engine.liveset.map(\.row)
         members = view.members.map(\.row)

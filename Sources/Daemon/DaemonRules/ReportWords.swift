@@ -36,7 +36,6 @@ extension JoinObstacleWord {
 }
 
 extension IncarnationReport {
-    /// The report of `incarnation`.
     package init(_ incarnation: Incarnation) {
         self.init()
         number = incarnation.number.rawValue

@@ -4,7 +4,6 @@ enum DaemonExitStatus: Int32 {
     case stopped = 0
     /// Only for `--check-config`: the file is valid but does not match this host or the pool.
     case unfit = 3
-    /// The arguments are wrong.
     case usage = 64
     /// Another daemon runs on this host.
     case alreadyRuns = 69
@@ -21,7 +20,6 @@ enum DaemonExitStatus: Int32 {
 /// Why the daemon cannot run, and its exit status.
 package struct StartFailure: Error, CustomStringConvertible {
     var status: DaemonExitStatus
-    /// The sentence for the operator.
     package var description: String
 
     init(_ status: DaemonExitStatus, _ description: String) {

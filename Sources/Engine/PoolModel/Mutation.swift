@@ -309,6 +309,8 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case leftDiskBoots
         /// [OWN-5] Any new disk ends all holds of a VM.
         case anyDiskEndsHolds
+        /// [LIVE-1] A protected VM that is down does not change the headline.
+        case outageNotShown
         /// [CONF-6] A daemon restarts for a change before a view carries its certificate.
         case restartForgetsCertificate
         /// [CONF-6] A daemon restarts for a change while a portal is down.

@@ -1,3 +1,4 @@
+import Control
 import DaemonAPI
 import LabPlatform
 import LabWorld
@@ -113,15 +114,13 @@ final class LabDrill {
         var spec = VMSpec()
         (spec.memoryMiB, spec.order) = (guest.memoryMebibytes, guest.order)
         spec.priority = RestartPriority(rawValue: guest.restartPriority) ?? .unprotected
-        var command = VMRegisterCommand(vm: guest.name, spec: spec)
-        switch plan.driver {
-        case .process:
-            command.command = [plan.binaries + "/holdfast-lab-guest", "{guest}", plan.directory + "/{host}"]
-        case .libvirt: command.definition = plan.libvirtGuests.first { $0.name == guest.name }?.definition
-        }
-        command.host = host
-        command.start = true
-        command.by = "holdfast-lab"
+        let program = [plan.binaries + "/holdfast-lab-guest", "{guest}", plan.directory + "/{host}"]
+        let definition =
+            plan.driver == .libvirt
+            ? plan.libvirtGuests.first { $0.name == guest.name }?.definition
+            : (try? ["command": program].jsonBytes()).map { String(decoding: $0, as: UTF8.self) }
+        var command = Registration(name: guest.name, spec: spec, definition: definition ?? "")
+        command.host = host.flatMap(row)
         do {
             try request(command)
         } catch {
@@ -133,19 +132,21 @@ final class LabDrill {
         }
     }
 
+    /// The lab's hosts keep their rows.
+    func row(of host: String) -> Int? { Int(host.dropFirst("lab".count)).map { $0 - 1 } }
+
     /// Sends a request to the master's manager and retries until it is accepted.
-    func request<Command: AdminCommand>(_ command: Command) throws(LabError)
-    where Command.Reply == RequestStatus {
+    func request(_ request: some Request) throws(LabError) {
         var last = "there is no acting master"
         for _ in 0..<60 {
             // A new master acts only once the old one is certified dead.
             _ = try wait(seconds: 90) { watch.actingMaster != nil }
             guard let master = watch.actingMaster else { break }
             do {
-                var status = try master.ask(command)
+                var status = try master.ask(SubmitCommand(request, by: "holdfast-lab"))
                 for _ in 0..<60 where status.state == .pending {
                     try step()
-                    status = try master.ask(VMRequestCommand(id: status.id))
+                    status = try master.ask(RequestStatusCommand(id: status.id))
                 }
                 if status.state == .accepted { return }
                 last = status.message
@@ -154,22 +155,17 @@ final class LabDrill {
             }
             try watch(seconds: 0.3)
         }
-        throw LabError("\(Command.name) was not carried out: \(last)")
+        throw LabError("\(type(of: request)) was not carried out: \(last)")
     }
 
     /// Stops a VM and starts it on another host, because the process driver cannot migrate.
     func move(_ vm: String, to host: String) throws(LabError) {
         guard watch.running[vm] != host else { return }
-        var stop = VMStopCommand(vm: vm)
-        stop.by = "holdfast-lab"
-        try request(stop)
+        try request(StopRequest(name: vm))
         _ = try wait(seconds: plan.guestSeconds + 20) {
             watch.actingMaster?.vms?.vms.first { $0.name == vm }?.state == "off"
         }
-        var start = VMStartCommand(vm: vm)
-        start.host = host
-        start.by = "holdfast-lab"
-        try request(start)
+        try request(StartRequest(name: vm, host: row(of: host)))
         guard try wait(seconds: plan.guestSeconds + 20, until: { watch.running[vm] == host }) else {
             throw LabError("\(vm) did not move to \(host) for the next scenario")
         }

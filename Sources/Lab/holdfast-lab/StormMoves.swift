@@ -31,15 +31,15 @@ struct StormMoves {
         guard let master = drill.watch.actingMaster else { return }
         if Int.random(in: 0..<3, using: &random) == 0 {
             let host = "lab\(Int.random(in: 1...plan.hostCount, using: &random))"
-            var command = HostMaintenanceCommand(host: host, isOn: true)
-            command.by = "storm"
+            let command = SubmitCommand(
+                MaintenanceRequest(host: drill.row(of: host) ?? 0, isOn: true),
+                by: "storm"
+            )
             // A refusal is fine: the pool may be unable to evacuate the host.
             if (try? master.ask(command)) != nil { resting = host }
         } else {
             for guest in plan.guests.shuffled(using: &random).prefix(4) {
-                var command = VMMoveCommand(vm: guest.name)
-                command.by = "storm"
-                _ = try? master.ask(command)
+                _ = try? master.ask(SubmitCommand(MigrateRequest(name: guest.name), by: "storm"))
             }
         }
         try drill.watch(seconds: Double(Int.random(in: 0...20, using: &random)) / 10)
@@ -49,8 +49,6 @@ struct StormMoves {
     mutating func end(_ drill: LabDrill) throws(LabError) {
         guard let host = resting else { return }
         resting = nil
-        var command = HostMaintenanceCommand(host: host, isOn: false)
-        command.by = "storm"
-        try drill.request(command)
+        try drill.request(MaintenanceRequest(host: drill.row(of: host) ?? 0, isOn: false))
     }
 }

@@ -131,7 +131,7 @@ enum LargePool {
         var settings = RecordSettings()
         settings.failuresToTolerate = 2
         let backup = PoolBackup(settings: settings, vms: vms, hosts: nil)
-        reports[0].requests = [HostRequest(id: "import", by: "benchmark", kind: .restore(backup))]
+        reports[0].requests = [HostRequest(id: "import", by: "benchmark", kind: backup)]
         var record = PoolRecord(version: RecordVersion(epoch: epoch, sequence: 1), master: 0, masterNumber: 1)
         var decider = RestartDecider()
         for _ in 0..<2 {

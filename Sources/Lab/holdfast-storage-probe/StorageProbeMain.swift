@@ -1,4 +1,5 @@
 import Glibc
+import HypervisorContract
 import Hypervisors
 import ManagerAPI
 import StorageAccess
@@ -9,6 +10,7 @@ import StorageAccess
 ///     take-over SERVER MINOR CLIENT   has the server drop a client
 ///     notify SERVER NAME ADDRESS      sends the restart notice of NFSv3
 ///     refresh PATH FORMAT             makes the logical volumes of a disk current, and prints its chain
+///     contract PLACE KIND GONE        runs `DiskContract`
 @main
 enum StorageProbeMain {
     static func main() {
@@ -30,7 +32,10 @@ enum StorageProbeMain {
             try NFSServer(words[1], port: 2049, minorVersion: 0).notifyRestart(of: words[2], source: words[3])
             { nil }
         case ("refresh", 3):
-            return try DiskVolumes.refresh(words[1], isQCOW2: words[2] == "qcow2").joined(separator: " ")
+            return try DiskChain.activate(words[1], isQCOW2: words[2] == "qcow2").joined(separator: " ")
+        case ("contract", 4):
+            let broken = try DiskContract.violations(of: words[1], kind: words[2], gone: words[3])
+            guard broken.isEmpty else { throw FencingError(broken.joined(separator: "; ")) }
         default: throw FencingError("wrong arguments; see StorageProbeMain.swift")
         }
         return "done"

@@ -26,7 +26,6 @@ package struct UnplacedVM: Hashable, Sendable {
     /// The VMs that must start on one host with it; `memoryMiB` includes them.
     package var mates: [String] = []
 
-    /// The VM with these refusals.
     package init(name: String, memoryMiB: Int, refusals: [HostRefusal]) {
         self.name = name
         self.memoryMiB = memoryMiB

@@ -3,21 +3,22 @@ package import Logging
 package import ManagerAPI
 package import ManagerCore
 package import PoolModel
+import StorageAccess
 
 /// The manager's clocks and probes on Linux.
 package struct LinuxHost: HostPort {
     private let clock = BootClock()
-    private let storages: StorageProbe?
+    private let storages = StorageProbe()
     private let readiness = ReadinessProbe()
     private let watchdog = ServiceWatchdog()
 
-    package init(storages: StorageProbe? = nil) { self.storages = storages }
+    package init() {}
 
     package func now() -> MonotonicInstant { clock.now() }
     package var wallSeconds: Int64 { WallClock.secondsSince1970 }
 
     package func missingStorages(of wanted: Set<String>) -> MissingStorages {
-        storages?.missing(of: wanted, now: now()) ?? MissingStorages()
+        storages.missing(of: wanted, now: now())
     }
     package func isReady(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool {
         readiness.hasPassed(check, vm: vm, orderID: orderID)

@@ -75,8 +75,7 @@ package final class LocalCopyFile: LocalCopyPort, Sendable {
     private func write(_ copy: LocalCopy, after former: Written?) throws -> Written {
         let path = directory + "/" + Self.name
         var content = Content(hostKey: hostKey, copy: copy)
-        // An earlier version reads only a file of one line.
-        guard let former, former.roomBytes > 0, copy.record.isLogged == true, SmallFile.exists(path) else {
+        guard let former, former.roomBytes > 0, SmallFile.exists(path) else {
             let bytes = try content.jsonBytes()
             try WholeFile.write([bytes], as: Self.name, in: directory)
             return (copy.record, max(bytes.count / 2, 64 << 10))

@@ -19,9 +19,7 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
         var outlook: PoolOutlook?
         /// The ids of `view.tasks`.
         var taskIDs: [String] = []
-        /// The commands that `services` does not show yet, and how many of them the service loop has taken.
-        var commands: [ServiceCommand] = []
-        var takenCount = 0
+        var rearmingPlans: [RearmingPlan?] = []
         var wakeUp: Set<Int>?
 
         mutating func settle(_ answer: HostAnswer) {
@@ -61,28 +59,10 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
     /// Keeps what the planner says.
     package func note(_ outlook: PoolOutlook) { content.withLock { $0.outlook = outlook } }
 
-    /// The fence agents; a check counts as running from the moment that it is asked for.
-    package var agents: FenceListReport {
-        let (decider, commands) = content.withLock { ($0.services.agents, $0.commands) }
-        var report = decider.report(now: BootClock().now())
-        for case .testAgents(let host, _) in commands {
-            for index in report.levels.indices where report.levels[index].host == host {
-                report.levels[index].isBeingChecked = true
-            }
-        }
-        for case .verifyAgents(let asked) in commands {
-            for (index, level) in report.levels.enumerated()
-            where level.host == asked.host && level.level == asked.level {
-                report.levels[index].verificationStep = "beginning"
-            }
-        }
-        return report
-    }
-
-    /// Queues a command for the service loop.
-    package func send(_ command: ServiceCommand) {
+    /// Passes an operator's plan to the service loop; nil cancels it.
+    package func send(_ plan: RearmingPlan?) {
         let sleepers = content.withLock { content in
-            content.commands.append(command)
+            content.rearmingPlans.append(plan)
             return content.sleepers
         }
         for sleeper in sleepers { sleeper.wake() }
@@ -95,10 +75,10 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
     }
 
     /// Queues a request and returns its id.
-    package func ask(_ kind: HostRequest.Kind, by: String) -> String {
+    package func ask(_ kind: any Request, by: String) -> String {
         let now = BootClock().now()
         let id = content.withLock { content in
-            if kind == .task(.audit), let last = content.waiting.last(where: { $0.kind == kind }),
+            if kind is AuditRequest, let last = content.waiting.last(where: { $0.kind is AuditRequest }),
                 now - last.askedAt < ManagerSharedState.sharing
             {
                 return last.id
@@ -126,11 +106,9 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
         return id
     }
 
-    /// The outcome of a request.
     package enum Progress: Sendable {
         case answered(HostAnswer)
-        /// It waits for this addressee.
-        case waiting(HostRequest.Addressee)
+        case waiting(Addressee)
         /// The request was not made here, or its answer has been dropped.
         case unknown
     }
@@ -143,7 +121,7 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
         }
     }
 
-    /// A waker that is called when the manager's loop stops being idle, and for a new view, task or command.
+    /// A waker that is called when the manager's loop stops being idle, and for a new view, task or plan.
     package func makeActivityWaker() throws(SystemError) -> Waker {
         let waker = try Waker()
         content.withLock { $0.sleepers.append(waker) }
@@ -180,18 +158,12 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
 
     // MARK: For the service loop
 
-    package func takeCommands() -> [ServiceCommand] {
-        content.withLock { content in
-            defer { content.takenCount = content.commands.count }
-            return Array(content.commands.dropFirst(content.takenCount))
-        }
+    package func takeRearmingPlans() -> [RearmingPlan?] {
+        content.withLock { exchange(&$0.rearmingPlans, with: []) }
     }
 
     package func publish(_ view: ServiceView) {
-        let former = content.withLock { content in
-            content.commands.removeFirst(exchange(&content.takenCount, with: 0))
-            return exchange(&content.services, with: view)
-        }
+        let former = content.withLock { exchange(&$0.services, with: view) }
         if former.facts != view.facts || former.answers != view.answers { waker.wake() }
     }
 }

@@ -2,51 +2,45 @@ import Glibc
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
+import StorageAccess
 import Synchronization
 
-/// Runs the readiness checks of guests in turn, on a thread that starts with the first one.
+/// Runs the readiness checks of guests.
 final class ReadinessProbe: Sendable {
-    private struct Job {
+    private struct Job: Hashable {
         let check: ReadinessCheck
         let vm: String
-        var askedAt: MonotonicInstant
-        var hasPassed = false
+        let orderID: StartOrderID
     }
 
-    private let jobs = Mutex<[StartOrderID: Job]>([:])
-    private let isStarted = Atomic(false)
-    private let clock = BootClock()
+    private let askedAt = Mutex<[Job: MonotonicInstant]>([:])
+    private let prober = Prober<Job, Bool>(name: "hf-ready", linger: .zero)
 
     private static let programLimit = TimeSpan.seconds(10)
 
-    /// Does not block.
-    ///
-    /// The check is repeated as long as this is called.
-    func hasPassed(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool {
-        if !isStarted.load(ordering: .relaxed) {
-            let thread = try? PlatformThread.start(name: "hf-ready") { [self] in run() }
-            isStarted.store(thread != nil, ordering: .relaxed)
-        }
-        let now = clock.now()
-        return jobs.withLock { jobs in
-            let hasPassed = jobs[orderID]?.hasPassed == true
-            jobs[orderID] = Job(check: check, vm: vm, askedAt: now, hasPassed: hasPassed)
-            return hasPassed
-        }
-    }
-
-    private func run() {
-        while true {
-            let now = clock.now()
-            jobs.withLock { jobs in jobs = jobs.filter { now - $0.value.askedAt < .seconds(5) } }
-            for (orderID, job) in jobs.withLock({ $0 }) where !job.hasPassed && passes(job) {
-                jobs.withLock { $0[orderID]?.hasPassed = true }
+    init() {
+        prober.start { jobs, report in
+            for job in jobs {
+                let hasPassed = ReadinessProbe.passes(job)
+                report(job, hasPassed, hasPassed ? nil : .seconds(1))
             }
-            clock.sleep(until: clock.now() + .seconds(1))
         }
     }
 
-    private func passes(_ job: Job) -> Bool {
+    /// Does not block; the check is repeated only as long as this is called.
+    func hasPassed(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool {
+        let (job, now) = (Job(check: check, vm: vm, orderID: orderID), BootClock().now())
+        let jobs = askedAt.withLock { askedAt in
+            askedAt[job] = now
+            askedAt = askedAt.filter { now - $1 < .seconds(5) }
+            return askedAt.keys
+        }
+        prober.track(Dictionary(uniqueKeysWithValues: jobs.map { ($0, "\($0.orderID)") }))
+        return prober.poll().findings[job] == true
+    }
+
+    private static func passes(_ job: Job) -> Bool {
+        let clock = BootClock()
         switch job.check {
         case .agent: preconditionFailure("the driver asks guest agents")
         case .tcp(let address, let port): return TCPPort.accepts(address, port)

@@ -1,4 +1,3 @@
-import ByteFormat
 import ManagerAPI
 import ManagerCore
 import PoolModel
@@ -13,25 +12,14 @@ struct AreaState {
         var heading: PoolRecordHeading?
         var payload: [UInt8] = []
         var rejection: RecordRejection?
-
-        /// In format 1, a copy may say only that the one with this sequence is still in force.
-        var beat: ManagerBeat? {
-            guard payload.count == 25, payload[0] == 0x05 else { return nil }
-            var reader = ByteReader(1..<25)
-            return ManagerBeat(
-                sequence: reader.readUInt64(from: payload.span),
-                count: reader.readUInt64(from: payload.span),
-                wallSeconds: reader.readInt64(from: payload.span)
-            )
-        }
     }
 
     var copies = Array(repeating: Copy(), count: StatefileGeometry.poolCopies)
     /// The bytes that `payload` was made from.
     var source: [UInt8] = []
-    /// In format 2 it has only the report.
+    /// It has only the report.
     var payload: RecordPayload?
-    /// Nil in format 1.
+    /// Nil while the area is blank.
     var head: RecordHead?
     var reportLog = ItemLog()
     var damage: String?
@@ -43,12 +31,6 @@ struct AreaState {
     }
 
     var sequence: UInt64 { newestCopy.flatMap { copies[$0].heading?.sequence } ?? 0 }
-
-    /// The copy with the content: the newest, or the one that its beat names.
-    var contentCopy: Int? {
-        guard let beat = newestCopy.flatMap({ copies[$0].beat }) else { return newestCopy }
-        return copies.firstIndex { $0.heading?.sequence == beat.sequence }
-    }
 
     /// The version of the pool record that the head lists; nil if there is none.
     var loggedVersion: RecordVersion? {

@@ -24,15 +24,8 @@ extension RecordAreas where Authenticator: ~Copyable {
         }
     }
 
-    /// The room in this host's area, in the format that it has.
+    /// The room in this host's area.
     package var budget: RecordBudget {
-        guard areas[own].head != nil else {
-            var budget = RecordBudget(bytes: codec.poolPayloadLimit / 7 * 6) { [coding] in
-                coding.wholeSize(of: $0)
-            }
-            budget.entryBytes = 512
-            return budget
-        }
         // The needs that are stored with a definition add a third.
         var budget = RecordBudget(bytes: areaBytes) { [coding] in coding.compress($0).count / 3 * 4 }
         budget.definitionFactor = 2
@@ -71,47 +64,28 @@ extension RecordAreas where Authenticator: ~Copyable {
         try readArea(own)
         if taken.isEmpty { pinnedPages = [] }
         var area = areas[own]
-        for case let copy? in [area.newestCopy, area.contentCopy] {
+        if let copy = area.newestCopy {
             let size = codec.poolRecordBytes(payloadBytes: area.copies[copy].payload.count)
             taken.append(start(of: own, copy: copy)..<start(of: own, copy: copy) + size)
         }
-        let isLogged = area.head != nil || payload.master?.isLogged == true
-        let size = isLogged ? RecordHead.pageBytes : codec.geometry.poolCopyBytes
         let next = (1...area.copies.count).map { ((area.newestCopy ?? 0) + $0) % area.copies.count }
-        guard let copy = next.first(where: { isFree(start(of: own, copy: $0), size, taken) }) else {
+        guard let copy = next.first(where: { isFree(start(of: own, copy: $0), RecordHead.pageBytes, taken) })
+        else {
             throw .unsettled
         }
-        var (stored, beat) = (ownRecord, [UInt8]?.none)
-        if isLogged {
-            let former = area.head == nil ? nil : area.payload?.report
-            area.reportLog.add(try payload.report.changes(since: former, coding), coding)
-            try stored.follow(payload.master, coding)
-            var logs = [area.reportLog] + stored.logs
-            let head = try writeSegments(&logs, payload.master?.version, besides: taken, cleansAll: cleansAll)
-            area.reportLog = logs[0]
-            stored.logs = Array(logs[1...])
-            area.head = head
-            area.source = head.bytes
-            area.payload = RecordPayload(report: payload.report, master: nil)
-            pinnedPages.formUnion(head.pages)
-        } else if !hasNewKey, let seconds = payload.report.beatWallSeconds,
-            area.payload?.saysTheSame(as: payload) == true,
-            let base = area.contentCopy.flatMap({ area.copies[$0].heading })
-        {
-            let words = [base.sequence, payload.report.beat, UInt64(bitPattern: seconds)]
-            beat =
-                [0x05] + words.flatMap { word in (0..<8).map { UInt8(truncatingIfNeeded: word >> ($0 * 8)) } }
-        } else {
-            area.source = try coding.whole(payload, limitBytes: codec.poolPayloadLimit)
-            area.payload = payload
-        }
-        area.copies[copy] = try write(
-            beat ?? area.source,
-            to: copy,
-            epoch: payload.master?.version.epoch ?? 0
-        )
+        var stored = ownRecord
+        area.reportLog.add(try payload.report.changes(since: area.payload?.report, coding), coding)
+        try stored.follow(payload.master, coding)
+        var logs = [area.reportLog] + stored.logs
+        let head = try writeSegments(&logs, payload.master?.version, besides: taken, cleansAll: cleansAll)
+        area.reportLog = logs[0]
+        stored.logs = Array(logs[1...])
+        area.head = head
+        area.source = head.bytes
+        area.payload = RecordPayload(report: payload.report, master: nil)
+        pinnedPages.formUnion(head.pages)
+        area.copies[copy] = try write(area.source, to: copy, epoch: payload.master?.version.epoch ?? 0)
         area.damage = nil
-        hasNewKey = false
         areas[own] = area
         ownRecord = stored
         pinnedPages = []

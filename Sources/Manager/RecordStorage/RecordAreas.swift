@@ -24,8 +24,6 @@ package final class RecordAreas<Authenticator: MessageAuthenticator & ~Copyable>
     /// The bytes of this host's definitions, and the log for which they were counted.
     var definitionBytes: (log: RecordHead.Log, count: Int)?
     package var mutation = Mutation()
-    /// The next write must not rely on a copy under an earlier key ([CONF-4]).
-    package var hasNewKey = false
 
     /// How often an area that changes while it is read is read again before that counts as a failure.
     private static var readingLimit: Int { 16 }
@@ -60,10 +58,6 @@ package final class RecordAreas<Authenticator: MessageAuthenticator & ~Copyable>
             if let damage = area.damage { return .damaged(damage) }
             guard var payload = area.payload else { return .blank }
             if let version = area.loggedVersion { payload.master = record(version) }
-            if let beat = area.newestCopy.flatMap({ area.copies[$0].beat }) {
-                payload.report.beat = beat.count
-                payload.report.beatWallSeconds = beat.wallSeconds
-            }
             return .payload(sequence: area.sequence, payload)
         }
     }
@@ -159,21 +153,23 @@ package final class RecordAreas<Authenticator: MessageAuthenticator & ~Copyable>
     }
 
     private func decode(_ area: inout AreaState, _ row: Int) throws(RecordError) {
-        guard let bytes = area.contentCopy.map({ area.copies[$0].payload }) else {
+        guard let newest = area.newestCopy.map({ area.copies[$0] }) else {
             let reason = area.copies.compactMap(\.rejection).last.map { " (\($0))" } ?? ""
             throw .malformed("no copy with its last report is whole" + reason)
         }
+        let bytes = newest.payload
         guard bytes != area.source || area.damage != nil else { return }
         var next = AreaState(copies: area.copies, source: bytes)
         if let head = RecordHead(bytes, pageCount: codec.geometry.poolPageCount) {
             next.head = head
             next.reportLog = try log(head.logs[0], of: row, known: area.reportLog)
             let changes = ItemChanges(next.reportLog.changes(since: area.reportLog), coding: coding)
-            let report = try AgentReport(area.head == nil ? nil : area.payload?.report, after: changes)
+            let report = try AgentReport(area.payload?.report, after: changes)
             guard report.host == row else { throw .malformed("it has the report of row \(report.host)") }
             next.payload = RecordPayload(report: report, master: nil)
-        } else if !bytes.isEmpty {
-            next.payload = try coding.payload(ofWhole: bytes, row: row, hostCount: areas.count)
+        } else if !bytes.isEmpty, newest.heading?.epoch.rawValue != 0 {
+            // Until it has a pool record, version 1.0.0 writes its report in an older form, with epoch 0.
+            throw .malformed("a build before 1.0.0 has written it; upgrade that host to 1.0.0 first")
         }
         area = next
     }

@@ -17,9 +17,4 @@ package protocol RecordCoding: ItemCoding, Sendable {
     func decompress(_ bytes: [UInt8]) throws(RecordError) -> [UInt8]
     /// A hash for which nobody can find other bytes.
     func digest(of bytes: [UInt8]) -> UInt128
-    /// A payload in format 1.
-    func whole(_ payload: RecordPayload, limitBytes: Int) throws(RecordError) -> [UInt8]
-    func payload(ofWhole bytes: [UInt8], row: Int, hostCount: Int) throws(RecordError) -> RecordPayload
-    /// The size of some bytes in format 1.
-    func wholeSize(of bytes: [UInt8]) -> Int
 }

@@ -22,11 +22,11 @@ package struct NFSServer: Sendable {
 
     /// Has the server drop all that the client holds.
     ///
-    /// `objection` is asked just before the step that cannot be undone, as the server may be slow.
-    package func takeOver(_ client: String, objection: () -> String?) throws(FencingError) {
+    /// `obstacle` is asked just before the step that cannot be undone, as the server may be slow.
+    package func takeOver(_ client: String, obstacle: () -> String?) throws(FencingError) {
         var (talk, reason) = (newTalk(client), String?.none)
         let failure = run(&talk) { talk in
-            if talk.step == .createSession { reason = objection() }
+            if talk.step == .createSession { reason = obstacle() }
             return reason == nil
         }
         // If only the tidying up failed, the empty client expires with its lease.
@@ -36,7 +36,7 @@ package struct NFSServer: Sendable {
     /// NFSv3: tells the server's statd that the host at `source` has rebooted.
     ///
     /// No answer comes back.
-    package func notifyRestart(of name: String, source: String, objection: () -> String?) throws(FencingError)
+    package func notifyRestart(of name: String, source: String, obstacle: () -> String?) throws(FencingError)
     {
         let port: UInt16
         do {
@@ -48,7 +48,7 @@ package struct NFSServer: Sendable {
         guard let statd = SocketAddress(address, defaultPort: port),
             let from = SocketAddress(source, defaultPort: 1)
         else { throw FencingError("\(address) or \(source) is not an address") }
-        if let reason = objection() { throw FencingError(reason) }
+        if let reason = obstacle() { throw FencingError(reason) }
         let notice = RestartNotice.datagram(
             name: name,
             nonce: UInt32(truncatingIfNeeded: KernelRandom.bits64())

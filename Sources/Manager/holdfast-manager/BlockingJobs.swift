@@ -7,7 +7,6 @@ import ManagerAPI
 import ManagerCore
 import ManagerRuntime
 import PoolModel
-import Statefile
 import StorageAccess
 import Synchronization
 
@@ -24,7 +23,6 @@ final class BlockingJobs: Sendable {
     /// The last metadata of each agent, by its program.
     private let descriptions = Mutex<[String: AgentMetadata]>([:])
 
-    private static let cephTimeout = TimeSpan.seconds(15)
     /// Nothing of the manager's own environment reaches an agent.
     private static let environment = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
 
@@ -50,11 +48,16 @@ final class BlockingJobs: Sendable {
         case .takeOver(let target): return .takeOver(target, error: takeOver(target))
         case .survey(let withWatchdog):
             let obstacles = withWatchdog ? settings.watchdogObstacles(of: settings.fencing.watchdog) : nil
-            var findings = HostFindings(nfsMounts: OwnMounts.read(), watchdogObstacles: obstacles)
+            var findings = HostFindings(
+                storage: HostStorage(nfsMounts: OwnMounts.read()),
+                watchdogObstacles: obstacles
+            )
             if settings.manager.driver == .libvirt { findings.libvirt = HostProbes.libvirtFiles() }
             return .survey(findings)
-        case .cephDuty(let account, let statefile):
-            do throws(CephError) { return .cephDuty(try cephDuty(account, statefile), error: nil) } catch {
+        case .duty(let source):
+            do throws(CephError) {
+                return .duty(try RBDBackend(login: cephLogin).duty(source), error: nil)
+            } catch {
                 return job.failure(error.description)
             }
         case .audit(let status, let uris): return .audit(probes.measure(status, migrationURIs: uris))
@@ -71,8 +74,8 @@ final class BlockingJobs: Sendable {
         defer { want(call: call.id, false) }
         do {
             let folder = settings.agentFolder
-            if let objection = call.agent.objection(among: settings.fencing.agents, folder: folder) {
-                return .failed(objection)
+            if let obstacle = call.agent.obstacle(among: settings.fencing.agents, folder: folder) {
+                return .failed(obstacle)
             }
             let secrets = try call.agent.readSecrets(folder: folder)
             let deadline = BootClock().now() + call.agent.timeout
@@ -112,49 +115,24 @@ final class BlockingJobs: Sendable {
         }
     }
 
+    private var cephLogin: RBDBackend.Login {
+        { [uri = settings.manager.libvirtURI] account throws(CephError) in try account.login(libvirtURI: uri)
+        }
+    }
+
     /// Returns what went wrong; nil if the server has dropped the client.
     private func takeOver(_ target: LockReleaseDecider.Target) -> String? {
-        func check() -> String? {
-            objection { target.isDue($0, shared.view.reports, now: BootClock().now()) }
-        }
-        do {
-            switch target.holder {
-            case .nfs(let client):
-                let server = NFSServer(client.server, port: client.port, minorVersion: client.minorVersion)
-                if let source = client.source {
-                    try server.notifyRestart(of: client.name, source: source, objection: check)
-                } else {
-                    try server.takeOver(client.name, objection: check)
-                }
-            case .ceph(let clients):
-                // These clients stay dead even if their host is back, so the daemon is not asked again.
-                let login = try clients.account.login(libvirtURI: settings.manager.libvirtURI)
-                _ = try RBDEviction(login: login, clients: clients.addresses)
-                    .run(until: BootClock().now() + BlockingJobs.cephTimeout)
+        do throws(DiskError) {
+            try DiskBackends(cephLogin: cephLogin).evict(target.client) {
+                let daemon = DaemonClient(
+                    path: settings.paths.daemonSocket,
+                    timeout: DaemonClient.serviceTimeout
+                )
+                guard let lives = try? daemon.lives() else { return "the daemon does not answer" }
+                let isDue = target.isDue(lives, shared.view.reports, now: BootClock().now())
+                return isDue ? nil : "the host is back, or this host is no longer master"
             }
             return nil
-        } catch { return "\(error)" }
-    }
-
-    /// Nil if this host runs no OSD and no monitor.
-    private func cephDuty(_ account: CephAccount?, _ statefile: String) throws(CephError) -> CephDuty? {
-        var login = try account?.login(libvirtURI: settings.manager.libvirtURI)
-        if case .rados(let address) = try? StatefileAddress(statefile) { login = address.login }
-        guard let login else { throw CephError(.login, "\(statefile) is no address of Ceph") }
-        let answer = try CephStopQuestion(login: login).run(
-            until: BootClock().now() + BlockingJobs.cephTimeout
-        )
-        var duty = CephDuty()
-        duty.daemons = answer.localDaemons
-        duty.objection = answer.objection
-        duty.notChecked = answer.notChecked
-        return duty.daemons.isEmpty ? nil : duty
-    }
-
-    /// Asks the daemon just before storage drops a host, and returns why it must not; nil if `isDue` agrees.
-    private func objection(unless isDue: (IncarnationsReport) -> Bool) -> String? {
-        let daemon = DaemonClient(path: settings.paths.daemonSocket, timeout: DaemonClient.serviceTimeout)
-        guard let lives = try? daemon.lives() else { return "the daemon does not answer" }
-        return isDue(lives) ? nil : "the host is back, or this host is no longer master"
+        } catch { return error.description }
     }
 }

@@ -108,8 +108,8 @@ final class HostProbes: Sendable {
 
     private func examineCeph(_ status: StatusReport, _ own: OwnPorts?, into audit: inout HostAudit) {
         guard let place = try? StatefileAddress(status.statefile.path) else { return }
-        if status.statefile.isLive, let objection = StatefileSource(place).cephObjection {
-            audit.warnings[Condition.Code.cephLock.rawValue] = [objection]
+        if status.statefile.isLive, let obstacle = StatefileSource(place).cephObstacle {
+            audit.warnings[Condition.Code.cephLock.rawValue] = [obstacle]
         }
         guard case .rados(let address) = place else { return }
         let survey: CephPoolSurvey.Answer

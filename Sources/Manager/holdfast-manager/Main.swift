@@ -40,10 +40,10 @@ struct HoldfastManager: ParsableCommand {
             }
         }
         let settings: DaemonSettings
-        let watch: ConfigurationMonitor
+        let monitor: ConfigurationMonitor
         do throws(ConfigError) {
             settings = try DaemonSettings(contentsOf: config)
-            watch = try ConfigurationMonitor(settings)
+            monitor = try ConfigurationMonitor(settings)
         } catch {
             try end(.configuration, error.description)
         }
@@ -52,7 +52,7 @@ struct HoldfastManager: ParsableCommand {
             return
         }
         do throws(ManagerFailure) {
-            let service = try ManagerService(settings: settings, watch: watch)
+            let service = try ManagerService(settings: settings, monitor: monitor)
             try service.run()
         } catch {
             try end(error.status, error.description)
@@ -75,14 +75,12 @@ enum ManagerExit: Int32 {
     case system = 71
     /// A directory or file cannot be used.
     case cannotCreate = 73
-    /// The configuration is wrong.
     case configuration = 78
 }
 
 /// Why the manager cannot run, and its exit status.
 struct ManagerFailure: Error, CustomStringConvertible {
     var status: ManagerExit
-    /// The message for the operator.
     var description: String
 
     init(_ status: ManagerExit, _ description: String) {

@@ -5,7 +5,6 @@ import PoolModel
 
 /// The manager's log: to the journal under systemd, else readable lines on standard error.
 struct ManagerLog: Sendable {
-    /// What the manager logs with.
     let logger: Logger
     private let thread: LogThread
 

@@ -11,7 +11,6 @@ import ManagerRuntime
 import PoolChange
 import PoolModel
 import Statefile
-import StorageAccess
 import Synchronization
 
 /// Assembles and runs the manager.
@@ -19,8 +18,8 @@ import Synchronization
 /// The manager's loop runs on the main thread. docs/ARCHITECTURE.md lists the other threads.
 final class ManagerService {
     let settings: DaemonSettings
-    private let watch: ConfigurationMonitor
-    private var keys: RecordKeys { watch.keys }
+    private let monitor: ConfigurationMonitor
+    private var keys: RecordKeys { monitor.keys }
     private let signals: StopSignals
     let log: ManagerLog
     private let boot: String
@@ -34,9 +33,9 @@ final class ManagerService {
         let text = Mutex<String?>(nil)
     }
 
-    init(settings: DaemonSettings, watch: ConfigurationMonitor) throws(ManagerFailure) {
+    init(settings: DaemonSettings, monitor: ConfigurationMonitor) throws(ManagerFailure) {
         self.settings = settings
-        self.watch = watch
+        self.monitor = monitor
         Heap.shareBetweenThreads()
         do {
             signals = try StopSignals()
@@ -115,7 +114,7 @@ final class ManagerService {
             }
             if let text = failure.text.withLock({ $0 }) { throw ManagerFailure(.system, text) }
             if let signal = signals.next()
-                ?? (watch.needsRestart(loop.liveset) ? "the pool's settings changed" : nil)
+                ?? (monitor.needsRestart(loop.liveset) ? "the pool's settings changed" : nil)
             {
                 let count = loop.guestCount
                 // In a shutdown nobody changes a guest any more.
@@ -235,7 +234,7 @@ final class ManagerService {
             daemon: DaemonClient(path: settings.paths.daemonSocket),
             driver: driver,
             store: store,
-            host: LinuxHost(storages: StorageProbe()),
+            host: LinuxHost(),
             operators: shared,
             copies: copies,
             log: LoopLog(log.logger)

@@ -90,7 +90,7 @@ final class MonitoringService: Sendable {
     private func addOwnMetrics(to text: inout MetricsText) {
         let (view, now) = (shared.view, BootClock().now())
         text.addManager(ReportBuilder(view).status(now: now))
-        text.addFenceAgents(shared.agents)
+        text.addFenceAgents(shared.services.agents.report(now: BootClock().now()))
         text.addReceivers(sender.receivers)
         if let conditions = shared.services.conditions { text.addConditions(conditions) }
         if let problems = shared.services.problems {

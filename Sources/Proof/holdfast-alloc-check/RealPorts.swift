@@ -13,7 +13,7 @@ struct RealPorts: ~Copyable {
 
     private var left: UDPTransport
     private var right: UDPTransport
-    private var links: CarrierWatch
+    private var links: CarrierMonitor
     private var poller: Poller
     private let waker: Waker
     private var statefile: StatefileLoop<BootClock, DeviceStatefile<BlockDevice>, HMACAuthenticator>
@@ -26,7 +26,7 @@ struct RealPorts: ~Copyable {
     init(key: PoolKey, directory: String) throws {
         let waker = try Waker()
         let poller = try Poller(waker: waker)
-        let links = try CarrierWatch(networks: [["lo"]])
+        let links = try CarrierMonitor(networks: [["lo"]])
         var left = try RealPorts.transport("127.0.40.1")
         let right = try RealPorts.transport("127.0.40.2")
         guard let port = right.boundPort(of: 0), let address = SocketAddress("127.0.40.2", defaultPort: port)

@@ -78,7 +78,6 @@ package struct ConfigTree {
         }
     }
 
-    /// The tree as TOML.
     package var toml: String { TOML.text(of: values) }
 
     /// The top-level keys and sections whose name `isWanted`.

@@ -1,4 +1,3 @@
-/// A value of a configuration file.
 indirect enum ConfigValue: Equatable {
     case text(String)
     case integer(Int)

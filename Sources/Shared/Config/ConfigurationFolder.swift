@@ -22,7 +22,6 @@ package struct ConfigurationFolder: Sendable {
     /// The file with the configuration in use.
     package var path: String { directory + "/" + Self.currentName }
 
-    /// The configuration in use.
     package func current() throws(ConfigError) -> PoolConfiguration { try read(path) }
 
     /// The proposal with this id; nil if this host has not stored it.

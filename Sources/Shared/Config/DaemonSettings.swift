@@ -10,7 +10,6 @@ package struct DaemonSettings: Sendable, Equatable {
 
     /// The file it was read from.
     package var file = ""
-    /// `[host]`.
     package var host = HostSettings()
     /// `[pool]`: where this host's own key is; under XAPI, the pool's key.
     package var keyFile = ""
@@ -18,25 +17,17 @@ package struct DaemonSettings: Sendable, Equatable {
     package var pool: PoolConfiguration?
     /// The text of the file, to combine it with another pool configuration.
     var ownText = ""
-    /// `[timing]`.
     package var timing = TimingSettings()
-    /// `[heartbeat]`.
     package var heartbeat = HeartbeatSettings()
-    /// `[statefile]`.
     package var statefile = StatefileSettings()
-    /// `[fencing]`.
     package var fencing = FencingSettings()
-    /// `[policy]`.
     package var policy = PolicySettings()
-    /// `[paths]`.
     package var paths = PathSettings()
     /// `[flight-recorder]`.
     package var flight = FlightSettings()
-    /// `[manager]`.
     package var manager = ManagerSettings()
     /// `[alerts]` as an earlier version has left it; it applies until the pool record has that section.
     package var alerts = AlertSettings()
-    /// `[metrics]`.
     package var metrics = MetricsSettings()
     /// Set when the file is XAPI's `xhad.conf`.
     package var xapi: XAPISettings?
@@ -44,7 +35,6 @@ package struct DaemonSettings: Sendable, Equatable {
     init() {}
 }
 
-/// Who this host is.
 package struct HostSettings: Sendable, Equatable {
     /// Its name in the header's host table.
     package var name = ""
@@ -103,7 +93,6 @@ package struct HeartbeatNetwork: Sendable, Equatable {
     }
 }
 
-/// The shared sectors.
 package struct StatefileSettings: Sendable, Equatable {
     /// The location and the transport settings.
     package var source = StatefileSource(path: "")
@@ -129,7 +118,6 @@ package struct StatefileSettings: Sendable, Equatable {
 
 /// How this host is stopped.
 package struct FencingSettings: Sendable, Equatable {
-    /// The watchdog device.
     package var watchdog = "/dev/watchdog"
     /// Whether the kernel's software watchdog may be used, which a hung kernel does not trip.
     package var allowSoftdog = false
@@ -217,7 +205,6 @@ package struct ManagerSettings: Sendable, Equatable {
     }
     /// Which hypervisor runs the guests.
     package var driver = Driver.libvirt
-    /// libvirt's address.
     package var libvirtURI = "qemu:///system"
     /// Where libvirt keeps the emulators' pid files.
     package var libvirtRunDirectory = "/run/libvirt/qemu"

@@ -101,7 +101,7 @@ extension FenceAgent {
         func refusal(_ problem: String) -> ConfigError {
             ConfigError(file: path, mistakes: [ConfigMistake(key: "", value: nil, problem: problem)])
         }
-        if let objection = placeObjection(folder: folder) { throw refusal(objection) }
+        if let obstacle = placeObstacle(folder: folder) { throw refusal(obstacle) }
         guard SmallFile.exists(program) else {
             throw refusal("there is no such program; Debian's agents are in the package fence-agents")
         }
@@ -123,8 +123,8 @@ extension FenceAgent {
                 mode: Int(status.permissions),
                 owner: Int(status.owner)
             )
-            if let objection = access.objection(effectiveUser: user) {
-                throw refusal("the file \(objection)")
+            if let obstacle = access.obstacle(effectiveUser: user) {
+                throw refusal("the file \(obstacle)")
             }
             guard let secret = SmallFile.firstLine(of: file), !secret.isEmpty else {
                 throw refusal("the first line must hold the secret")

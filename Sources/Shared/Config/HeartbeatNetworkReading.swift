@@ -80,7 +80,7 @@ extension HeartbeatNetwork {
             return nil
         }
         let completed = address.completed(by: bind)
-        if let objection = completed.objection { table.complain(key, objection) }
+        if let obstacle = completed.obstacle { table.complain(key, obstacle) }
         return completed
     }
 
@@ -105,8 +105,8 @@ extension HeartbeatNetwork {
                 continue
             }
             endpoint.address = endpoint.address.completed(by: bind)
-            if let objection = objection(toPeer: endpoint.address, bind) {
-                table.complain(name, objection)
+            if let obstacle = obstacle(toPeer: endpoint.address, bind) {
+                table.complain(name, obstacle)
             } else if endpoint.address == bind, endpoint.port == port {
                 table.complain(name, "is the network's bind address, which is this host's own")
             }
@@ -118,8 +118,8 @@ extension HeartbeatNetwork {
         return peers
     }
 
-    static func objection(toPeer address: NetworkAddress, _ bind: NetworkAddress?) -> String? {
-        if let objection = address.objection { return objection }
+    static func obstacle(toPeer address: NetworkAddress, _ bind: NetworkAddress?) -> String? {
+        if let obstacle = address.obstacle { return obstacle }
         if address.isUnspecified { return "is not a host address" }
         guard let bind else { return nil }
         if bind.isIPv6 != address.isIPv6 {
@@ -141,7 +141,7 @@ extension NetworkAddress {
     }
 
     /// Why no socket could be bound to it, or send to it; nil when one could.
-    var objection: String? {
+    var obstacle: String? {
         if isGroup { return "is a multicast or broadcast address; each host needs its own" }
         if let plain = mappedVersion4 { return "is an IPv4 address: write \"\(plain)\"" }
         if isLinkLocal, zone == nil {

@@ -1,7 +1,6 @@
 package import DaemonAPI
 package import LinuxPlatform
 
-/// `[metrics]`.
 package struct MetricsSettings: Sendable, Equatable {
     /// Where the manager serves metrics over HTTP; nil if it does not.
     package var listen: SocketAddress?

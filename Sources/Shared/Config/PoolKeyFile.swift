@@ -7,7 +7,7 @@ struct KeyFileAccess {
     var owner: Int
 
     /// What is wrong with it for a daemon of user `effectiveUser`; nil when nothing is.
-    func objection(effectiveUser: Int) -> String? {
+    func obstacle(effectiveUser: Int) -> String? {
         guard isRegular else { return "must be a regular file, not a link, directory or device" }
         guard owner == 0 || owner == effectiveUser else {
             return
@@ -37,8 +37,8 @@ extension PoolKeys {
             mode: Int(status.permissions),
             owner: Int(status.owner)
         )
-        if let objection = access.objection(effectiveUser: Int(OwnProcess.user)) {
-            throw ConfigError(path, "the key file \(objection)")
+        if let obstacle = access.obstacle(effectiveUser: Int(OwnProcess.user)) {
+            throw ConfigError(path, "the key file \(obstacle)")
         }
         guard status.byteCount <= 4096 else {
             throw ConfigError(path, "is \(status.byteCount) bytes long; not a key file")

@@ -53,7 +53,6 @@ extension PoolSettings {
         table.close()
     }
 
-    /// The settings as TOML.
     package var toml: String {
         var tree = (try? ConfigTree(toml: other, file: "")) ?? ConfigTree()
         func span(_ nanoseconds: Int64) -> ConfigValue {
@@ -96,8 +95,8 @@ extension PoolSettings.Network {
                 inner.complain(host, "must be a numeric IPv4 or IPv6 address that is not link-local")
                 continue
             }
-            if let objection = HeartbeatNetwork.objection(toPeer: address, first) {
-                inner.complain(host, objection)
+            if let obstacle = HeartbeatNetwork.obstacle(toPeer: address, first) {
+                inner.complain(host, obstacle)
             } else if !seen.insert(address).inserted {
                 inner.complain(host, "is used twice; each host needs its own address on each network")
             }

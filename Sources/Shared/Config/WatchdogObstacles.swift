@@ -14,12 +14,12 @@ extension DaemonSettings {
         }
         let kernel = WatchdogSysfs(path)
         var obstacles: [String] = []
-        if let objection = kernel.objection(
+        if let obstacle = kernel.obstacle(
             to: timing.derived.watchdog,
             path: path,
             isTimeMeasured: fencing.isWatchdogTimeMeasured
         ) {
-            obstacles.append(objection.description)
+            obstacles.append(obstacle.description)
         }
         if WatchdogDriver.of(kernel.identity ?? "") == .softdog, !fencing.allowSoftdog {
             obstacles.append("\(path) is the software watchdog, and fencing.allow-softdog is not set")

@@ -95,10 +95,10 @@ struct XHAConfiguration {
                 complain(place + "IPaddress", text, "must be a numeric IPv4 or IPv6 address")
                 continue
             }
-            let objection =
+            let obstacle =
                 addresses.values.contains(address)
-                ? "is listed twice" : HeartbeatNetwork.objection(toPeer: address, addresses[xapi.hosts[0]])
-            if let objection { complain(place + "IPaddress", text, objection) }
+                ? "is listed twice" : HeartbeatNetwork.obstacle(toPeer: address, addresses[xapi.hosts[0]])
+            if let obstacle { complain(place + "IPaddress", text, obstacle) }
             addresses[name] = address
         }
         xapi.hosts.sort()

@@ -11,7 +11,6 @@ extension Encodable {
 }
 
 extension Decodable {
-    /// Reads the value from JSON.
     package init(jsonBytes: some Collection<UInt8>) throws {
         self = try JSONDecoder().decode(Self.self, from: Data(jsonBytes))
     }

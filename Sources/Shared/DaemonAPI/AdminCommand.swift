@@ -13,12 +13,14 @@ package protocol AdminCommand: Codable, Sendable {
 /// A command that changes nothing and reveals no secret, so the read-only group may send it.
 package protocol AdminQuestion: AdminCommand {}
 
+/// A command that the daemon answers with one sentence.
+package protocol DaemonOrder: AdminCommand where Reply == Accepted {}
+
 /// A reply that only confirms that the command was accepted.
 package struct Accepted: Codable, Sendable, Equatable {
     /// What happens now, as a sentence for the operator.
     package var message: String
 
-    /// The reply with this sentence.
     package init(message: String) { self.message = message }
 }
 
@@ -31,7 +33,6 @@ package struct AdminPeer: Sendable, Equatable {
     /// The client has read-only access.
     package var mayOnlyAsk: Bool
 
-    /// Creates the peer.
     package init(processID: Int32, userID: UInt32, mayOnlyAsk: Bool = false) {
         self.processID = processID
         self.userID = userID
@@ -41,10 +42,8 @@ package struct AdminPeer: Sendable, Equatable {
 
 /// The kinds of refusal, as words on the wire; a server may add its own.
 package struct AdminErrorCode: RawRepresentable, Codable, Hashable, Sendable {
-    /// The word.
     package var rawValue: String
 
-    /// The code with this word.
     package init(rawValue: String) { self.rawValue = rawValue }
 
     /// The line is not a JSON object with an id and a command, or its fields do not fit the command.

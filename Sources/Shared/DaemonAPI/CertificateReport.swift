@@ -20,7 +20,6 @@ package struct CertificateReport: Codable, Hashable, Sendable {
     /// The view in which the host was removed; 0 when not known.
     package var removedIn: UInt64 = 0
 
-    /// The proof of this kind.
     package init(index: Int, host: String, number: UInt32, clause: CertificateWord, by: String) {
         self.index = index
         self.host = host

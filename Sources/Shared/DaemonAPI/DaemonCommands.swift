@@ -2,16 +2,13 @@ package import PoolModel
 
 /// `status`: everything an operator wants to know of this host.
 package struct StatusCommand: AdminQuestion {
-    /// The whole report.
     package typealias Reply = StatusReport
     package static let name = "status"
-    /// Asks for the report.
     package init() {}
 }
 
 /// `events`: the bounded history of announcements.
 package struct EventsCommand: AdminQuestion {
-    /// Events from the asked sequence on.
     package typealias Reply = EventsReport
     package static let name = "events"
     /// The first sequence wanted; 0 for all that are kept.
@@ -19,7 +16,6 @@ package struct EventsCommand: AdminQuestion {
     /// The maximum number of events wanted; nil for the server's limit.
     package var limit: Int?
 
-    /// Asks for events from `since` on.
     package init(since: UInt64 = 0, limit: Int? = nil) {
         self.since = since
         self.limit = limit
@@ -27,7 +23,7 @@ package struct EventsCommand: AdminQuestion {
 }
 
 /// `fence` ([FAULT-6]): have the pool remove a host.
-package struct FenceCommand: AdminCommand {
+package struct FenceCommand: DaemonOrder {
     package typealias Reply = Accepted
     package static let name = "fence"
     /// The host, by its name in the host table.
@@ -35,7 +31,6 @@ package struct FenceCommand: AdminCommand {
     /// The operator, for the log.
     package var by: String?
 
-    /// Asks to have `host` fenced.
     package init(host: String, by: String? = nil) {
         self.host = host
         self.by = by
@@ -43,7 +38,7 @@ package struct FenceCommand: AdminCommand {
 }
 
 /// `confirm-off` ([DEAD-4]): a fence agent or the storage target confirmed that a host is off.
-package struct ConfirmOffCommand: AdminCommand {
+package struct ConfirmOffCommand: DaemonOrder {
     package typealias Reply = Accepted
     package static let name = "confirm-off"
     /// The host, by its name in the host table.
@@ -59,7 +54,7 @@ package struct ConfirmOffCommand: AdminCommand {
 }
 
 /// `confirm-dead` ([DEAD-5]): the operator guarantees that a host is dead.
-package struct ConfirmDeadCommand: AdminCommand {
+package struct ConfirmDeadCommand: DaemonOrder {
     package typealias Reply = Accepted
     package static let name = "confirm-dead"
     /// The host, by its name in the host table.
@@ -75,22 +70,20 @@ package struct ConfirmDeadCommand: AdminCommand {
 }
 
 /// `leave` ([LEAVE-1]): this host leaves cleanly; refused while guests run here.
-package struct LeaveCommand: AdminCommand {
+package struct LeaveCommand: DaemonOrder {
     package typealias Reply = Accepted
     package static let name = "leave"
     /// The operator, for the log.
     package var by: String?
-    /// Asks this host to leave.
     package init(by: String? = nil) { self.by = by }
 }
 
 /// `stay`: cancels a `leave`.
-package struct StayCommand: AdminCommand {
+package struct StayCommand: DaemonOrder {
     package typealias Reply = Accepted
     package static let name = "stay"
     /// The operator, for the log.
     package var by: String?
-    /// Asks this host to stay after all.
     package init(by: String? = nil) { self.by = by }
 }
 
@@ -100,12 +93,11 @@ package struct RejoinCommand: AdminCommand {
     package static let name = "rejoin"
     /// The operator, for the log.
     package var by: String?
-    /// Asks this host to join again.
     package init(by: String? = nil) { self.by = by }
 }
 
 /// `move-master`: make another host the master.
-package struct MoveMasterCommand: AdminCommand {
+package struct MoveMasterCommand: DaemonOrder {
     package typealias Reply = Accepted
     package static let name = "move-master"
     /// The host, by its name in the host table.
@@ -113,7 +105,6 @@ package struct MoveMasterCommand: AdminCommand {
     /// The operator, for the log.
     package var by: String?
 
-    /// Asks for `host` as master.
     package init(host: String, by: String? = nil) {
         self.host = host
         self.by = by
@@ -121,12 +112,11 @@ package struct MoveMasterCommand: AdminCommand {
 }
 
 /// `disable` ([LEAVE-2]): high availability off for the whole pool.
-package struct DisableCommand: AdminCommand {
+package struct DisableCommand: DaemonOrder {
     package typealias Reply = Accepted
     package static let name = "disable"
     /// The operator, for the log.
     package var by: String?
-    /// Asks for the pool to be disabled.
     package init(by: String? = nil) { self.by = by }
 }
 
@@ -136,12 +126,11 @@ package struct EnableCommand: AdminCommand {
     package static let name = "enable"
     /// The operator, for the log.
     package var by: String?
-    /// Asks for the pool to be enabled.
     package init(by: String? = nil) { self.by = by }
 }
 
 /// `emergency-disable` ([LEAVE-2]): disarms this host alone, without the statefile.
-package struct EmergencyDisableCommand: AdminCommand {
+package struct EmergencyDisableCommand: DaemonOrder {
     package typealias Reply = Accepted
     package static let name = "emergency-disable"
     /// Must be true: the operator accepts that this host's VMs are not restarted until it is confirmed dead.
@@ -149,7 +138,6 @@ package struct EmergencyDisableCommand: AdminCommand {
     /// The operator's name; required, it goes on record with the time.
     package var by: String
 
-    /// Asks to disarm this host.
     package init(isConfirmed: Bool, by: String) {
         self.isConfirmed = isConfirmed
         self.by = by
@@ -157,17 +145,16 @@ package struct EmergencyDisableCommand: AdminCommand {
 }
 
 /// `clear-hold-out` ([FAULT-7], [FAULT-8]): let this host join in spite of its flapping or boot loop.
-package struct ClearHoldOutCommand: AdminCommand {
+package struct ClearHoldOutCommand: DaemonOrder {
     package typealias Reply = Accepted
     package static let name = "clear-hold-out"
     /// The operator, for the log.
     package var by: String?
-    /// Asks to clear the hold-out.
     package init(by: String? = nil) { self.by = by }
 }
 
 /// `force-form` ([JOIN-4]): form the liveset although members of the last view are not certified dead.
-package struct ForceFormCommand: AdminCommand {
+package struct ForceFormCommand: DaemonOrder {
     package typealias Reply = Accepted
     package static let name = "force-form"
     /// Must be true: the operator guarantees that no other member of the last view runs anything.
@@ -175,7 +162,6 @@ package struct ForceFormCommand: AdminCommand {
     /// The operator's name; required, it goes on record with the time.
     package var by: String
 
-    /// Asks to form.
     package init(isConfirmed: Bool, by: String) {
         self.isConfirmed = isConfirmed
         self.by = by
@@ -184,7 +170,6 @@ package struct ForceFormCommand: AdminCommand {
 
 /// `flight-save`: saves the inputs of this host's engine to disk, for `holdfast-sim replay`.
 package struct FlightSaveCommand: AdminCommand {
-    /// Where it is.
     package typealias Reply = FlightSaved
     package static let name = "flight-save"
     package init() {}
@@ -194,12 +179,10 @@ package struct FlightSaveCommand: AdminCommand {
 package struct FlightSaved: Codable, Sendable, Equatable {
     /// Its path on the host that was asked.
     package var path: String
-    /// Its size.
     package var byteCount: Int
     /// How far back it reaches.
     package var reachMilliseconds: Int
 
-    /// Creates the recording.
     package init(path: String, byteCount: Int, reachMilliseconds: Int) {
         self.path = path
         self.byteCount = byteCount
@@ -209,10 +192,8 @@ package struct FlightSaved: Codable, Sendable, Equatable {
 
 /// `liveset`: what the manager needs of the daemon, small and fast.
 package struct LivesetCommand: AdminQuestion {
-    /// The small report.
     package typealias Reply = LivesetReport
     package static let name = "liveset"
-    /// Asks for the report.
     package init() {}
 }
 
@@ -245,7 +226,6 @@ package struct WakeCommand: AdminCommand {
 
 /// `permit-start` ([ACT-1]): asks whether a guest may be started here now, on this order.
 package struct PermitStartCommand: AdminCommand {
-    /// The permit and its deadline.
     package typealias Reply = StartPermit
     package static let name = "permit-start"
     /// The epoch that the order carries.
@@ -253,7 +233,6 @@ package struct PermitStartCommand: AdminCommand {
     /// The master's incarnation number that the order carries.
     package var masterIncarnation: UInt32
 
-    /// Asks for a permit.
     package init(epoch: UInt64, masterIncarnation: UInt32) {
         self.epoch = epoch
         self.masterIncarnation = masterIncarnation

@@ -48,7 +48,6 @@ package enum EventKind: String, Sendable, CaseIterable {
     case otherLife = "other-life"
     /// The watchdog's timeout makes D too large.
     case watchdogRefused = "watchdog-refused"
-    /// The daemon started.
     case daemonStarted = "daemon-started"
     /// The daemon was asked to stop.
     case daemonStopping = "daemon-stopping"
@@ -132,7 +131,6 @@ package enum EventKind: String, Sendable, CaseIterable {
     case hostStorageBack = "host-storage-back"
     /// Every host lost the statefile: the pool makes no decisions, and no host is fenced.
     case statefileLost = "statefile-lost"
-    /// The statefile is back.
     case statefileBack = "statefile-back"
     /// The pool can tolerate fewer host failures than before.
     case planDropped = "plan-dropped"

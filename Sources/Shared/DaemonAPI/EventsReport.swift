@@ -4,7 +4,6 @@ package struct EventsReport: Codable, Sendable, Equatable {
     package var events: [EventReport]
     /// The oldest sequence that is still kept; higher than asked for means that some are gone.
     package var oldestKept: UInt64
-    /// What to ask for next.
     package var next: UInt64
 
     package init(events: [EventReport], oldestKept: UInt64, next: UInt64) {

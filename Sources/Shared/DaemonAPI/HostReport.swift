@@ -47,7 +47,6 @@ package struct HostReport: Codable, Sendable, Equatable {
     package var selfFences = 0
     /// Why its last life fenced itself.
     package var lastFence: SelfFenceWord?
-    /// Its last words.
     package var lastWords = ""
 
     package init() {}

@@ -1,9 +1,7 @@
 /// `lives`: which life of each host the view names, and when that host last showed a sign of life.
 package struct LivesCommand: AdminQuestion {
-    /// The report.
     package typealias Reply = IncarnationsReport
     package static let name = "lives"
-    /// Asks for the report.
     package init() {}
 }
 
@@ -11,7 +9,6 @@ package struct LivesCommand: AdminQuestion {
 ///
 /// Instants are nanoseconds of this host's boot clock.
 package struct IncarnationsReport: Codable, Sendable, Equatable {
-    /// One host of the pool.
     package struct Host: Codable, Sendable, Equatable {
         package var name: String
         package var row: Int

@@ -40,14 +40,11 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     package var isStorageLive = false
     /// A hold of [FAULT-3] is in force.
     package var hold = false
-    /// Where the statefile is.
     package var statefilePath = ""
     /// The pool generation's UUID.
     package var generation = ""
     /// How often `pool recover` has given the pool a new statefile; nil for never.
     package var recoveries: Int?
-    /// The feature level of the view; nil for 1.
-    package var featureLevel: Int?
     /// By row: what the slots say of the managers.
     package var beats: [ManagerBeat?]?
     /// A service that restarts now would wait for a portal of the statefile; nil if it would not.

@@ -18,7 +18,6 @@ package struct RehearsalEndCommand: AdminCommand {
 
 /// `rehearsal`: what the present or the last rehearsal has found.
 package struct RehearsalCommand: AdminQuestion {
-    /// The findings.
     package typealias Reply = RehearsalReport
     package static let name = "rehearsal"
     package init() {}
@@ -45,11 +44,9 @@ package struct RehearsalReport: Codable, Sendable, Equatable {
     package var beganWallSeconds: Int64 = 0
     /// Why it ended here.
     package var endReason: String?
-    /// The hosts of the pool.
     package var hosts: [String] = []
     /// The hosts that an armed pool would have as members now.
     package var members: [String] = []
-    /// The times of this host.
     package var timing = TimingReport()
     /// What each host has counted; a host that never took part is missing.
     package var tallies: [String: RehearsalTally] = [:]
@@ -92,7 +89,6 @@ package struct RehearsalDecision: Codable, Sendable, Equatable {
     /// When, in seconds since 1970.
     package var wallSeconds: Int64 = 0
     package var kind: Kind
-    /// The host that it is about.
     package var host: String
     /// "would have fenced lab2, because ...".
     package var sentence: String

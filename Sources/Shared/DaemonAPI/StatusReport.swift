@@ -20,7 +20,6 @@ package struct StatusReport: Codable, Sendable, Equatable {
     package var poolState = PoolStateWord.enabling
     /// The adopted view's position in the chain.
     package var epoch: UInt64 = 0
-    /// Who this run is.
     package var incarnation = IncarnationReport()
     /// The members of the adopted view.
     package var members: [String] = []
@@ -32,17 +31,13 @@ package struct StatusReport: Codable, Sendable, Equatable {
     package var isActingMaster = false
     /// Until when this host may run.
     package var lease = LeaseReport()
-    /// The shared sectors.
     package var statefile = StatefileReport()
     /// The published netOK: the heartbeat networks' links are up and the ping target answers.
     package var netOK = false
     /// A hold of [FAULT-3] is in force: the statefile alone carries liveness.
     package var hold = false
-    /// The heartbeat networks.
     package var networks: [NetworkReport] = []
-    /// The watchdog.
     package var fencing = FencingReport()
-    /// The times in force.
     package var timing = TimingReport()
     /// What keeps this host from joining; nil when nothing does.
     package var joinObstacle: JoinObstacleReport?
@@ -92,7 +87,6 @@ package struct LeaseReport: Codable, Sendable, Equatable {
     /// How much longer the majority may run without storage; nil unless the ground is `majority`.
     package var majorityLeftMilliseconds: Int?
 
-    /// No lease.
     package init() {}
 
     /// The situation of a host that lives in a majority, in words; nil for any other.
@@ -105,7 +99,6 @@ package struct LeaseReport: Codable, Sendable, Equatable {
 
 /// The shared sectors as this host sees them.
 package struct StatefileReport: Codable, Sendable, Equatable {
-    /// Where it is.
     package var path = ""
     /// A good round within Ts.
     package var isLive = false
@@ -129,7 +122,6 @@ package struct StatefileReport: Codable, Sendable, Equatable {
     package init() {}
 }
 
-/// One path to the statefile.
 package struct StatefilePathReport: Codable, Sendable, Equatable {
     /// Where it leads.
     package var name = ""
@@ -147,7 +139,6 @@ package struct StatefilePathReport: Codable, Sendable, Equatable {
     package init() {}
 }
 
-/// One heartbeat network.
 package struct NetworkReport: Codable, Sendable, Equatable {
     package var name = ""
     /// The local address it is bound to.
@@ -182,7 +173,6 @@ package struct NotSentReport: Codable, Sendable, Equatable {
     /// The kernel gave another error.
     package var failed = 0
 
-    /// None.
     package init() {}
 }
 
@@ -190,7 +180,6 @@ package struct NotSentReport: Codable, Sendable, Equatable {
 package struct FencingReport: Codable, Sendable, Equatable {
     /// The watchdog is open and resets this host unless fed.
     package var isArmed = false
-    /// The device.
     package var path = ""
     /// The driver's identity as it names itself; nil while never opened.
     package var identity: String?
@@ -207,7 +196,6 @@ package struct FencingReport: Codable, Sendable, Equatable {
     /// What went wrong when it was last opened; nil when nothing did.
     package var error: String?
 
-    /// Disarmed.
     package init() {}
 }
 
@@ -234,15 +222,12 @@ package struct TimingReport: Codable, Sendable, Equatable {
     /// The majority lease in force, Tm; 0 for off, and nil from daemons that have none.
     package var majorityLeaseMilliseconds: Int?
 
-    /// No times.
     package init() {}
 }
 
 /// What keeps a host from joining.
 package struct JoinObstacleReport: Codable, Sendable, Equatable {
-    /// The kind.
     package var obstacle: JoinObstacleWord
-    /// The hosts it is about.
     package var hosts: [String]
     /// What it is and what to do, for the operator.
     package var sentence: String

@@ -169,7 +169,6 @@ package enum CertificateWord: String, Codable, Sendable, CaseIterable {
 
 /// Which rule carries a host's lease, as named on the wire.
 package enum LeaseGroundWord: String, Codable, Sendable, CaseIterable {
-    /// No lease.
     case none
     /// Its own statefile rounds ([LEASE-S]).
     case storage
@@ -195,7 +194,6 @@ package enum JoinObstacleWord: String, Codable, Sendable, CaseIterable {
     case notCertified = "not-certified"
     /// Held out by itself ([FAULT-7], [FAULT-8]).
     case heldOut = "held-out"
-    /// The pool is disabled.
     case poolDisabled = "pool-disabled"
     /// The watchdog could not be opened.
     case watchdog

@@ -138,6 +138,7 @@ extension Condition {
         case deadUplink = "dead-uplink"
         case duplicateMAC = "duplicate-mac"
         case nfsMount = "nfs-mount"
+        case diskOnDRBD = "disk-on-drbd"
         case vmNotChecked = "vm-not-checked"
         case vmUnprotected = "vm-unprotected"
     }
@@ -1077,6 +1078,15 @@ extension Condition.Kind {
             .warning,
             consequence: "On one network, the two VMs take each other's packets.",
             remedy: "Give one of them another address with 'virsh edit' on its home."
+        ),
+        Self(
+            .diskOnDRBD,
+            .critical,
+            "{vm} has its disk {disk} on DRBD",
+            consequence:
+                "With DRBD's defaults, a secondary that was cut off calls itself up to date. A restart there"
+                + " boots from old data.",
+            remedy: "Move the disk to storage that all hosts share, or run 'holdfast vm release {vm}'."
         ),
         Self(
             .nfsMount,

@@ -171,7 +171,8 @@ extension ChangeLoop {
         }
         if let (host, reason) = answers.first(where: { $0.1?.isEmpty == false }), let reason {
             let text = "\(current.list([host])) cannot use it: \(reason)"
-            withdraw(text, now: now)
+            let passing = host == own ? temporary : notes[host.row]?.note.temporary
+            withdraw(text, isTemporary: passing?.contains(next.id) == true, now: now)
             if offer.request == nil, !offer.isUndo { undo(text, now: now) }
             return
         }
@@ -227,18 +228,18 @@ extension ChangeLoop {
         }
     }
 
-    private func withdraw(_ reason: String, now: MonotonicInstant) {
+    private func withdraw(_ reason: String, isTemporary: Bool = false, now: MonotonicInstant) {
         guard let offer else { return }
         (self.offer, nextStepAt) = (nil, now + .seconds(5))
         guard let request = offer.request else {
             return report("the next step of a change of the pool configuration has to wait: \(reason)")
         }
-        refuse(request, reason)
+        refuse(request, reason, isTemporary: isTemporary)
     }
 
-    private func refuse(_ request: ChangeRequest, _ reason: String) {
+    private func refuse(_ request: ChangeRequest, _ reason: String, isTemporary: Bool = false) {
         let isJoin = if case .join = request.request { true } else { false }
-        refusals = (refusals + [(request.ticket, reason, isJoin)]).suffix(16)
+        refusals = (refusals + [(request.ticket, reason, isJoin, isTemporary)]).suffix(16)
         port.log("'\(request.text)', asked by \(request.by), is refused and nothing is changed: \(reason)")
     }
 }

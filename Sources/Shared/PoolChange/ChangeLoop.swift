@@ -29,7 +29,9 @@ package final class ChangeLoop {
     /// Requests that wait for their turn, and the id of the configuration that each was made for.
     var queue: [(request: ChangeRequest, basis: UInt32?, until: MonotonicInstant)] = []
     /// The newest refusals, oldest first.
-    package internal(set) var refusals: [(ticket: String, text: String, isJoin: Bool)] = []
+    package internal(set) var refusals: [(ticket: String, text: String, isJoin: Bool, isTemporary: Bool)] = []
+    /// As in `ChangeNote`.
+    var temporary: Set<UInt32> = []
     /// The beat of each request to join when it was last read.
     var beats: [String: Int] = [:]
     /// When a member last put the open step in force, and how many had done so.
@@ -152,10 +154,13 @@ package final class ChangeLoop {
             switch port.examine(proposed, members: members) {
             case .pending: break
             case .fit: answers[id] = ""
-            case .unfit(let reason): answers[id] = String(reason.prefix(400))
+            case .unfit(let refusal):
+                answers[id] = String(refusal.text.prefix(400))
+                if refusal.isTemporary { temporary.insert(id) }
             }
         }
         answers = answers.filter { open.contains($0.key) }
+        temporary.formIntersection(open)
         examined = examined.filter { open.contains($0.key) }
         port.endExaminations(except: open)
     }
@@ -186,6 +191,7 @@ package final class ChangeLoop {
         }
         var note = ChangeNote()
         (note.epoch, note.offer, note.answers) = (current.epoch, offer?.configuration.id, answers)
+        note.temporary = temporary.isEmpty ? nil : temporary
         for refusal in refusals.filter(\.isJoin).suffix(4) { note.refusals[refusal.ticket] = refusal.text }
         if found?.isAuthentic != true || found?.note != note { port.write(note) }
     }

@@ -10,6 +10,8 @@ package struct ChangeNote: Codable, Equatable, Sendable {
     package var offer: UInt32?
     /// This host's answer to each proposal: empty if it has stored it and can use it, else the reason.
     package var answers: [UInt32: String] = [:]
+    /// The proposals among those whose `ChangeRefusal` is temporary.
+    package var temporary: Set<UInt32>?
     /// Why requests to join were refused, by ticket.
     package var refusals: [String: String] = [:]
     /// In a vacant row: the request of a host that wants to join.
@@ -47,7 +49,7 @@ package enum Examination: Equatable, Sendable {
     /// The host is still testing its heartbeat paths.
     case pending
     case fit
-    case unfit(String)
+    case unfit(ChangeRefusal)
 }
 
 /// The surroundings of a `ChangeLoop`.
@@ -64,7 +66,6 @@ package protocol ChangePort: AnyObject {
     func newID() -> UInt32
     /// A new pool key.
     func newKey() -> String
-    /// Logs an event.
     func log(_ text: String)
 
     /// Reads the notes of the first `rowCount` rows; nil if the statefile cannot be read.

@@ -31,8 +31,13 @@ package struct ChangeRequest: Codable, Equatable, Sendable {
 /// Why a change is not made, and what to do.
 package struct ChangeRefusal: Error, Equatable, Sendable {
     package let text: String
+    /// The cause can end by itself, so the request is worth repeating.
+    package let isTemporary: Bool
 
-    package init(_ text: String) { self.text = text }
+    package init(_ text: String, isTemporary: Bool = false) {
+        self.text = text
+        self.isTemporary = isTemporary
+    }
 }
 
 /// What is known of the hosts when a request is judged.
@@ -208,7 +213,7 @@ package enum ChangeRule {
             throw ChangeRefusal("the pool does not know this token; 'holdfast pool tokens new' makes one")
         }
         let token = next.tokens[index]
-        if let objection = token.state(at: now).objection { throw ChangeRefusal(objection) }
+        if let obstacle = token.state(at: now).obstacle { throw ChangeRefusal(obstacle) }
         // A host that is still in the pool gets the more helpful refusal of its name or its machine-id.
         if let use = token.usedOn.firstIndex(of: join.host.machine), join.host.machine != 0,
             join.replaces || !next.hosts.contains(where: { $0.machine == join.host.machine })

@@ -27,7 +27,7 @@ package struct JoinToken: Codable, Equatable, Sendable {
         case revoked
 
         /// Why a host cannot join with a token in this state, and what to do.
-        package var objection: String? {
+        package var obstacle: String? {
             let remedy = "; make a new one with 'holdfast pool tokens new' on a host of the pool"
             return switch self {
             case .open: nil

@@ -89,7 +89,6 @@ package struct PoolConfiguration: Codable, Equatable, Sendable {
     }
 }
 
-/// A host of the pool.
 package struct PoolHost: Codable, Equatable, Sendable {
     package var row: Int
     package var name: String
@@ -131,7 +130,6 @@ package struct ChangeEntry: Codable, Equatable, Sendable {
     package var ticket: String
     /// What was changed.
     package var text: String
-    /// Who asked for it.
     package var by: String
     /// When, in seconds since 1970.
     package var at: Int64

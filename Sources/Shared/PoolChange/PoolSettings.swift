@@ -2,7 +2,6 @@ package import PoolModel
 
 /// The settings that all hosts of a pool share.
 package struct PoolSettings: Codable, Equatable, Sendable {
-    /// One heartbeat network.
     package struct Network: Codable, Equatable, Sendable {
         package var name: String
         /// An address that answers pings while the network works.

@@ -82,7 +82,6 @@ package struct RecoveryAnswer: Codable, Equatable, Sendable {
     package var obstacle: String?
     package var recoveryCount = 0
     package var configurationEpoch = 0
-    /// Where its statefile is.
     package var statefile = ""
     /// It is an armed member of an active pool, and has the statefile.
     package var isWorking = false

@@ -63,8 +63,6 @@ int hf_epoll_modify(int epoll, int fd, uint64_t token, bool readable, bool writa
     return epoll_change(epoll, EPOLL_CTL_MOD, fd, token, readable, writable);
 }
 
-int hf_epoll_remove(int epoll, int fd) { return epoll_change(epoll, EPOLL_CTL_DEL, fd, 0, false, false); }
-
 int hf_epoll_wait(int epoll, uint64_t *tokens, int capacity, int timeout_milliseconds) {
     struct epoll_event events[32];
     if (capacity > 32) capacity = 32;
@@ -197,15 +195,3 @@ int hf_thread_start(hf_thread_body body, void *context, const char *name, int pr
 int hf_thread_join(uint64_t handle) { return -pthread_join((pthread_t)handle, NULL); }
 
 int hf_lock_all_memory(void) { return mlockall(MCL_CURRENT | MCL_FUTURE) < 0 ? -errno : 0; }
-
-long hf_locked_memory(void) {
-    FILE *file = fopen("/proc/self/status", "re");
-    if (!file) return -errno;
-    char line[256];
-    long found = -ENOENT;
-    while (fgets(line, sizeof line, file)) {
-        if (sscanf(line, "VmLck: %ld", &found) == 1) break;
-    }
-    fclose(file);
-    return found;
-}

@@ -28,7 +28,7 @@ package struct CephStopQuestion: CephRequest {
         package var localDaemons: [String] { (osds + monitors).filter(\.isLocal).map(\.name) }
 
         /// Why the local daemons must not stop now; nil if nothing is known against it.
-        package var objection: String? {
+        package var obstacle: String? {
             let left = monitors.count { $0.isUp && !$0.isLocal }
             if left * 2 <= monitors.count, monitors.contains(where: { $0.isLocal && $0.isUp }) {
                 return "only \(left) of its \(monitors.count) monitors would be left, which is no quorum"

@@ -34,6 +34,15 @@ package struct LogicalVolume: Hashable, Sendable {
     /// Whether `path` is one of its names.
     package func isNamed(_ path: String) -> Bool { paths.contains(path) }
 
+    /// Whether `path` leads to the device of a volume; it asks only the kernel.
+    package static func isActive(at path: String) -> Bool {
+        guard path.hasPrefix("/dev/"), let status = try? FileStatus.of(path), status.kind == .block else {
+            return false
+        }
+        let device = "/sys/dev/block/\(status.device.major):\(status.device.minor)"
+        return SmallFile.firstLine(of: device + "/dm/uuid")?.hasPrefix("LVM-") == true
+    }
+
     /// The volume that `path` names or links to, by a list that is at most `age` old; nil for any other file.
     package static func at(_ path: String, age: TimeSpan = .seconds(10)) throws(Failure) -> LogicalVolume? {
         let links = sequence(first: path, next: Folder.target(ofLink:)).prefix(8).map(plain)
@@ -83,6 +92,9 @@ package struct LogicalVolume: Hashable, Sendable {
         if !isActive { try LogicalVolume.run(["lvchange", "-K", "-ay", name]) }
         try LogicalVolume.run(["lvchange", "--refresh", name])
     }
+
+    /// Removes its device from this host, and with it a lock of lvmlockd; it fails while the device is open.
+    package func deactivate() throws(Failure) { try LogicalVolume.run(["lvchange", "-an", name]) }
 
     /// A command of LVM has failed.
     package struct Failure: Error, CustomStringConvertible {

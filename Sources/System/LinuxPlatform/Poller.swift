@@ -60,9 +60,6 @@ package struct Poller: ~Copyable {
     /// Also ends waits when `descriptor` is readable; it must outlive the poller or be removed.
     package func watch(_ descriptor: Int32) throws(SystemError) { try Poller.add(descriptor, to: epoll) }
 
-    /// No longer waits for `descriptor`.
-    package func unwatch(_ descriptor: Int32) { _ = hf_epoll_remove(epoll.number, descriptor) }
-
     /// Sleeps until something is readable, the waker was called, or `instant` has come; whichever is first.
     package mutating func wait(until instant: MonotonicInstant) {
         if instant <= BootClock().now() {

@@ -87,9 +87,4 @@ package enum MemoryLock {
         return result == 0 ? nil : SystemError("mlockall", "the daemon's memory", result: result)
     }
 
-    /// How many KiB are locked at the moment; nil when /proc does not report it.
-    package static var lockedKibibytes: Int? {
-        let found = hf_locked_memory()
-        return found >= 0 ? found : nil
-    }
 }

@@ -34,8 +34,8 @@ package struct WatchdogDevice: ~Copyable, Sendable {
         if WatchdogDriver.of(kernel.identity ?? "") == .softdog, !allowSoftdog {
             throw .softdogNotAllowed(path: path)
         }
-        if let objection = kernel.objection(to: timeout, path: path, isTimeMeasured: isTimeMeasured) {
-            throw objection
+        if let obstacle = kernel.obstacle(to: timeout, path: path, isTimeMeasured: isTimeMeasured) {
+            throw obstacle
         }
         let descriptor: Descriptor
         do throws(SystemError) {

@@ -53,7 +53,7 @@ package struct WatchdogSysfs: Hashable, Sendable {
     /// Why a countdown of this length would be refused, before anything is armed; nil when it would not.
     ///
     /// Slow drivers are set to a shorter timeout. Some drivers report no minimum to the kernel.
-    package func objection(to countdown: TimeSpan, path: String, isTimeMeasured: Bool) -> WatchdogError? {
+    package func obstacle(to countdown: TimeSpan, path: String, isTimeMeasured: Bool) -> WatchdogError? {
         let driver = WatchdogDriver.of(identity ?? "")
         if let limit = driver?.limit() { return .resetsNothing(path: path, limit: limit) }
         let wanted = WatchdogDevice.wholeSeconds(countdown)

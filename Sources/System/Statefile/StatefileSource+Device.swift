@@ -57,13 +57,13 @@ extension StatefileSource {
 
 extension StatefileSource {
     /// Why this path on Ceph must not hold a statefile, and what to use instead; nil for any other place.
-    package var cephObjection: String? { address.path.flatMap { BlockStack().cephObjection(to: $0) } }
+    package var cephObstacle: String? { address.path.flatMap { BlockStack().cephObstacle(to: $0) } }
 
     /// Why this host could not use a statefile that is made here; nil if it could.
     ///
     /// If the file does not exist yet, its folder is enough. It writes nothing, and may hang.
     package func obstacleToFormatting() -> String? {
-        if let cephObjection { return cephObjection }
+        if let cephObstacle { return cephObstacle }
         do throws(StatefileError) {
             var device = try device(for: StatefileUse(.readWrite, .tool))
             _ = try device.open(until: ToolTimeouts.deadline)

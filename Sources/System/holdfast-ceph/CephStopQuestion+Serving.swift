@@ -44,7 +44,7 @@ extension CephStopQuestion: ServedRequest {
         answer.osds = osds.map { Daemon("osd.\($0.osd)", isLocal: own.has($0.publicAddr), isUp: $0.up == 1) }
         answer.groupStates = (status.pgmap.pgsByState ?? []).map(\.stateName)
         let ids = osds.filter { $0.up == 1 && own.has($0.publicAddr) }.map { #""\#($0.osd)""# }
-        guard !ids.isEmpty, answer.objection == nil else { return answer }
+        guard !ids.isEmpty, answer.obstacle == nil else { return answer }
         let question = #"{"prefix":"osd ok-to-stop","ids":[\#(ids.joined(separator: ","))]}"#
         // Without a Ceph manager the call never returns.
         let results = ParallelCalls.map([question], within: .seconds(5)) {

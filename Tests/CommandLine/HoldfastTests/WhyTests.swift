@@ -10,7 +10,7 @@ struct WhyTests {
         let explanation = WhyHost.Explanation(
             host: report.hosts[index],
             joinObstacle: nil,
-            shortcomings: [],
+            obstacles: [],
             events: [],
             vms: nil,
             managerError: "no manager"

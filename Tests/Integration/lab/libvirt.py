@@ -52,7 +52,7 @@ class LibvirtPool(Pool):
         for host in self.hosts:
             self.finds_hosts_well(host)
             self.virsh(host, "uri")
-        expect("objection" not in self.holdfast("host", "list", "--json").stdout, "every host takes VMs")
+        expect('"obstacle"' not in self.holdfast("host", "list", "--json").stdout, "every host takes VMs")
         return True
 
     def uri(self, host):

@@ -242,7 +242,7 @@ class Pool:
         """Every host is protected and takes VMs, and every VM runs that should."""
         for host in self.hosts:
             self.finds_hosts_well(host)
-        expect("objection" not in self.holdfast("host", "list", "--json").stdout, "every host takes VMs")
+        expect('"obstacle"' not in self.holdfast("host", "list", "--json").stdout, "every host takes VMs")
         expect(self.all_vms_run(), "every VM runs")
         return True
 

@@ -88,7 +88,7 @@ struct LockReleaseTests {
         let targets = due()
         runOnCeph("10.0.0.2:0/8", row: 2)
         let shared = due()
-        #expect(targets.map(\.holder) == [.ceph(clients)])
+        #expect(targets.map(\.client) == [.ceph(clients)])
         #expect(shared.isEmpty && notices.map(\.kind) == [.locksKept])
     }
 
@@ -127,7 +127,7 @@ struct LockReleaseTests {
         var mount = LockReleaseTests.mounts("a")[1]
         let counts = [30, 31].map { seconds in
             mount.leaseSeconds = seconds
-            return NFSFindings.about(disks: ["/srv/iso/x"], mounts: ["a": [mount]]).count
+            return StorageFindings.about(disks: ["/srv/iso/x"], mounts: ["a": [mount]]).count
         }
         #expect(counts == [0, 1])
     }
@@ -161,10 +161,11 @@ struct LockReleaseTests {
         let (good, old) = (LockReleaseTests.mounts("a"), LockReleaseTests.mounts("c", "vers=3"))
         let disks = ["/srv/iso/x.img"]
         #expect(
-            NFSFindings.about(disks: disks, mounts: ["a": good, "b": LockReleaseTests.mounts("b")]).isEmpty
+            StorageFindings.about(disks: disks, mounts: ["a": good, "b": LockReleaseTests.mounts("b")])
+                .isEmpty
         )
-        #expect(NFSFindings.about(disks: ["/srv/isolated"], mounts: ["c": old]).isEmpty)
-        let texts = NFSFindings.about(disks: disks, mounts: ["a": good, "b": good, "c": old])
+        #expect(StorageFindings.about(disks: ["/srv/isolated"], mounts: ["c": old]).isEmpty)
+        let texts = StorageFindings.about(disks: disks, mounts: ["a": good, "b": good, "c": old])
         #expect(
             texts.map { $0.prefix(28) } == ["on a, b, the NFS client has ", "on c, /srv/iso is mounted wi"]
         )
@@ -192,7 +193,7 @@ struct LockReleaseTests {
 }
 
 extension LockReleaseDecider.Target {
-    fileprivate var nfs: LockReleaseDecider.NFSClient? {
-        if case .nfs(let client) = holder { client } else { nil }
+    fileprivate var nfs: DiskClient.NFS? {
+        if case .nfs(let client) = self.client { client } else { nil }
     }
 }

@@ -9,18 +9,18 @@ final class DiskRegisterTests {
     private let root = FileManager.default.temporaryDirectory.path + "/holdfast-disks-\(UUID().uuidString)"
     private let (db, web) = (UUID().uuidString.lowercased(), UUID().uuidString.lowercased())
     private let connection: LibvirtConnection
-    private let watch: LibvirtMonitor
+    private let monitor: LibvirtMonitor
     private let inspector: Inspector
     private var pool = PoolDisks()
 
     init() throws {
         try FileManager.default.createDirectory(atPath: root + "/vms", withIntermediateDirectories: true)
         connection = try LibvirtConnection(uri: "test:///default")
-        // This watch never connects, so the inspector's own thread inspects nothing.
-        watch = try LibvirtMonitor(LibvirtAddress(uri: "none:///", runDirectory: nil, migrationURI: "")) {}
-        inspector = try Inspector(
-            watch: watch,
-            rbd: RBDMonitor(watch: watch) {},
+        // This monitor never connects, so the inspector's own thread inspects nothing.
+        monitor = try LibvirtMonitor(LibvirtAddress(uri: "none:///", runDirectory: nil, migrationURI: "")) {}
+        inspector = Inspector(
+            monitor: monitor,
+            rbd: try RBDMonitor(monitor: monitor) {},
             DriverSettings(boot: "", directory: root, guestCgroup: nil, totalMiB: 0),
             runDirectory: nil
         )
@@ -29,7 +29,7 @@ final class DiskRegisterTests {
 
     deinit {
         inspector.close()
-        watch.close()
+        monitor.close()
         try? FileManager.default.removeItem(atPath: root)
     }
 
@@ -48,7 +48,7 @@ final class DiskRegisterTests {
     }
 
     /// What keeps `db` from starting while `web` has this disk; nil for a pool without `web`.
-    private func objection(webDisk: String?) throws -> String? {
+    private func obstacle(webDisk: String?) throws -> String? {
         let vms = [(db, "db"), (web, webDisk)].compactMap { uuid, disk in
             disk.map { disk in
                 let text = definition(uuid, disk: disk)
@@ -74,17 +74,17 @@ final class DiskRegisterTests {
         loseHost()
         try make("web", at: 1015)
         try FileManager.default.createSymbolicLink(atPath: path("link"), withDestinationPath: path("web"))
-        #expect(try objection(webDisk: name) == nil)
-        #expect(try objection(webDisk: nil)?.contains("block copy") == true)
+        #expect(try obstacle(webDisk: name) == nil)
+        #expect(try obstacle(webDisk: nil)?.contains("block copy") == true)
     }
 
     @Test("a disk that this host reaches only later is not taken for a block copy")
     func lateStorage() throws {
-        #expect(try objection(webDisk: "web") == nil)
+        #expect(try obstacle(webDisk: "web") == nil)
         loseHost()
         try make("web", at: 1015)
-        #expect(try objection(webDisk: "web") == nil)
-        #expect(try objection(webDisk: nil)?.contains("block copy") == true)
+        #expect(try obstacle(webDisk: "web") == nil)
+        #expect(try obstacle(webDisk: nil)?.contains("block copy") == true)
     }
 
     @Test("another VM's raw disk is not taken for an overlay, whatever its guest has written")
@@ -93,16 +93,16 @@ final class DiskRegisterTests {
         var header: [UInt8] = [0x51, 0x46, 0x49, 0xFB] + Array(repeating: 0, count: 28)
         (header[15], header[19]) = (32, 2)
         try make("web", at: 1015, content: Data(header + Array("db".utf8)))
-        #expect(try objection(webDisk: "web") == nil)
-        #expect(try objection(webDisk: nil)?.contains("is an overlay") == true)
+        #expect(try obstacle(webDisk: "web") == nil)
+        #expect(try obstacle(webDisk: nil)?.contains("is an overlay") == true)
     }
 
     @Test("a disk that another VM writes under another name is refused, also after that VM was changed")
     func clash() throws {
         pool.ordered = [db, web]
         try FileManager.default.createSymbolicLink(atPath: path("link"), withDestinationPath: path("db"))
-        #expect(try objection(webDisk: "link")?.contains("the VM 'web' has the disk") == true)
-        #expect(try objection(webDisk: "web") == nil)
-        #expect(try objection(webDisk: "link")?.contains("the VM 'web' has the disk") == true)
+        #expect(try obstacle(webDisk: "link")?.contains("the VM 'web' has the disk") == true)
+        #expect(try obstacle(webDisk: "web") == nil)
+        #expect(try obstacle(webDisk: "link")?.contains("the VM 'web' has the disk") == true)
     }
 }

@@ -6,9 +6,9 @@ import Testing
 
 @Suite("A host's view of RBD disks")
 struct RBDTests {
-    private var book = RBDSchedule()
+    private var state = RBDState()
     private var now = MonotonicInstant(nanoseconds: 0)
-    private var run = RBDSchedule.Run(pid: 10, disks: ["rbd:///rbd/a"])
+    private var run = RBDState.Run(pid: 10, disks: ["rbd:///rbd/a"])
 
     private static func disks(_ devices: String, pool: XMLTree? = nil) throws -> [RBDDisk] {
         let head = "<name>a</name><uuid>\(String(repeating: "1", count: 32))</uuid><memory>1</memory>"
@@ -19,8 +19,8 @@ struct RBDTests {
         let disks = try RBDTests.disks(
             "<disk><source protocol='rbd' name='rbd/a'/><target dev='vda'/></disk>"
         )
-        book.track("a", disks: disks, isWantedOn: true)
-        _ = book.follow(["a": run])
+        state.track("a", disks: disks, isWantedOn: true)
+        _ = state.follow(["a": run])
     }
 
     /// The next look, 10 s later; the watchers on this host begin with `own`.
@@ -31,11 +31,11 @@ struct RBDTests {
         failed: [String] = []
     ) throws -> Guest {
         now = now + .seconds(10)
-        let due = book.nextLook(now: now)
+        let due = state.look(at: try #require(state.vms["a"]?.disks), now: now)
         var answer = RBDInspection.Answer(findings: [RBDInspection.Finding(error: error, watchers: watchers)])
         (answer.local, answer.blocklisted) = (Set(watchers.filter { $0.hasPrefix("own") }), blocklisted)
-        _ = book.follow(["a": run])
-        book.take(answer, of: try #require(due), failedTargets: ["a": failed], now: now)
+        _ = state.follow(["a": run])
+        state.take(answer, of: due, failedTargets: ["a": failed], now: now)
         var guest = Guest(
             name: "a",
             state: .running,
@@ -45,7 +45,7 @@ struct RBDTests {
             detail: ""
         )
         guest.uuid = "a"
-        book.describe(&guest)
+        state.describe(&guest)
         return guest
     }
 
@@ -68,7 +68,7 @@ struct RBDTests {
     }
 
     @Test mutating func onlyTheOneNewLocalWatcherIsTheEmulator() throws {
-        book.predecessors["a"] = ["own-old"]
+        state.predecessors["a"] = ["own-old"]
         let guests = [
             try look(["own-1", "own-2"]), try look(["own-old", "own-1", "peer"]), try look(["own-2"]),
         ]
@@ -95,10 +95,10 @@ struct RBDTests {
         let first = try look(error: CephError(kind, "no"))
         let guest = try look(error: CephError(kind, "no"))
         #expect(first.lostDisk == nil)
-        #expect(book.obstacles == ["a": "cannot use the RBD image rbd/a: no"])
+        #expect(state.obstacles == ["a": "cannot use the RBD image rbd/a: no"])
         #expect((guest.lostDisk == "rbd/a") == (kind == .unreachable || kind == .blocklisted))
         let later = try look()
-        #expect(later.lostDisk == nil && book.obstacles.isEmpty)
+        #expect(later.lostDisk == nil && state.obstacles.isEmpty)
     }
 
     @Test(arguments: ["no quorum", "osd.1 is down", "not recovered", "ok-to-stop"])
@@ -107,13 +107,13 @@ struct RBDTests {
         answer.monitors = (0..<3).map { CephStopQuestion.Daemon("mon.\($0)", isLocal: $0 == 0, isUp: true) }
         answer.osds = (0..<3).map { CephStopQuestion.Daemon("osd.\($0)", isLocal: $0 == 0, isUp: true) }
         answer.groupStates = ["active+clean+scrubbing", "active+remapped+backfilling"]
-        #expect(answer.objection == nil && answer.localDaemons == ["osd.0", "mon.0"])
+        #expect(answer.obstacle == nil && answer.localDaemons == ["osd.0", "mon.0"])
         switch reason {
         case "no quorum": answer.monitors[1].isUp = false
         case "osd.1 is down": answer.osds[1].isUp = false
         case "not recovered": answer.groupStates.append("active+recovering+degraded")
         default: answer.isRefused = true
         }
-        #expect(answer.objection?.contains(reason) == true)
+        #expect(answer.obstacle?.contains(reason) == true)
     }
 }

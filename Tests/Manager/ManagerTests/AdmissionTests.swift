@@ -19,8 +19,8 @@ struct AdmissionTests {
         return (pool, decider)
     }
 
-    private func promise(_ failures: Int) -> HostRequest.Kind {
-        .pool(PoolSettingsChange(["ha-host-failures-to-tolerate": failures < 0 ? "none" : "\(failures)"]))
+    private func promise(_ failures: Int) -> any Request {
+        PoolSettingsChange(["ha-host-failures-to-tolerate": failures < 0 ? "none" : "\(failures)"])
     }
 
     @Test("a promise that does not hold is refused, with what breaks it")
@@ -42,16 +42,16 @@ struct AdmissionTests {
         var request = Registration(name: "c", memoryMiB: 600, definition: "x")
         for priority in [RestartPriority.restart, .unprotected] {
             request.spec.priority = priority
-            let answer = pool.ask(.register(request), with: &decider)
+            let answer = pool.ask(request, with: &decider)
             #expect(answer?.isAccepted == false)
             #expect(answer?.text.contains("could no longer tolerate 1 host failure") == true)
         }
         request.spec.memoryMiB = 100
-        #expect(pool.ask(.register(request), with: &decider)?.isAccepted == true)
+        #expect(pool.ask(request, with: &decider)?.isAccepted == true)
         let settings = PoolSettingsChange(["ha-allow-overcommit": "true"])
-        pool.ask(.pool(settings), with: &decider)
+        pool.ask(settings, with: &decider)
         (request.name, request.spec.memoryMiB) = ("d", 600)
-        #expect(pool.ask(.register(request), with: &decider)?.isAccepted == true)
+        #expect(pool.ask(request, with: &decider)?.isAccepted == true)
     }
 
     @Test("after a failure that the pool was to take, nothing is refused for the promise that is used up")
@@ -66,7 +66,7 @@ struct AdmissionTests {
         #expect(pool.place("b") == 2 && isOvercommitted(pool) == true)
         var request = Registration(name: "c", memoryMiB: 100, definition: "x")
         request.spec.priority = .restart
-        #expect(pool.ask(.register(request), with: &decider)?.isAccepted == true)
+        #expect(pool.ask(request, with: &decider)?.isAccepted == true)
         #expect(pool.ask(promise(2), with: &decider)?.isAccepted == false)
     }
 
@@ -76,8 +76,8 @@ struct AdmissionTests {
         return PoolOutlook(saved, failuresToTolerate: pool.record.failuresToTolerateNow)?.isOvercommitted
     }
 
-    private func maintenance(_ host: Int) -> HostRequest.Kind {
-        .maintenance(MaintenanceRequest(host: host, isOn: true))
+    private func maintenance(_ host: Int) -> any Request {
+        MaintenanceRequest(host: host, isOn: true)
     }
 
     @Test(
@@ -159,7 +159,7 @@ struct AdmissionTests {
         pool.obey()
         pool.decide(&decider)
         let settings = VMSettingsChange(name: "a", settings: ["on-guest-shutdown": "stay-off"])
-        pool.ask(.set(settings), with: &decider)
+        pool.ask(settings, with: &decider)
         pool.end("a", outcome: .shutDown)
         pool.decide(&decider)
         #expect(pool.place("a") == nil)

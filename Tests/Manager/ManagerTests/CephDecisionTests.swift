@@ -21,8 +21,8 @@ struct CephDecisionTests {
         for row in 0..<3 {
             pool.reports[row]?.facts = HostFacts(daemonError: "")
             pool.reports[row]?.facts?.phase = "member"
-            pool.reports[row]?.facts?.cephDuty = CephDuty()
-            pool.reports[row]?.facts?.cephDuty?.daemons = ["osd.\(row)"]
+            pool.reports[row]?.facts?.storageDuty = StorageDuty()
+            pool.reports[row]?.facts?.storageDuty?.daemons = ["osd.\(row)"]
         }
     }
 
@@ -41,14 +41,14 @@ struct CephDecisionTests {
     private func former() throws -> FormerClients {
         let (vm, order) = (try #require(pool.record.vm("db")), try #require(pool.startOrder("db")))
         var former = GuestSpec(vm, order, definition: "").formerClients
-        former.deadHostIP = order.unrecordedCephIP(of: vm.id) { pool.reports[$0] }
+        former.deadHostIP = order.unrecordedClientIP(of: vm.id) { pool.reports[$0] }
         return former
     }
 
     @Test func aDiskWithOneMonitorIsFound() {
-        #expect(ReportBuilder.soleMonitor("tcp:10.0.0.3:3300 or tcp:10.0.0.3:6789") == "10.0.0.3")
+        #expect(StorageFindings.soleMonitor("tcp:10.0.0.3:3300 or tcp:10.0.0.3:6789") == "10.0.0.3")
         for other in ["tcp:10.0.0.2:6789 or tcp:10.0.0.3:6789", "tcp:10.0.0.3:3260", "/srv/web.img"] {
-            #expect(ReportBuilder.soleMonitor(other) == nil)
+            #expect(StorageFindings.soleMonitor(other) == nil)
         }
     }
 
@@ -85,14 +85,14 @@ struct CephDecisionTests {
     mutating func aSecondHostIsRefusedUnlessTheOperatorInsists(reason: String) {
         switch reason {
         case "is in maintenance":
-            pool.ask(.maintenance(MaintenanceRequest(host: 0, isOn: true)), with: &decider)
+            pool.ask(MaintenanceRequest(host: 0, isOn: true), with: &decider)
         case "has just failed": pool.liveset.failed = [FailedLife(row: 0, number: 1, removedIn: 7)]
-        default: pool.reports[2]?.facts?.cephDuty?.objection = reason
+        default: pool.reports[2]?.facts?.storageDuty?.obstacle = reason
         }
         var request = MaintenanceRequest(host: 2, isOn: true)
-        let refused = pool.ask(.maintenance(request), with: &decider)
-        request.ignoresCeph = true
-        let forced = pool.ask(.maintenance(request), with: &decider)
+        let refused = pool.ask(request, with: &decider)
+        request.ignoresDuty = true
+        let forced = pool.ask(request, with: &decider)
         #expect(refused?.isAccepted == false && refused?.text.contains(reason) == true)
         #expect(forced?.isAccepted == true)
     }
@@ -102,7 +102,7 @@ struct CephDecisionTests {
         for row in [2, 0, 1] {
             var request = MaintenanceRequest(host: row, isOn: true)
             request.endingBoot = "boot-\(row)"
-            pool.ask(.maintenance(request), with: &decider)
+            pool.ask(request, with: &decider)
             let input = DecisionInput(
                 liveset: pool.liveset,
                 record: pool.record,
@@ -110,18 +110,18 @@ struct CephDecisionTests {
                 now: MonotonicInstant(nanoseconds: 0),
                 wallSeconds: 0
             )
-            waiting.append((0..<3).filter { RecordTransaction(input).cephObjection(toStopping: $0) != nil })
+            waiting.append((0..<3).filter { RecordTransaction(input).dutyObstacle(toStopping: $0) != nil })
         }
         #expect(waiting == [[0, 1], [0, 1], []])
     }
 
     @Test func silenceOfCephIsNeverTakenForConsent() {
-        var survey = CephSurvey()
+        var survey = DutySurvey()
         let now = MonotonicInstant(nanoseconds: 0)
         survey.ended(nil, error: "no key", now: now)
         #expect(survey.duty?.notChecked?.contains("no key") == true)
-        survey.ended(pool.reports[0]?.facts?.cephDuty, error: nil, now: now)
+        survey.ended(pool.reports[0]?.facts?.storageDuty, error: nil, now: now)
         survey.ended(nil, error: "no quorum", now: now)
-        #expect(survey.duty?.objection?.contains("no quorum") == true)
+        #expect(survey.duty?.obstacle?.contains("no quorum") == true)
     }
 }

@@ -24,7 +24,7 @@ struct EmptyingTests {
     func failedMigrations() throws {
         var lab = RunningPool(hosts: 2, ["a": (0, 100)])
         var request = MaintenanceRequest(host: 0, isOn: true)
-        lab.ask(.maintenance(request))
+        lab.ask(request)
         for _ in 0..<3 { try failMigration(&lab) }
         lab.wait(400)
         #expect(
@@ -32,7 +32,7 @@ struct EmptyingTests {
         )
         #expect(lab.reports.evacuation(of: 0)?.steps.first?.isGivenUp == true)
         request.restarts = true
-        lab.ask(.maintenance(request))
+        lab.ask(request)
         try failMigration(&lab)
         #expect(lab.pool.startOrder("a")?.mustStop == true)
         lab.pool.end("a", outcome: .stopped)
@@ -43,10 +43,10 @@ struct EmptyingTests {
     @Test("--restart stops no VM that could not start elsewhere")
     func nowhere() {
         var lab = RunningPool(hosts: 2, ["a": (0, 100)])
-        lab.ask(.set(VMSettingsChange(name: "a", settings: ["agile": "false"])))
+        lab.ask(VMSettingsChange(name: "a", settings: ["agile": "false"]))
         var request = MaintenanceRequest(host: 0, isOn: true)
         request.restarts = true
-        #expect(lab.ask(.maintenance(request))?.contains("to which it is bound") == true)
+        #expect(lab.ask(request)?.contains("to which it is bound") == true)
     }
 
     @Test("a migration leaves room for the VM that is restarted")
@@ -55,23 +55,21 @@ struct EmptyingTests {
         lab.pool.reports[0]?.running[0].migrationBlocker = "it has a shared folder"
         var request = MaintenanceRequest(host: 0, isOn: true)
         request.restarts = true
-        #expect(lab.ask(.maintenance(request)) == nil)
+        #expect(lab.ask(request) == nil)
         #expect(lab.target("web") == 2)
     }
 
     @Test("a host that boots during the pool's shutdown takes part in it, and an old limit does not count")
     func lateHost() {
         var lab = RunningPool(["db": (0, 100), "web": (1, 100)])
-        lab.ask(.set(VMSettingsChange(name: "web", settings: ["order": "1"])))
+        lab.ask(VMSettingsChange(name: "web", settings: ["order": "1"]))
         var old = Maintenance(host: 2, by: "ups", wallSeconds: 0)
         (old.endingBoot, old.poolShutdown) = ("earlier", PoolShutdown(limitSeconds: 5, powersOff: true))
         lab.lose(2)
         lab.pool.record.maintenance = [old]
-        var request = MaintenanceRequest(host: 0, isOn: true)
-        (request.poolShutdown, request.boots) = (
-            PoolShutdown(limitSeconds: 60, powersOff: true), [0: "boot-0", 1: "boot-1"]
-        )
-        lab.ask(.maintenance(request))
+        var request = PoolShutdownRequest(PoolShutdown(limitSeconds: 60, powersOff: true))
+        request.boots = [0: "boot-0", 1: "boot-1"]
+        lab.ask(request)
         #expect(lab.pool.startOrder("web")?.graceSeconds == 25)
         lab.pool.liveset.members[2] = 2
         (lab.pool.liveset.liveset, lab.pool.liveset.storageLive) = ([0, 1, 2], [0, 1, 2])
@@ -87,7 +85,7 @@ struct EmptyingTests {
         var lab = RunningPool(hosts: 2, ["a": (0, 100)])
         lab.inspect(0) { $0.jobs = ["a": "a backup job"] }
         #expect(lab.reports.evacuation(of: 0)?.steps.first?.waitsFor == "a backup job")
-        #expect(lab.ask(.maintenance(MaintenanceRequest(host: 0, isOn: true))) == nil)
+        #expect(lab.ask(MaintenanceRequest(host: 0, isOn: true)) == nil)
         #expect(lab.target("a") == nil && lab.note("a").contains("a backup job has to end"))
         lab.inspect(0) { $0.jobs = nil }
         lab.wait(1)
@@ -98,12 +96,11 @@ struct EmptyingTests {
     func shutdown() {
         var lab = RunningPool(["db": (0, 100), "app": (1, 100), "web": (2, 100)])
         for (order, vm) in ["db", "app", "web"].enumerated() {
-            lab.ask(.set(VMSettingsChange(name: vm, settings: ["order": "\(order)"])))
+            lab.ask(VMSettingsChange(name: vm, settings: ["order": "\(order)"]))
         }
-        var request = MaintenanceRequest(host: 0, isOn: true)
-        request.poolShutdown = PoolShutdown(limitSeconds: 60, powersOff: true)
+        var request = PoolShutdownRequest(PoolShutdown(limitSeconds: 60, powersOff: true))
         request.boots = lab.pool.reports.mapValues(\.boot)
-        lab.ask(.maintenance(request))
+        lab.ask(request)
         func graces() -> [Int?] { ["db", "app", "web"].map { lab.pool.startOrder($0)?.graceSeconds } }
         #expect(graces() == [nil, nil, 15])
         lab.wait(4)
@@ -117,8 +114,8 @@ struct EmptyingTests {
         #expect(graces()[0] == 15)
         lab.wait(45)
         #expect(lab.pool.record.maintenance?.allSatisfy { $0.poolShutdown?.isOverdue == true } == true)
-        request.isOn = false
-        lab.ask(.maintenance(request))
+        request.shutdown = nil
+        lab.ask(request)
         lab.wait(1)
         #expect(lab.pool.record.maintenance == nil && lab.pool.place("web") == 2)
     }

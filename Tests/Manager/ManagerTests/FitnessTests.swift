@@ -25,7 +25,7 @@ struct FitnessTests {
         }
         var request = Registration(name: "db", memoryMiB: 100, definition: "x")
         (request.spec.priority, request.needs, request.host) = (.restart, needs, 0)
-        fixture.ask(.register(request), with: &decider)
+        fixture.ask(request, with: &decider)
         fixture.obey()
         fixture.decide(&decider)
         return (fixture, decider)
@@ -105,13 +105,13 @@ struct FitnessTests {
         (gaps.networks, gaps.cpuModels) = (["br0"], ["Skylake"])
         let (fixture, _) = pool(needs { $0.cpuCount = 2 }, [HostGaps(), gaps, HostGaps()])
         let fitness = HostFitness(fixture.reports, hosts: fixture.liveset.hosts, record: fixture.record)
-        #expect(fitness.objection(needs { $0.networks = ["br0"] }, on: 1) == "is not on the network br0")
+        #expect(fitness.gap(needs { $0.networks = ["br0"] }, on: 1) == "is not on the network br0")
         #expect(
-            fitness.objection(needs { $0.cpuModel = "Skylake" }, on: 1)
+            fitness.gap(needs { $0.cpuModel = "Skylake" }, on: 1)
                 == "does not support the CPU model Skylake"
         )
-        #expect(fitness.objection(needs { $0.cpuCount = 8 }, on: 0) == "has 4 CPUs, 8 are needed")
-        #expect(fitness.objection(needs { $0.cpuCount = 4 }, on: 0) == nil)
+        #expect(fitness.gap(needs { $0.cpuCount = 8 }, on: 0) == "has 4 CPUs, 8 are needed")
+        #expect(fitness.gap(needs { $0.cpuCount = 4 }, on: 0) == nil)
     }
 
     @Test("a VM that one host alone could run is named, and does not spoil the plan of the others")

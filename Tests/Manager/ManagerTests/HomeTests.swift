@@ -47,7 +47,7 @@ struct HomeTests {
     @Test("a change that stays in a dead host's report is taken once")
     mutating func once() {
         #expect(pool.record.vm("db")?.home?.host == 1 && pool.record.vm("db")?.isWantedOn == false)
-        pool.ask(.remove(name: "db"), with: &decider)
+        pool.ask(RemoveRequest(name: "db"), with: &decider)
         pool.decide(&decider)
         #expect(pool.record.vms.isEmpty && pool.record.released?.map(\.host) == [1])
     }

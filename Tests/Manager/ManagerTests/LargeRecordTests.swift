@@ -31,8 +31,8 @@ struct LargeRecordTests {
             (request.spec.priority, request.spec.order) = (.restart, index % 7)
             backup.vms.append(request)
         }
-        pool.budget = RecordBudget(bytes: 768 << 10) { LZ4Block.compress($0).count }
-        #expect(pool.ask(.restore(backup), with: &decider)?.isAccepted == true)
+        pool.budget = RecordBudget(bytes: 768 << 10) { LibraryCoding().compress($0).count }
+        #expect(pool.ask(backup, with: &decider)?.isAccepted == true)
 
         for _ in 0..<16 {
             for host in 0..<3 { pool.reports[host]?.seen = pool.record.version }
@@ -41,12 +41,9 @@ struct LargeRecordTests {
         }
         #expect(pool.record.vms.filter { $0.startOrders.first?.isRunning == true }.count == 1001)
         let payload = RecordPayload(report: pool.reports[0] ?? PoolFixture.report(0), master: pool.record)
-        let bytes = try payload.encoded()
-        #expect(bytes.count < 1 << 20, "\(bytes.count) bytes")
-        #expect(try RecordPayload(decoding: bytes, of: 0, hostCount: 3) == payload)
-        #expect(throws: RecordError.self) {
-            try RecordPayload(decoding: Array(bytes.dropLast(7)), of: 0, hostCount: 3)
-        }
+        let statefile = try TemporaryStatefile(copyKiB: 256)
+        try statefile.medium("lab1").write(payload)
+        #expect(try statefile.medium("lab2").readAreas()[0].payload?.master == pool.record)
     }
 
     @Test(
@@ -87,7 +84,7 @@ struct LargeRecordTests {
         pool.budget = RecordBudget(bytes: 8000)
         let answers = (0..<40).map {
             pool.ask(
-                .register(Registration(name: "vm\($0)", memoryMiB: 1, definition: "\($0)")),
+                Registration(name: "vm\($0)", memoryMiB: 1, definition: "\($0)"),
                 with: &decider
             )
         }
@@ -97,7 +94,7 @@ struct LargeRecordTests {
             text: String(repeating: "x", count: 900),
             basedOn: ContentHash.of("0")
         )
-        #expect(pool.ask(.set(change), with: &decider)?.isAccepted == true)
+        #expect(pool.ask(change, with: &decider)?.isAccepted == true)
     }
 
     @Test("VMs of a backup are not started before every live host has said what it runs")
@@ -110,7 +107,7 @@ struct LargeRecordTests {
         var next = RestartDecider()
         // lab2 runs it still, and its manager is slow to say so.
         fresh.reports[1]?.seen = .zero
-        fresh.ask(.restore(backup), with: &next)
+        fresh.ask(backup, with: &next)
         fresh.reports[0]?.seen = fresh.record.version
         fresh.reports[2]?.seen = fresh.record.version
         fresh.decide(&next)

@@ -161,8 +161,8 @@ struct ManagerLoopTests {
         let hosts = try (0..<3).map {
             try TestHost(pool, $0, statefile: directory + "/statefile", directory: directory)
         }
-        let id = hosts[1].shared.ask(.task(.audit), by: "test")
-        #expect(hosts[1].shared.ask(.task(.audit), by: "another") == id)
+        let id = hosts[1].shared.ask(AuditRequest(), by: "test")
+        #expect(hosts[1].shared.ask(AuditRequest(), by: "another") == id)
         for (row, host) in hosts.enumerated() {
             #expect(
                 eventually(hosts) {
@@ -202,7 +202,7 @@ struct ManagerLoopTests {
         )
         (request.spec.priority, request.host) = (.restart, 0)
         // Asked on a host that is not master.
-        let id = hosts[2].shared.ask(.register(request), by: "test")
+        let id = hosts[2].shared.ask(request, by: "test")
         #expect(eventually(hosts) { hosts[0].guests == ["db"] })
         #expect(
             eventually(hosts) {
@@ -251,7 +251,7 @@ struct ManagerLoopTests {
         #expect(eventually(survivors) { survivors.flatMap(\.guests).isEmpty })
         #expect(eventually(survivors) { list(survivors[0])?.startOrders.isEmpty == true })
         #expect(survivors.allSatisfy { $0.daemon.saysRunning == false })
-        _ = survivors[1].shared.ask(.remove(name: "db"), by: "test")
+        _ = survivors[1].shared.ask(RemoveRequest(name: "db"), by: "test")
         #expect(eventually(survivors) { list(survivors[0]) == nil })
     }
 
@@ -276,15 +276,15 @@ struct ManagerLoopTests {
     }
 
     /// Asks for a change, and again until the master has answered.
-    private func request<Command: AdminCommand>(
-        _ command: Command,
+    private func request(
+        _ request: some Request,
         at path: String,
         _ hosts: [TestHost]
-    ) -> Result<RequestStatus, AdminClientError>? where Command.Reply == RequestStatus {
-        var result = call(command, at: path, hosts)
+    ) -> Result<RequestStatus, AdminClientError>? {
+        var result = call(SubmitCommand(request, by: nil), at: path, hosts)
         for _ in 0..<1000 {
             guard case .success(let status)? = result, status.state == .pending else { break }
-            result = call(VMRequestCommand(id: status.id), at: path, hosts)
+            result = call(RequestStatusCommand(id: status.id), at: path, hosts)
         }
         return result
     }
@@ -333,7 +333,7 @@ struct ManagerLoopTests {
             let portions = backup.portions { try? $0.jsonBytes().count }
             // What is in already does no harm when the command is run again.
             for portion in portions + portions.prefix(1) {
-                let status = try request(PoolImportCommand(portion), at: path, hosts)?.get()
+                let status = try request(portion, at: path, hosts)?.get()
                 #expect(status?.state == .accepted, "\(status?.message ?? "no answer")")
             }
             #expect(hosts[0].shared.view.core?.newestRecord?.vms.count == 200)
@@ -349,8 +349,8 @@ struct ManagerLoopTests {
             self.call(command, at: path, hosts)
         }
         let spec = try VMSpec().applying(["memory": "64", "ha-restart-priority": "restart"])
-        var register = VMRegisterCommand(vm: "web", spec: spec)
-        (register.command, register.host) = (["/bin/sleep", "600"], "lab2")
+        var register = Registration(name: "web", spec: spec, definition: #"{"command":["/bin/sleep","600"]}"#)
+        register.host = try call(HostRowCommand(host: "lab2"))?.get().row
         #expect((try request(register, at: path, hosts)?.get())?.state == .accepted)
         #expect(eventually(hosts) { hosts[1].guests == ["web"] })
         #expect(
@@ -368,7 +368,7 @@ struct ManagerLoopTests {
         #expect(try call(LedgerCommand())?.get().entries.map(\.kind) == [.request, .ordered, .running])
         #expect(try call(HostWhyCommand(host: "lab2"))?.get().vms.map(\.name) == ["web"])
         #expect(try call(ManagerStatusCommand())?.get().role == "acting")
-        guard case .failure(.refused(let failure))? = request(VMRemoveCommand(vm: "web"), at: path, hosts)
+        guard case .failure(.refused(let failure))? = request(RemoveRequest(name: "web"), at: path, hosts)
         else {
             Issue.record("a running VM was removed")
             return
@@ -376,7 +376,7 @@ struct ManagerLoopTests {
         #expect(failure.code == .refusedByMaster)
         #expect(failure.message.contains("is on; stop it first"))
         guard case .failure(.refused(let unknown))? = call(VMWhyCommand(vm: "none")),
-            case .failure(.refused(let missing))? = request(VMStartCommand(vm: "none"), at: path, hosts)
+            case .failure(.refused(let missing))? = request(StartRequest(name: "none"), at: path, hosts)
         else {
             Issue.record("an unknown VM was explained or started")
             return

@@ -61,7 +61,7 @@ struct ManagerStateTests {
         let request = HostRequest(
             id: "a",
             by: "me",
-            kind: .register(Registration(name: "db", memoryMiB: 1, definition: "x"))
+            kind: Registration(name: "db", memoryMiB: 1, definition: "x")
         )
         _ = core.ask(request)
         let number = core.beginReading()
@@ -91,7 +91,7 @@ struct ManagerStateTests {
         _ = core.nextWrite()
         core.writeEnded(succeeded: true)
         let request = Registration(name: "db", memoryMiB: 1, definition: "x")
-        _ = core.ask(HostRequest(id: "a", by: "me", kind: .register(request)))
+        _ = core.ask(HostRequest(id: "a", by: "me", kind: request))
         turn(&core)
         let lost = try #require(core.nextWrite()?.payload.master)
         core.writeEnded(succeeded: false)

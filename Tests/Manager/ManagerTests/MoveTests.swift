@@ -158,7 +158,7 @@ struct MoveTests {
         pool.obey()
         pool.decide(&decider)
         pool.record.settings.parallelMoves = 1
-        let answer = pool.ask(.maintenance(MaintenanceRequest(host: 1, isOn: true)), with: &decider)
+        let answer = pool.ask(MaintenanceRequest(host: 1, isOn: true), with: &decider)
         #expect(answer?.text.contains("2 VMs move") == true)
         #expect(pool.hosts("db").count == 2)
         #expect(pool.hosts("scratch") == [1])
@@ -179,7 +179,7 @@ struct MoveTests {
         #expect(pool.place("new") != 1)
         var off = MaintenanceRequest(host: 1, isOn: false)
         off.movesBack = true
-        pool.ask(.maintenance(off), with: &decider)
+        pool.ask(off, with: &decider)
         pool.decide(&decider)
         #expect(pool.record.maintenance == nil)
         #expect(pool.record.vm("db")?.startOrders.last?.host == 1)
@@ -189,8 +189,8 @@ struct MoveTests {
     func stuck() {
         var (pool, decider) = running()
         let settings = VMSettingsChange(name: "db", settings: ["agile": "false"])
-        pool.ask(.set(settings), with: &decider)
-        let answer = pool.ask(.maintenance(MaintenanceRequest(host: 1, isOn: true)), with: &decider)
+        pool.ask(settings, with: &decider)
+        let answer = pool.ask(MaintenanceRequest(host: 1, isOn: true), with: &decider)
         #expect(answer?.isAccepted == false)
         #expect(answer?.text.contains("db (the operator says that it is bound to its host)") == true)
         #expect(
@@ -201,7 +201,7 @@ struct MoveTests {
     func stuckReasons() {
         var (pool, decider) = running()
         for host in [0, 2] { pool.run("filler\(host)", on: host, by: nil, memoryMiB: 950) }
-        let on = HostRequest.Kind.maintenance(MaintenanceRequest(host: 1, isOn: true))
+        let on = MaintenanceRequest(host: 1, isOn: true)
         #expect(
             pool.ask(on, with: &decider)?.text.contains("db (needs 100 MiB; lab1 has 50 MiB free") == true
         )

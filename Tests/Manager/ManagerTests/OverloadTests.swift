@@ -26,12 +26,11 @@ struct OverloadTests {
 
     @Test("a slow reading puts off the late managers' areas, and readings in between do not add to that")
     func slowReading() {
-        var state = ReadingState()
+        var late = DutyCycle(longestPause: .seconds(5))
         for second in 0..<4 {
             let since = begin + .seconds(1) * second
-            state.current = (ReadingScope(rows: [1], checksOwnArea: false), since)
-            _ = state.end(now: since + .seconds(1))
-            #expect(state.late.next == begin + .seconds(6))
+            late.mayHaveRun(from: since, to: since + .seconds(1))
+            #expect(late.next == begin + .seconds(6))
         }
     }
 }

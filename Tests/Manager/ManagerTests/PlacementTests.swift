@@ -4,20 +4,6 @@ import Testing
 
 @testable import ManagerCore
 
-extension HostRequest.Kind {
-    static func rule(_ rule: PlacementRule) -> Self {
-        var change = PoolSettingsChange()
-        change.rules = [rule]
-        return .pool(change)
-    }
-
-    static func hosts(_ texts: [String: [String: String]]) -> Self {
-        var change = PoolSettingsChange()
-        change.hosts = texts
-        return .pool(change)
-    }
-}
-
 /// A pool of running VMs, and its master.
 struct RunningPool {
     var pool: PoolFixture
@@ -36,7 +22,7 @@ struct RunningPool {
 
     /// The refusal; nil if the request is accepted.
     @discardableResult
-    mutating func ask(_ kind: HostRequest.Kind) -> String? {
+    mutating func ask(_ kind: any Request) -> String? {
         let answer = pool.ask(kind, with: &decider)
         return answer?.isAccepted == true ? nil : answer?.text ?? "no answer"
     }
@@ -107,7 +93,7 @@ struct PlacementTests {
         var lab = RunningPool(hosts: 2, ["a": (0, 100), "b": (1, 100)])
         for vm in ["a", "b"] { lab.needs(vm) { $0.claims = ["the console port 5901"] } }
         #expect(try !lab.answer().planExists && lab.losses(1) == ["b"])
-        #expect(lab.ask(.maintenance(MaintenanceRequest(host: 1, isOn: true)))?.contains("port 5901") == true)
+        #expect(lab.ask(MaintenanceRequest(host: 1, isOn: true))?.contains("port 5901") == true)
     }
 
     @Test("a group restarts on a host that has room for all of it, and migrates as one")
@@ -215,9 +201,9 @@ struct PlacementTests {
     func bound() throws {
         var lab = RunningPool(["fw": (2, 100), "licensed": (2, 100), "x": (1, 500)])
         lab.needs("fw") { ($0.migrationBlocker, $0.devices) = ("it has a hostdev", ["eth1"]) }
-        lab.ask(.set(VMSettingsChange(name: "licensed", settings: ["agile": "false"])))
+        lab.ask(VMSettingsChange(name: "licensed", settings: ["agile": "false"]))
         #expect(lab.losses(2) == ["fw", "licensed"])
-        lab.ask(.set(VMSettingsChange(name: "fw", settings: ["devices": "wan"])))
+        lab.ask(VMSettingsChange(name: "fw", settings: ["devices": "wan"]))
         lab.ask(.hosts(["lab3": ["device.wan": "eth1"], "lab2": ["device.wan": "eth7"]]))
         #expect(try lab.losses(2) == ["licensed"] && lab.answer().notAgile == ["licensed"])
         lab.lose(2)
@@ -241,7 +227,7 @@ struct PlacementTests {
     @Test("a bound VM does not start on the host that gets the row of its own")
     func removedHost() {
         var lab = RunningPool(["a": (2, 100)])
-        lab.ask(.set(VMSettingsChange(name: "a", settings: ["agile": "false"])))
+        lab.ask(VMSettingsChange(name: "a", settings: ["agile": "false"]))
         let backup = PoolBackup(lab.pool.record, hosts: lab.pool.liveset.hosts)
         #expect(backup.matched(to: ["lab1"]).vms.first?.holds.isEmpty == false)
         lab.lose(2)

@@ -32,7 +32,7 @@ struct PoolBackupTests {
         let portions = backup.portions { try? $0.jsonBytes().count }
         #expect(portions.flatMap(\.vms) == backup.vms)
         for portion in portions {
-            let bytes = try JSONEncoder().encode(PoolImportCommand(portion)).count
+            let bytes = try JSONEncoder().encode(SubmitCommand(portion, by: nil)).count
             #expect(bytes < AdminFraming.requestLimitBytes / 2, "\(bytes) bytes")
         }
         #expect(portions.first?.settings?.parallelMoves == 5)
@@ -61,7 +61,7 @@ struct PoolBackupTests {
 
         var smaller = PoolFixture(hostCount: 2)
         var next = RestartDecider()
-        #expect(smaller.ask(.restore(matched), with: &next)?.isAccepted == true)
+        #expect(smaller.ask(matched, with: &next)?.isAccepted == true)
     }
 
     @Test("a backup by an earlier version, which has rows alone, is still taken")
@@ -89,12 +89,10 @@ struct PoolBackupTests {
                 pool.decide(&decider)
             }
         }
-        pool.ask(.restore(backup), with: &decider)
+        pool.ask(backup, with: &decider)
         settle()
         #expect(pool.place("db") == nil && pool.record.vm("db")?.note.contains("waits for lab3") == true)
-        var word = backup
-        (word.vms, word.awaitedHosts, word.hostsOff) = ([], nil, ["lab3"])
-        pool.ask(.restore(word), with: &decider)
+        pool.ask(ConfirmOffRequest(name: "lab3"), with: &decider)
         settle()
         #expect(pool.place("db") != nil)
     }

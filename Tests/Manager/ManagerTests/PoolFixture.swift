@@ -58,12 +58,12 @@ struct PoolFixture {
         (request.spec.priority, request.spec.order, request.spec.startDelaySeconds, request.host) = (
             priority, order, delay, host
         )
-        ask(.register(request), with: &decider)
+        ask(request, with: &decider)
     }
 
     /// Lets an operator ask something through lab1, and the decider answer.
     @discardableResult
-    mutating func ask(_ kind: HostRequest.Kind, with decider: inout RestartDecider) -> HostAnswer? {
+    mutating func ask(_ kind: any Request, with decider: inout RestartDecider) -> HostAnswer? {
         let id = "r\(record.version.sequence)-\(record.ledger.count)"
         reports[0]?.requests = [HostRequest(id: id, by: "test", kind: kind)]
         decide(&decider)

@@ -21,7 +21,7 @@ struct RealityTests {
 
     init() {
         for host in 0..<3 { pool.reports[host]?.hypervisor = HypervisorReport() }
-        pool.ask(.register(Self.request("db", uuid: "u1")), with: &decider)
+        pool.ask(Self.request("db", uuid: "u1"), with: &decider)
     }
 
     private mutating func answer(_ hosts: [Int] = [0, 1, 2]) {
@@ -48,17 +48,29 @@ struct RealityTests {
         pool.reports[1]?.hypervisor?.drifts = [.init(orderID: vm.startOrders[0].orderID, definition: live)]
     }
 
+    @Test("a disk that the guest has left again before any master recorded it is known as left")
+    mutating func passedDisk() throws {
+        run()
+        try reportDrift("copied twice")
+        var trail = DiskTrail(pool.record.vm("db")?.needs)
+        for disk in ["/second", "/third"] { trail.follow(open: [disk]) }
+        pool.reports[1]?.hypervisor?.drifts[0].definition?.diskTrail = trail
+        pool.reports[1]?.hypervisor?.drifts[0].definition?.needs?.disks = ["/third": .write]
+        pool.decide(&decider)
+        #expect(pool.record.vm("db")?.diskHistory?.left?.keys.sorted() == ["/disk", "/second"])
+    }
+
     @Test("a first start waits for a silent host in maintenance, until it is confirmed off")
     mutating func firstStart() {
-        var rest = MaintenanceRequest(host: 2, isOn: true)
-        pool.ask(.maintenance(rest), with: &decider)
+        pool.ask(MaintenanceRequest(host: 2, isOn: true), with: &decider)
         pool.remove(2)
         pool.certify(2)
         pool.silent = [2]
         answer([0, 1])
         #expect(pool.record.vm("db")?.note.hasPrefix("waits for lab3") == true)
-        rest.confirmsOff = true
-        pool.ask(.maintenance(rest), with: &decider)
+        var word = ConfirmOffRequest(name: "lab3")
+        word.host = 2
+        pool.ask(word, with: &decider)
         #expect(pool.place("db") == 1)
     }
 
@@ -76,7 +88,7 @@ struct RealityTests {
     @Test("a UUID or a written disk is not registered twice")
     mutating func twins() {
         let texts = [Self.request("a", uuid: "u1"), Self.request("b", uuid: "u2", disk: .share)].map {
-            pool.ask(.register($0), with: &decider)?.text ?? ""
+            pool.ask($0, with: &decider)?.text ?? ""
         }
         #expect(texts[0].contains("has the uuid") && texts[1].contains("has the disk"))
         #expect(pool.record.vms.count == 1)
@@ -122,7 +134,7 @@ struct RealityTests {
     mutating func unreceivable() {
         run()
         for host in [0, 2] { pool.reports[host]?.hypervisor?.inspection.unreceivable = ["u1": "lacks aes"] }
-        let answer = pool.ask(.maintenance(MaintenanceRequest(host: 1, isOn: true)), with: &decider)
+        let answer = pool.ask(MaintenanceRequest(host: 1, isOn: true), with: &decider)
         #expect(answer?.isAccepted == false && answer?.text.contains("lacks aes") == true)
         loseHost()
         #expect(pool.startOrder("db")?.cause == .hostLost)
@@ -135,7 +147,7 @@ struct RealityTests {
         (versions.libvirt, versions.qemu) = ([11, 3, 0], [major, 0, 0])
         for host in [0, 2] { pool.reports[host]?.hypervisor?.inspection.versions = versions }
         pool.reports[1]?.hypervisor?.inspection.htFlags = ["u1": false]
-        let answer = pool.ask(.maintenance(MaintenanceRequest(host: 1, isOn: true)), with: &decider)
+        let answer = pool.ask(MaintenanceRequest(host: 1, isOn: true), with: &decider)
         #expect(answer?.text.contains("several cores") == (major == 10))
     }
 
@@ -203,7 +215,7 @@ struct RealityTests {
             vms: [Self.request("db", uuid: "u2")],
             hosts: nil
         )
-        let answer = pool.ask(.restore(backup), with: &decider)
+        let answer = pool.ask(backup, with: &decider)
         #expect(answer?.text.hasPrefix("another VM is called 'db'") == true)
     }
 
@@ -215,9 +227,9 @@ struct RealityTests {
         run()
         pool.ask(.move(name: "db", host: 2), with: &decider)
         var request = MaintenanceRequest(host: 2, isOn: true)
-        if isResting { pool.ask(.maintenance(request), with: &decider) }
+        if isResting { pool.ask(request, with: &decider) }
         request.endingBoot = "boot-2"
-        pool.ask(.maintenance(request), with: &decider)
+        pool.ask(request, with: &decider)
         #expect(pool.record.vm("db")?.startOrders.last?.arrival?.cancellation == "its destination shuts down")
         pool.reports[2]?.boot = "next"
         pool.decide(&decider)

@@ -19,7 +19,6 @@ struct RecordLogTests {
         let reader = bench.areas(of: 1)
         for step in 0..<120 {
             pool.change()
-            pool.record.isLogged = step < 4 ? nil : true
             let payload = pool.payload()
             bench.writesUntilFailure = step > 0 && pool.below(3) == 0 ? pool.below(2) : nil
             possible = ((try? writer.write(payload)) == nil ? possible : []) + [payload]
@@ -99,7 +98,7 @@ struct RecordLogTests {
         let bench = try AreaBench(mebibytes: 1, hosts: 4)
         var pool = SamplePool(vms: 3)
         let (writer, noise) = (bench.areas(of: 0), (0..<11_000).map { _ in "\(pool.chance.next())" }.joined())
-        pool.report.requests = [HostRequest(id: "1", by: "", kind: .remove(name: noise))]
+        pool.report.requests = [HostRequest(id: "1", by: "", kind: RemoveRequest(name: noise))]
         _ = try writer.write(pool.payload())
         pool.record.redefine(pool.record.vms[0].name, NewDefinition(text: noise, basedOn: nil))
         _ = try writer.write(pool.payload())
@@ -115,16 +114,12 @@ struct RecordLogTests {
         #expect(bench.writtenBytes == 0)
     }
 
-    @Test("a beat of format 1 stands for the copy that it names")
-    func formerBeats() throws {
-        let bench = try AreaBench(mebibytes: 2, hosts: 4)
-        var payload = RecordPayload(report: AgentReport(host: 0, boot: "b"), master: nil)
-        _ = try bench.areas(of: 0).write(payload)
-        (payload.report.beat, payload.report.beatWallSeconds) = (9, 77)
-        for _ in 0..<6 { _ = try bench.areas(of: 0).write(payload) }
-        let beat: [UInt8] = [5] + [1, 9, 77].flatMap { (low: UInt8) in [low, 0, 0, 0, 0, 0, 0, 0] }
-        #expect(bench.pages.values.count { Array($0[64..<89]) == beat } == 3)
-        #expect(try bench.found == payload)
+    @Test("a report of another host, or a record with a row that the pool lacks, is damage")
+    func foreignContent() throws {
+        let bench = try AreaBench(mebibytes: 2, hosts: 2)
+        _ = try bench.areas(of: 0).write(RecordPayload(report: AgentReport(host: 1, boot: "b"), master: nil))
+        #expect(try bench.areas(of: 1).read(ReadingScope(), rowCount: 2)[0].payload == nil)
+        #expect(throws: RecordError.self) { try SamplePool(vms: 20, hosts: 4).record.check(hostCount: 2) }
     }
 
     @Test("a head has the bytes of docs/FORMATS.md, and names no page outside its area")

@@ -71,7 +71,7 @@ struct RecordMediumTests {
         for index in 0..<vms {
             let text = String((0..<400).map { _ in letters.randomElement(using: &chance) ?? "a" })
             pool.ask(
-                .register(Registration(name: "m\(index)", memoryMiB: 10, definition: text)),
+                Registration(name: "m\(index)", memoryMiB: 10, definition: text),
                 with: &decider
             )
         }
@@ -139,7 +139,7 @@ struct RecordMediumTests {
     func shedding() throws {
         var full = payload(0, beat: 1, vms: 5)
         let noise = (0..<2000).map { ContentHash.of(ContentHash.of("\($0)")) }.joined()
-        let small = HostRequest(id: "small", by: "", kind: .remove(name: "m1"))
+        let small = HostRequest(id: "small", by: "", kind: RemoveRequest(name: "m1"))
         full.report.requests = [HostRequest(id: "large", by: noise, kind: small.kind), small]
         full.report.hypervisor = HypervisorReport()
         full.report.hypervisor?.drifts = [
@@ -170,22 +170,14 @@ struct RecordMediumTests {
         #expect(beat(areas[1]) == 9)
     }
 
-    @Test("a record that is too large drops old ledger lines first, and is refused when that does not help")
+    @Test("a record that is too large is refused, and the last one stays")
     func tooLarge() throws {
         let statefile = try TemporaryStatefile(copyKiB: 16)
         let medium = try statefile.medium("lab1")
         _ = try medium.readAreas()
-        var count = 10
-        while try payload(0, beat: 1, vms: count).encoded().count <= (16 << 10) - 100 { count += 1 }
-        let large = payload(0, beat: 1, vms: count)
-        try medium.write(large)
-        guard case .payload(_, let read) = try statefile.medium("lab2").readAreas()[0] else {
-            Issue.record("not read"); return
-        }
-        #expect(read.master?.vms == large.master?.vms)
-        #expect((read.master?.ledger.entries.count ?? 99) < (large.master?.ledger.entries.count ?? 0))
+        try medium.write(payload(0, beat: 1, vms: 10))
         do {
-            try medium.write(payload(0, beat: 2, vms: 80))
+            try medium.write(payload(0, beat: 2, vms: 200))
             Issue.record("written")
         } catch {
             #expect(error.description.contains("record area holds"))
@@ -207,25 +199,6 @@ struct RecordMediumTests {
             )
         }
         #expect(RecordKeys(current: [1, 2], previous: nil) == nil)
-    }
-
-    @Test("a payload of another host, of a newer format or with a host out of the table is not taken")
-    func badPayloads() throws {
-        let good = try payload(1, beat: 1).encoded()
-        #expect(throws: RecordError.self) { try RecordPayload(decoding: good, of: 0, hostCount: 3) }
-        var newer = payload(0, beat: 1)
-        newer.format = 2
-        let newerBytes = try newer.encoded()
-        #expect(throws: RecordError.newerFormat(2)) {
-            try RecordPayload(decoding: newerBytes, of: 0, hostCount: 3)
-        }
-        let startOrders = try payload(0, beat: 1, vms: 3).encoded()
-        #expect(throws: RecordError.self) {
-            try RecordPayload(decoding: startOrders, of: 0, hostCount: 1)
-        }
-        #expect(throws: RecordError.self) {
-            try RecordPayload(decoding: [1, 2, 3], of: 0, hostCount: 1)
-        }
     }
 
     @Test("equal definitions have one hash, and a damaged one is noticed")

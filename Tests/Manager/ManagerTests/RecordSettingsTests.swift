@@ -30,12 +30,12 @@ struct RecordSettingsTests {
             try JSONDecoder().decode(PoolBackup.self, from: JSONEncoder().encode(PoolBackup(pool.record)))
         }
         let empty = try export()
-        pool.ask(.pool(change), with: &decider)
+        pool.ask(change, with: &decider)
         let full = try export()
-        pool.ask(.restore(empty), with: &decider)
+        pool.ask(empty, with: &decider)
         #expect(pool.record.settings.changedTexts.isEmpty)
         pool.record.settings.alerts = ""
-        pool.ask(.restore(full), with: &decider)
+        pool.ask(full, with: &decider)
         #expect(
             pool.record.settings.changedTexts == change.settings
                 && pool.record.settings.alerts == change.alerts
@@ -48,7 +48,7 @@ struct RecordSettingsTests {
         for (failures, isAccepted) in [("1", true), ("9", false)] {
             var change = PoolSettingsChange(["ha-host-failures-to-tolerate": failures])
             change.isTrial = true
-            #expect(pool.ask(.pool(change), with: &decider)?.isAccepted == isAccepted)
+            #expect(pool.ask(change, with: &decider)?.isAccepted == isAccepted)
         }
         #expect(pool.record.settings == RecordSettings())
     }
@@ -58,9 +58,9 @@ struct RecordSettingsTests {
         var (pool, decider) = (PoolFixture(), RestartDecider())
         var change = PoolSettingsChange()
         (change.alerts, change.formerAlerts) = (mail(to: "a@x"), "")
-        #expect(pool.ask(.pool(change), with: &decider)?.isAccepted == true)
+        #expect(pool.ask(change, with: &decider)?.isAccepted == true)
         (change.alerts, change.settings) = (mail(to: "b@x"), ["stop-grace": "9s"])
-        #expect(pool.ask(.pool(change), with: &decider)?.text.contains("changed meanwhile") == true)
+        #expect(pool.ask(change, with: &decider)?.text.contains("changed meanwhile") == true)
         #expect(pool.record.settings.alerts == mail(to: "a@x") && pool.record.settings.stopGraceSeconds == 60)
     }
 

@@ -81,7 +81,7 @@ struct ReportBuilderTests {
     private func reply(_ pool: PoolFixture) throws -> String {
         let shared = ManagerSharedState(host: "lab1", waker: try Waker())
         shared.publish(pool.view)
-        let line = Data(#"{"id":1,"command":"vm-start","vm":"db"}"#.utf8)
+        let line = Data(#"{"id":1,"command":"submit","request":{"start":{"name":"db"}}}"#.utf8)
         let peer = AdminPeer(processID: 1, userID: 0)
         return String(
             decoding: ManagerRouter.make(shared).answer(line: Array(line), peer: peer),

@@ -44,7 +44,7 @@ struct RequestTests {
         var pool = PoolFixture()
         var decider = RestartDecider()
         let request = Registration(name: "db", memoryMiB: 10, definition: "x")
-        pool.reports[1]?.requests = [HostRequest(id: "a", by: "me", kind: .register(request))]
+        pool.reports[1]?.requests = [HostRequest(id: "a", by: "me", kind: request)]
         pool.decide(&decider)
         pool.decide(&decider)
         #expect(pool.record.answers.count == 1)
@@ -61,7 +61,7 @@ struct RequestTests {
         var decider = RestartDecider()
         pool.record.answers = (0..<64).map { HostAnswer(id: "old\($0)", isAccepted: true, text: "") }
         let request = Registration(name: "db", memoryMiB: 10, definition: "x")
-        #expect(pool.ask(.register(request), with: &decider)?.isAccepted == true)
+        #expect(pool.ask(request, with: &decider)?.isAccepted == true)
         #expect(pool.record.answers.count == 1)
     }
 
@@ -72,17 +72,17 @@ struct RequestTests {
         pool.register("db", host: 1, with: &decider)
         pool.obey()
         pool.decide(&decider)
-        func text(_ kind: HostRequest.Kind) -> String? { pool.ask(kind, with: &decider)?.text }
+        func text(_ kind: any Request) -> String? { pool.ask(kind, with: &decider)?.text }
         #expect(text(.start(name: "db", host: 1)) == "it runs on lab2 already")
         #expect(
             text(.start(name: "db", host: 2))
                 == "it runs on lab2 already; 'holdfast vm migrate db --host lab3' moves it"
         )
         #expect(
-            text(.pool(PoolSettingsChange(["stop-grace": "0"]))) == "stop-grace = 0s is not in 1s ... 1200s"
+            text(PoolSettingsChange(["stop-grace": "0"])) == "stop-grace = 0s is not in 1s ... 1200s"
         )
-        #expect(text(.pool(PoolSettingsChange(["stop-grace": "10min"]))) == "changed")
-        let stop = HostRequest.Kind.stop(name: "db", isForced: false)
+        #expect(text(PoolSettingsChange(["stop-grace": "10min"])) == "changed")
+        let stop = StopRequest(name: "db", isForced: false)
         #expect(text(stop) == "it is asked to stop, is stopped after 600 s, and stays off")
         #expect(text(.start(name: "db", host: nil))?.hasPrefix("it is still being stopped on lab2") == true)
         #expect(text(stop) != "it is off already")
@@ -96,27 +96,27 @@ struct RequestTests {
         var pool = PoolFixture()
         var decider = RestartDecider()
         pool.register("db", with: &decider)
-        func text(_ kind: HostRequest.Kind) -> String {
+        func text(_ kind: any Request) -> String {
             guard let answer = pool.ask(kind, with: &decider), !answer.isAccepted else { return "accepted" }
             return answer.text
         }
         var bad = Registration(name: "db", memoryMiB: 10, definition: "x")
-        #expect(text(.register(bad)).contains("there is a VM 'db' already"))
+        #expect(text(bad).contains("there is a VM 'db' already"))
         bad.name = "a b"
-        #expect(text(.register(bad)).contains("is not a valid VM name"))
+        #expect(text(bad).contains("is not a valid VM name"))
         bad.name = "../etc"
-        #expect(text(.register(bad)).contains("is not a valid VM name"))
+        #expect(text(bad).contains("is not a valid VM name"))
         (bad.name, bad.spec.memoryMiB) = ("ok", 0)
-        #expect(text(.register(bad)).contains("memory = 0MiB is not in"))
+        #expect(text(bad).contains("memory = 0MiB is not in"))
         (bad.spec.memoryMiB, bad.definition) = (1, String(repeating: "x", count: 800_000))
-        #expect(text(.register(bad)).contains("at most 786432"))
-        #expect(text(.remove(name: "db")).contains("is on; stop it first"))
+        #expect(text(bad).contains("at most 786432"))
+        #expect(text(RemoveRequest(name: "db")).contains("is on; stop it first"))
         #expect(text(.start(name: "none", host: nil)).contains("there is no VM 'none'"))
-        #expect(pool.ask(.remove(name: "none"), with: &decider)?.isUnknownVM == true)
-        #expect(pool.ask(.remove(name: "db"), with: &decider)?.isUnknownVM == nil)
+        #expect(pool.ask(RemoveRequest(name: "none"), with: &decider)?.isUnknownVM == true)
+        #expect(pool.ask(RemoveRequest(name: "db"), with: &decider)?.isUnknownVM == nil)
         #expect(text(.start(name: "db", host: 9)).contains("there is no host in row 9"))
         let settings = VMSettingsChange(name: "db", settings: ["start-delay": "61min"])
-        #expect(text(.set(settings)).contains("start-delay = 3660s is not in 0s ... 3600s"))
+        #expect(text(settings).contains("start-delay = 3660s is not in 0s ... 3600s"))
     }
 
     @Test("a full record refuses further VMs and says so")
@@ -133,7 +133,7 @@ struct RequestTests {
                 memoryMiB: 1,
                 definition: String((0..<30_000).map { _ in letters.randomElement(using: &chance) ?? "a" })
             )
-            let answer = pool.ask(.register(request), with: &decider)
+            let answer = pool.ask(request, with: &decider)
             if answer?.isAccepted == false { refused = answer?.text }
         }
         #expect(refused?.contains("the pool record is full") == true)
@@ -150,14 +150,14 @@ struct RequestTests {
             name: "db",
             settings: ["ha-restart-priority": "best-effort", "order": "3"]
         )
-        pool.ask(.set(settings), with: &decider)
+        pool.ask(settings, with: &decider)
         #expect(pool.record.vm("db")?.spec.priority == .bestEffort)
         #expect(pool.record.vm("db")?.spec.order == 3)
         #expect(pool.record.vm("db")?.spec.memoryMiB == 100)
         pool.ask(.stop(name: "db", isForced: true), with: &decider)
         pool.end("db", outcome: .stopped)
         pool.decide(&decider)
-        #expect(pool.ask(.remove(name: "db"), with: &decider)?.isAccepted == true)
+        #expect(pool.ask(RemoveRequest(name: "db"), with: &decider)?.isAccepted == true)
         #expect(pool.record.vms.isEmpty)
         #expect(pool.record.definitions.isEmpty)
     }

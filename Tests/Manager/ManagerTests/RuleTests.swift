@@ -17,7 +17,7 @@ struct RuleTests {
         return (pool, decider)
     }
 
-    private func prefer(_ vm: String, _ host: Int) -> HostRequest.Kind {
+    private func prefer(_ vm: String, _ host: Int) -> any Request {
         .rule(PlacementRule("r", .hosts, vms: [vm], hosts: ["lab\(host + 1)": 0]))
     }
 
@@ -41,7 +41,7 @@ struct RuleTests {
         pool.obey()
         pool.decide(&decider)
         let promise = PoolSettingsChange(["ha-host-failures-to-tolerate": "1"])
-        #expect(pool.ask(.pool(promise), with: &decider)?.isAccepted == true)
+        #expect(pool.ask(promise, with: &decider)?.isAccepted == true)
         pool.ask(prefer("db", 2), with: &decider)
         pool.remove(1)
         pool.certify(1)
@@ -68,29 +68,13 @@ struct RuleTests {
 
     }
 
-    @Test("the affinities of an earlier version become preferred rules")
-    func formerAffinities() {
-        var (pool, decider) = running()
-        pool.register("web", with: &decider)
-        pool.record.update("db") { ($0.spec.affinity, $0.spec.antiAffinityGroup) = (2, "pair") }
-        pool.record.update("web") { $0.spec.antiAffinityGroup = "pair" }
-        pool.decide(&decider)
-        #expect(
-            pool.record.settings.rules == [
-                PlacementRule("on-lab3", .hosts, vms: ["db"], hosts: ["lab3": 0]),
-                PlacementRule("pair", .apart, vms: ["db", "web"]),
-            ]
-        )
-        #expect(pool.decide(&decider).isEmpty)
-    }
-
     @Test("rules follow a rename, a removal and a backup")
     func following() {
         var (pool, decider) = running()
         pool.ask(prefer("db", 2), with: &decider)
         var fresh = PoolFixture(hostCount: 4)
         fresh.ask(
-            .restore(PoolBackup(pool.record, hosts: pool.liveset.hosts).matched(to: pool.liveset.hosts)),
+            PoolBackup(pool.record, hosts: pool.liveset.hosts).matched(to: pool.liveset.hosts),
             with: &decider
         )
         #expect(fresh.record.settings.rules?.map(\.vms) == [["db"]])
@@ -108,12 +92,12 @@ struct RuleTests {
         pool.obey()
         pool.decide(&decider)
         let promise = PoolSettingsChange(["ha-host-failures-to-tolerate": "1"])
-        #expect(pool.ask(.pool(promise), with: &decider)?.isAccepted == true)
+        #expect(pool.ask(promise, with: &decider)?.isAccepted == true)
         var request = Registration(name: "local", memoryMiB: 500, definition: "x")
         (request.spec.priority, request.isStarted, request.spec.migrationBlocker) = (
             .restart, false, "its disk is on this host"
         )
-        #expect(pool.ask(.register(request), with: &decider)?.isAccepted == true)
+        #expect(pool.ask(request, with: &decider)?.isAccepted == true)
         let answer = pool.ask(.start(name: "local", host: nil), with: &decider)
         #expect(answer?.isAccepted == false)
         #expect(answer?.text.contains("could no longer tolerate 1 host failure") == true)
@@ -126,7 +110,7 @@ struct RuleTests {
         var needs = GuestNeeds()
         needs.overheadMiB = 80
         (request.needs, request.isStarted) = (needs, false)
-        pool.ask(.register(request), with: &decider)
+        pool.ask(request, with: &decider)
         let saved = SavedPool(pool.record, liveset: pool.liveset, reports: pool.reports)
         #expect(saved.vms.map(\.sizeBytes) == [100 << 20, 180 << 20])
     }

@@ -13,7 +13,6 @@ struct SamplePool {
 
     init(vms: Int, hosts: Int = 4, seed: UInt64 = 1) {
         (chance, self.hosts) = (SeededGenerator(seed: seed), hosts)
-        record.isLogged = true
         report.hypervisor = HypervisorReport()
         for _ in 0..<vms { add() }
     }

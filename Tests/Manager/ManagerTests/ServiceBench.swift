@@ -12,7 +12,7 @@ final class ServiceBench: ServiceDaemonPort, WorkPort, AlertPort, ServiceSharedP
     var view = ManagerView(host: "lab1")
     var jobs: [ServiceJob] = []
     var results: [ServiceJob.Result] = []
-    var commands: [ServiceCommand] = []
+    var plans: [RearmingPlan?] = []
     /// What the daemon was asked to do, and the events in the journal.
     private(set) var deeds: [String] = []
     private(set) var published = ServiceView()
@@ -73,6 +73,10 @@ final class ServiceBench: ServiceDaemonPort, WorkPort, AlertPort, ServiceSharedP
     func events(since: UInt64) -> EventsReport { EventsReport(events: [], oldestKept: 1, next: 1) }
     func confirm(_ proof: ConfirmRemovedOffCommand) { deeds.append("\(proof.host) is off") }
     func enable(by: String) { deeds.append("enable") }
+    func order<Command: DaemonOrder>(_ command: Command) -> String {
+        deeds.append(Command.name)
+        return "it leaves"
+    }
 
     /// A removed host has been silent for long.
     func lives() -> IncarnationsReport {
@@ -102,6 +106,6 @@ final class ServiceBench: ServiceDaemonPort, WorkPort, AlertPort, ServiceSharedP
     func runHooks(for event: EventReport) {}
     func take(_ incidents: [Incident], isSender: Bool) {}
 
-    func takeCommands() -> [ServiceCommand] { exchange(&commands, with: []) }
+    func takeRearmingPlans() -> [RearmingPlan?] { exchange(&plans, with: []) }
     func publish(_ view: ServiceView) { published = view }
 }

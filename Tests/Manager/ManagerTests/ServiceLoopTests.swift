@@ -10,8 +10,8 @@ import Testing
 
 @Suite("The manager's service loop")
 struct ServiceLoopTests {
-    private func request(_ id: String, _ task: HostTask) -> HostRequest {
-        HostRequest(id: id, by: "test", kind: .task(task))
+    private func request(_ id: String, _ task: some Request) -> HostRequest {
+        HostRequest(id: id, by: "test", kind: task)
     }
 
     @Test("a fence agent and an alert wait neither for a manager's loop that hangs nor for other jobs")
@@ -23,7 +23,7 @@ struct ServiceLoopTests {
         facts.agentTrust?.set(FenceLevel.all(of: agents)[0].proofID, isVerified: true)
         bench.pool.reports[2]?.facts = facts
         bench.pool.reports[2]?.tasks = [
-            request("t", .trial(StatefileTrial(address: "/hangs", generation: nil)))
+            request("t", StatefileTrial(address: "/hangs", generation: nil))
         ]
         bench.read()
         // The last view is an idle one, and the survey, the trial and the agent's check never end.
@@ -61,10 +61,12 @@ struct ServiceLoopTests {
     func unknownFacts() {
         let bench = ServiceBench()
         bench.daemonStatus.fencing.isArmed = false
-        bench.results = [.survey(HostFindings(nfsMounts: nil, watchdogObstacles: nil))]
+        bench.results = [.survey(HostFindings(storage: HostStorage(nfsMounts: nil), watchdogObstacles: nil))]
         bench.pass(1)
         #expect(bench.published.facts == nil)
-        bench.results = [.survey(HostFindings(nfsMounts: nil, watchdogObstacles: ["it is busy"]))]
+        bench.results = [
+            .survey(HostFindings(storage: HostStorage(nfsMounts: nil), watchdogObstacles: ["it is busy"]))
+        ]
         bench.pass(0.1)
         #expect(bench.published.facts?.obstacles == ["it is busy"])
     }
@@ -73,7 +75,7 @@ struct ServiceLoopTests {
     func audits() {
         let bench = ServiceBench()
         for ids in [["a"], ["a", "b"]] {
-            bench.pool.reports[1]?.tasks = ids.map { request($0, .audit) }
+            bench.pool.reports[1]?.tasks = ids.map { request($0, AuditRequest()) }
             bench.read()
             bench.pass(1)
         }
@@ -101,23 +103,35 @@ struct ServiceLoopTests {
         #expect(!answer.isAccepted && answer.text.contains("does not know the request 'drill'"))
     }
 
+    @Test("another host's order reaches the daemon once, and never if it is old", arguments: [5, 3600])
+    func order(ageSeconds: Int64) {
+        let bench = ServiceBench()
+        var order = HostOrderRequest(host: "lab1", order: .leave)
+        order.givenAt = bench.wallMilliseconds / 1000 - ageSeconds
+        bench.pool.reports[1]?.tasks = [request("order", order)]
+        bench.read()
+        bench.pass(3)
+        #expect(bench.deeds == (ageSeconds == 5 ? ["leave"] : []))
+        #expect(bench.published.answers.map(\.isAccepted) == [ageSeconds == 5])
+    }
+
     @Test("the requests of a dead host stop counting when its manager is silent")
     func deadAsker() {
         let bench = ServiceBench()
-        bench.pool.reports[1]?.tasks = [request("old", .standIn(uuid: "u", host: "lab3"))]
+        bench.pool.reports[1]?.tasks = [request("old", StandInRequest(uuid: "u", host: "lab3"))]
         for _ in 0..<12 {
             bench.read(dead: [1])
             bench.pass(2)
         }
         #expect(bench.view.tasks.isEmpty)
-        #expect(bench.view.awaited(by: request("new", .audit)) == ["lab1", "lab3"])
+        #expect(bench.view.awaited(by: request("new", AuditRequest())) == ["lab1", "lab3"])
     }
 
     @Test("a timer is saved, asks the daemon when it is due, and ends when the pool is on")
     func rearming() {
         let bench = ServiceBench()
         bench.daemonStatus.poolState = .disabled
-        bench.commands = [.rearm(RearmingPlan(wallSeconds: bench.wallMilliseconds / 1000 + 10, by: "me"))]
+        bench.plans = [RearmingPlan(wallSeconds: bench.wallMilliseconds / 1000 + 10, by: "me")]
         bench.pass(9)
         #expect(bench.deeds.isEmpty)
         #expect(

@@ -123,7 +123,7 @@ struct UnmanagedGuestTests {
         pool.run("web", on: 2, by: nil)
         var request = Registration(name: "web", memoryMiB: 100, definition: "x")
         request.isStarted = false
-        let answer = pool.ask(.register(request), with: &decider)
+        let answer = pool.ask(request, with: &decider)
         #expect(answer?.text == "registered; it runs on lab3 already, and keeps running there")
         #expect(pool.place("web") == 2)
         #expect(pool.record.vm("web")?.isWantedOn == true)
@@ -149,7 +149,7 @@ struct UnmanagedGuestTests {
         var needs = GuestNeeds()
         needs.migrationBlocker = "it has a hostdev of type pci"
         (request.spec.priority, request.host, request.needs) = (.restart, 1, needs)
-        pool.ask(.register(request), with: &decider)
+        pool.ask(request, with: &decider)
         func isAgile() -> Bool? {
             SavedPool(pool.record, liveset: pool.liveset, reports: pool.reports).vms.first?.agile
         }

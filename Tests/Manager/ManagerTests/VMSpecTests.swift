@@ -46,11 +46,11 @@ struct VMSpecTests {
         request.needs?.uuid = "u"
         var (first, second) = (PoolFixture(), PoolFixture())
         var (one, other) = (RestartDecider(), RestartDecider())
-        #expect(first.ask(.register(request), with: &one)?.isAccepted == true)
+        #expect(first.ask(request, with: &one)?.isAccepted == true)
         let stored = try JSONDecoder().decode(PoolRecord.self, from: JSONEncoder().encode(first.record))
         #expect(stored == first.record)
         let backup = try JSONDecoder().decode(PoolBackup.self, from: JSONEncoder().encode(PoolBackup(stored)))
-        second.ask(.restore(backup), with: &other)
+        second.ask(backup, with: &other)
         #expect(second.record.vm("db")?.spec == spec)
     }
 
@@ -62,7 +62,7 @@ struct VMSpecTests {
         for (row, settings) in [["ready-timeout": "20s"], ["restart-budget": "5", "order": "2"]].enumerated()
         {
             let change = VMSettingsChange(name: "db", settings: settings)
-            pool.reports[row]?.requests = [HostRequest(id: "r\(row)", by: "me", kind: .set(change))]
+            pool.reports[row]?.requests = [HostRequest(id: "r\(row)", by: "me", kind: change)]
         }
         pool.decide(&decider)
         let texts = pool.record.vm("db")?.spec.changedTexts ?? [:]

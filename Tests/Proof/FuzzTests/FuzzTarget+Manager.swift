@@ -16,26 +16,25 @@ import StatefileLayout
 // What the manager and the sockets read.
 extension FuzzTarget {
     static let record = FuzzTarget(description: "record") {
-        try [1, 100].map { count in
-            var record = PoolRecord(version: RecordVersion(epoch: 7, sequence: 1), master: 0, masterNumber: 1)
-            for name in (0..<count).map({ "vm\($0)" }) {
-                record.add(
-                    VMEntry(name: name, memoryMiB: 1, definitionHash: ContentHash.of(name)),
-                    definition: name
-                )
-            }
-            return try RecordPayload(report: AgentReport(host: 0, boot: "b"), master: record).encoded()
-        } + [
+        let request = SequenceRequest(verifying: "lab2", row: 1, levels: [1], tester: "lab1", token: "t")
+        var record = PoolRecord(version: RecordVersion(epoch: 7, sequence: 1), master: 0, masterNumber: 1)
+        record.add(VMEntry(name: "db", memoryMiB: 1, definitionHash: ContentHash.of("db")), definition: "db")
+        record.carryOut(HostRequest(id: "1", by: "me", kind: request), 0)
+        var report = AgentReport(host: 0, boot: "b")
+        report.requests = [HostRequest(id: "1", by: "me", kind: request)]
+        return [
+            try record.jsonBytes(), try report.jsonBytes(),
             RecordHead(
                 recordSequence: 1,
                 logs: (0..<3).map {
                     .init(segments: [.init(digest: 7, byteCount: 5000, pages: [$0, $0 + 9])], tail: [1, 2])
                 }
-            ).bytes
+            ).bytes,
         ]
     } run: {
         RecordHead($0, pageCount: 1000)?.packed.bytes != nil
-            || (try? RecordPayload(decoding: $0, of: 0, hostCount: 3).encoded()) != nil
+            || (try? PoolRecord(jsonBytes: $0).check(hostCount: 3)) != nil
+            || (try? AgentReport(jsonBytes: $0)) != nil
     }
 
     /// Knows every command that has fields, and refuses each with `failed`.
@@ -48,16 +47,13 @@ extension FuzzTarget {
             ChangeCommand.self, ConfirmDeadCommand.self, ConfirmOffCommand.self,
             ConfirmRemovedOffCommand.self,
             EventsCommand.self, FenceCommand.self,
-            WakeCommand.self, FenceTestCommand.self, FenceVerifyCommand.self, GuestsCommand.self,
+            WakeCommand.self, GuestsCommand.self,
             HostEvacuationCommand.self,
-            HostLossCommand.self, HostMaintenanceCommand.self, HostWhyCommand.self, LedgerCommand.self,
+            HostLossCommand.self, HostWhyCommand.self, LedgerCommand.self,
             LivesetCommand.self,
-            MoveMasterCommand.self, PermitStartCommand.self, PoolImportCommand.self, PoolPlanCommand.self,
-            PoolSetCommand.self, RearmCommand.self, RehearsalBeginCommand.self,
-            StatefileTrialCommand.self,
-            VMDefinitionCommand.self, VMMoveCommand.self, VMRegisterCommand.self, VMRemoveCommand.self,
-            VMSetCommand.self,
-            VMStartCommand.self, VMStopCommand.self, VMWhyCommand.self,
+            MoveMasterCommand.self, PermitStartCommand.self, PoolPlanCommand.self,
+            RearmCommand.self, RehearsalBeginCommand.self,
+            VMDefinitionCommand.self, SubmitCommand.self, ProgressCommand.self, VMWhyCommand.self,
         ]
         for type in types { add(type) }
         return router
@@ -71,7 +67,7 @@ extension FuzzTarget {
         }
         var backup = PoolBackup(PoolRecord(version: .zero, master: 0, masterNumber: 1))
         backup.vms = [Registration(name: "db", memoryMiB: 1, definition: "sleep 1")]
-        return [try line(PoolImportCommand(backup)), try line(FenceVerifyCommand(host: "lab2", level: 1))]
+        return [try line(SubmitCommand(backup, by: nil)), try line(ProgressCommand(StopRequest(name: "db")))]
     } run: { input in
         var (buffer, isDecoded) = (LineBuffer(limitBytes: AdminFraming.requestLimitBytes), false)
         buffer.append(input)

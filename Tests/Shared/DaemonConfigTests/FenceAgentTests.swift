@@ -63,11 +63,11 @@ struct FenceAgentTests {
             ("/usr/sbin/fence_ipmilan", ["ip": "b"], nil), ("/etc/holdfast/agents/pdu", [:], nil),
         ] as [(String, [String: String], String?)]
     )
-    func objections(program: String, options: [String: String], phrase: String?) {
+    func obstacles(program: String, options: [String: String], phrase: String?) {
         var agent = FenceAgent(host: "lab2", program: program)
         var other = FenceAgent(host: "lab3", program: "/usr/sbin/fence_ipmilan")
         (agent.options, other.options) = (options, ["ip": "a"])
-        let said = agent.objection(among: [agent, other], folder: "/etc/holdfast/agents")
+        let said = agent.obstacle(among: [agent, other], folder: "/etc/holdfast/agents")
         #expect(phrase.map { said?.contains($0) == true } ?? (said == nil), "\(said ?? "none")")
     }
 

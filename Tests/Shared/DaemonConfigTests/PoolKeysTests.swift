@@ -35,16 +35,16 @@ private let other = "ff112233445566778899aabbccddeeff00112233445566778899aabbccd
     }
 
     @Test func aKeyFileIsForItsOwnerOnly() {
-        #expect(KeyFileAccess(isRegular: true, mode: 0o600, owner: 0).objection(effectiveUser: 0) == nil)
+        #expect(KeyFileAccess(isRegular: true, mode: 0o600, owner: 0).obstacle(effectiveUser: 0) == nil)
         #expect(
-            KeyFileAccess(isRegular: true, mode: 0o400, owner: 1000).objection(effectiveUser: 1000) == nil
+            KeyFileAccess(isRegular: true, mode: 0o400, owner: 1000).obstacle(effectiveUser: 1000) == nil
         )
-        let open = KeyFileAccess(isRegular: true, mode: 0o640, owner: 0).objection(effectiveUser: 0)
+        let open = KeyFileAccess(isRegular: true, mode: 0o640, owner: 0).obstacle(effectiveUser: 0)
         #expect(open?.contains("has mode 640") == true)
         #expect(open?.contains("chmod 600") == true)
-        let foreign = KeyFileAccess(isRegular: true, mode: 0o600, owner: 1001).objection(effectiveUser: 0)
+        let foreign = KeyFileAccess(isRegular: true, mode: 0o600, owner: 1001).obstacle(effectiveUser: 0)
         #expect(foreign?.contains("belongs to user 1001") == true)
-        #expect(KeyFileAccess(isRegular: false, mode: 0o600, owner: 0).objection(effectiveUser: 0) != nil)
+        #expect(KeyFileAccess(isRegular: false, mode: 0o600, owner: 0).obstacle(effectiveUser: 0) != nil)
     }
 
     @Test func theFileItselfIsCheckedBeforeItIsUsed() throws {

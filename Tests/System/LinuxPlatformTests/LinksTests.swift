@@ -3,7 +3,7 @@ import PoolModel
 import Testing
 
 @Suite struct CarrierWatchTests {
-    private static func firstAnswer(_ watch: inout CarrierWatch) throws -> Bool? {
+    private static func firstAnswer(_ watch: inout CarrierMonitor) throws -> Bool? {
         var poller = try Poller(waker: try Waker())
         try poller.watch(watch.descriptor)
         let end = BootClock().now() + .seconds(10)
@@ -15,14 +15,14 @@ import Testing
     }
 
     @Test func theLoopbackInterfaceHasCarrier() throws {
-        var watch = try CarrierWatch(networks: [["lo"]])
+        var watch = try CarrierMonitor(networks: [["lo"]])
         #expect(try Self.firstAnswer(&watch) == true)
         #expect(watch.observe() == nil)
         #expect(watch.states == [.up])
     }
 
     @Test func aPortThatIsNotThereIsNoEvidenceAgainstThisHost() throws {
-        var watch = try CarrierWatch(networks: [["lo"], ["holdfast-none"]])
+        var watch = try CarrierMonitor(networks: [["lo"], ["holdfast-none"]])
         #expect(try Self.firstAnswer(&watch) == true)
         #expect(watch.states == [.up, .missing])
     }

@@ -34,7 +34,7 @@ import Testing
     }
 
     /// What the watch says once the ports are in these states.
-    private static func verdict(_ watch: inout CarrierWatch, once states: [PortState]) throws -> Bool? {
+    private static func verdict(_ watch: inout CarrierMonitor, once states: [PortState]) throws -> Bool? {
         var verdict: Bool?
         let end = BootClock().now() + .seconds(10)
         while watch.states != states, BootClock().now() < end {
@@ -52,7 +52,7 @@ import Testing
                     "ip link add eth\(port) up type veth peer name far\(port) && ip link set far\(port) up"
                 )
             }
-            var watch = try CarrierWatch(networks: [["eth0"], ["eth1"]])
+            var watch = try CarrierMonitor(networks: [["eth0"], ["eth1"]])
             let steps: [(String, [PortState])] = [
                 ("far0 down", [.down, .up]), ("far1 down", [.down, .down]), ("far0 up", [.up, .down]),
             ]
@@ -68,14 +68,14 @@ import Testing
     @Test func onlyAPortThatHadACarrierSpeaksAgainstThisHost() throws {
         try Self.inOwnNetwork {
             try Self.ip("ip link add eth0 type veth peer name far0")
-            var watch = try CarrierWatch(networks: [["eth0"]])
+            var watch = try CarrierMonitor(networks: [["eth0"]])
             #expect(try Self.verdict(&watch, once: [.unused]) == true)
             try Self.ip("ip link set eth0 up && ip link set far0 up")
             #expect(try Self.verdict(&watch, once: [.up]) == nil)
             try Self.ip("ip link set far0 down")
             #expect(try Self.verdict(&watch, once: [.down]) == false)
             // A daemon that is restarted now knows it as well.
-            var later = try CarrierWatch(networks: [["eth0"]])
+            var later = try CarrierMonitor(networks: [["eth0"]])
             #expect(try Self.verdict(&later, once: [.down]) == false)
             try Self.ip("ip link set eth0 down && ip link set eth0 name eth1")
             #expect(try Self.verdict(&watch, once: [.missing]) == true)
@@ -95,7 +95,7 @@ import Testing
                 done
                 """
             )
-            var watch = try CarrierWatch(networks: [["eth0", "eth1"]])
+            var watch = try CarrierMonitor(networks: [["eth0", "eth1"]])
             #expect(try Self.verdict(&watch, once: [.up, .up]) == true)
             try Self.ip("ip link set far0 down")
             #expect(try Self.verdict(&watch, once: [.down, .up]) == nil)

@@ -56,7 +56,7 @@ struct WatchdogDriverTests {
         kernel.identity = "iTCO_wdt"
         // Asked for half of W, and takes 3 s at least.
         func objects(_ seconds: Double, isTimeMeasured: Bool = false) -> Bool {
-            kernel.objection(to: .seconds(seconds), path: "x", isTimeMeasured: isTimeMeasured) != nil
+            kernel.obstacle(to: .seconds(seconds), path: "x", isTimeMeasured: isTimeMeasured) != nil
         }
         #expect(objects(4))
         #expect(!objects(4, isTimeMeasured: true))

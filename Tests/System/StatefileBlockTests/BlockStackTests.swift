@@ -77,6 +77,7 @@ import Testing
         let numbers: [(UInt32, UInt32)] = [(252, 0), (253, 0), (147, 0), (253, 1), (43, 0), (43, 32)]
         let found = numbers.map { stack.clusterStorage(major: $0.0, minor: $0.1) }
         #expect(found == [.rbd, .rbd, .drbd, .drbd, .rbd, nil])
+        #expect(stack.isOnDRBD(major: 253, minor: 1) && !stack.isOnDRBD(major: 253, minor: 0))
         // Of two layers, the longer stall counts.
         try write("43 22 253:1 / /mnt rw - ocfs2 /dev/dm-1 rw", to: "mountinfo", inProc: "self")
         #expect(stack.clusterStorage(major: 253, minor: 1) == .ocfs2)
@@ -94,11 +95,11 @@ import Testing
             try add("0:\(number)", "../bus/rbd/devices/\(number)", files: files)
         }
         try add("253:0", "virtual/block/dm-0", on: ["rbd/0/block/rbd0"])
-        #expect(stack.cephObjection(major: 253, minor: 0)?.contains("use rados://vms/holdfast") == true)
-        #expect(stack.cephObjection(major: 252, minor: 1) == nil)
+        #expect(stack.cephObstacle(major: 253, minor: 0)?.contains("use rados://vms/holdfast") == true)
+        #expect(stack.cephObstacle(major: 252, minor: 1) == nil)
         let (major, minor) = try FileStatus.of(root).filesystem
         try write("40 22 \(major):\(minor) / /mnt rw - ceph 10.0.0.1:/ rw", to: "mountinfo", inProc: "self")
-        #expect(stack.cephObjection(to: root + "/new")?.contains("is on CephFS") == true)
+        #expect(stack.cephObstacle(to: root + "/new")?.contains("is on CephFS") == true)
     }
 
     @Test func aLoopDeviceIsAsItsFile() throws {

@@ -67,7 +67,7 @@ function placeVM(vm, label, command) {
     const options = ["--no-wait"];
     let host = "";
     const choices = (state.hosts?.hosts ?? []).filter(one => one.name !== vm.host)
-        .map(one => [one.name, `${one.name} (${one.objection ?? `${memory(one.freeMiB)} free`})`]);
+        .map(one => [one.name, `${one.name} (${one.obstacle ?? `${memory(one.freeMiB)} free`})`]);
     open(dialog => ({
         title: `${label} ${vm.name}`,
         body: select("target", "Host", host, [["", "Let the pool choose"], ...choices], choice => { host = choice; changed(); }),

@@ -147,7 +147,7 @@ extension PoolCheckReport {
                     case .uplink: .deadUplink
                     case .nfs: .nfsMount
                     case .migration: .vmCannotMigrate
-                    case .obstacle, nil: unstartable.contains(finding.vm) ? .vmCannotStart : .vmObstacle
+                    case .obstacle: unstartable.contains(finding.vm) ? .vmCannotStart : .vmObstacle
                     }
                 return Condition(code, .vm(finding.vm), ["message": finding.text])
             }

@@ -4,7 +4,6 @@ import LinuxPlatform
 import ManagerAPI
 import PoolChange
 import PoolModel
-import Statefile
 
 /// The options and the course of every command that changes the pool configuration.
 struct PoolChanging: ParsableArguments {
@@ -111,7 +110,9 @@ struct PoolChanging: ParsableArguments {
                 if !names.isEmpty { progress.show("\(step): waiting for \(names)") }
             } else if let reason = report.refusals[request.ticket] {
                 let again = clock.now() + .seconds(3)
-                guard reason.contains(StatefileSource.portalIsDown), again + .seconds(30) < deadline else {
+                guard report.temporaryRefusals?.contains(request.ticket) == true,
+                    again + .seconds(30) < deadline
+                else {
                     throw CommandFailure(.refused, "nothing was changed: \(reason)")
                 }
                 progress.show("the change has not begun, and waits: \(reason)")

@@ -2,7 +2,6 @@ import ArgumentParser
 import Config
 import PoolChange
 
-/// `holdfast pool network`.
 struct PoolNetwork: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "network",
@@ -60,7 +59,6 @@ struct PoolNetwork: ParsableCommand {
     }
 }
 
-/// `holdfast pool network address`.
 struct PoolAddress: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "address",

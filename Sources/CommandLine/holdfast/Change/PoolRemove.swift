@@ -3,8 +3,8 @@ import Config
 import DaemonAPI
 import ManagerAPI
 import PoolChange
+import PoolModel
 
-/// `holdfast pool remove`.
 struct PoolRemove: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove",
@@ -46,15 +46,11 @@ struct PoolRemove: ParsableCommand {
             "\(emptying) is removed from the pool for good. Protection does not change, and no daemon restarts."
         )
         if isMember {
-            var maintenance = try HostMaintenance.parse(["on", host])
-            maintenance.connection = changing.connection
-            maintenance.asker = changing.asker
-            maintenance.output = changing.output
-            var command = HostMaintenanceCommand(host: host, isOn: true)
-            command.by = changing.asker.name
-            let answer = try maintenance.handIn(command, wait: maintenance.waiting.wait)
-            if answer.state == .pending { try maintenance.conclude(answer) }
-            try maintenance.waitUntilLeft(host)
+            let connection = changing.connection
+            let emptying = MaintenanceRequest(host: try connection.host(host).row, isOn: true)
+            try connection.submit(emptying, by: changing.asker.name, wait: 15).requireAnswer()
+            let advice = "\(host) has not left yet, and is not removed; see 'holdfast why \(host)'"
+            try connection.follow(emptying, for: .seconds(3600), changing.output, advice: advice)
         }
         try changing.finish(.remove(host: host), "remove the host \(host)")
         if !changing.output.json {
@@ -65,7 +61,6 @@ struct PoolRemove: ParsableCommand {
     }
 }
 
-/// `holdfast pool key rotate`.
 struct PoolKeyRotate: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rotate",
@@ -90,7 +85,6 @@ struct PoolKeyRotate: ParsableCommand {
 }
 
 extension PoolConfiguration {
-    /// The host with this name.
     func knownHost(_ name: String) throws(CommandFailure) -> PoolHost {
         if let host = host(named: name) { return host }
         let names = hosts.map(\.name).joined(separator: ", ")

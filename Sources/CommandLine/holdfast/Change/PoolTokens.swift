@@ -6,7 +6,6 @@ import MessageAuthentication
 import PoolChange
 import PoolModel
 
-/// `holdfast pool tokens`.
 struct PoolTokens: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "tokens",

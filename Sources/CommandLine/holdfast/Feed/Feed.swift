@@ -60,7 +60,7 @@ struct Feed: ParsableCommand {
     }
 
     private func feedPool() {
-        var watch = PoolPoller(connection)
+        var poller = PoolPoller(connection)
         var sent = PoolPicture()
         var incident: IncidentSteps?
         func sendNews(_ picture: PoolPicture) {
@@ -77,11 +77,11 @@ struct Feed: ParsableCommand {
         let daemon = connection.client(of: .daemon)
         var overview: Overview?
         repeat {
-            watch.refreshManager()
-            watch.refreshLists(changed: sendNews)
-            watch.refreshEvents()
-            sendNews(watch.picture)
-            let present = (try? daemon.call(StatusCommand())).map { Overview($0, watch.picture) }
+            poller.refreshManager()
+            poller.refreshLists(changed: sendNews)
+            poller.refreshEvents()
+            sendNews(poller.picture)
+            let present = (try? daemon.call(StatusCommand())).map { Overview($0, poller.picture) }
             if present != overview { send("overview", present) }
             overview = present
         } while pause(milliseconds: 1000)

@@ -71,7 +71,6 @@ struct PoolPoller {
         managerEvents = EventStream(of: .manager, connection, from: 0)
     }
 
-    /// Asks the manager how it is.
     mutating func refreshManager() {
         let status = try? manager.call(ManagerStatusCommand())
         picture.managerAnswers = status != nil

@@ -1,5 +1,5 @@
 import ArgumentParser
-import Glibc
+import DaemonAPI
 import ManagerAPI
 
 /// `holdfast fence`: the fence agents ([DEAD-4]).
@@ -16,7 +16,6 @@ struct FenceCommands: ParsableCommand {
     )
 }
 
-/// `holdfast fence list`.
 struct FenceList: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
@@ -35,13 +34,13 @@ struct FenceList: ParsableCommand {
     func run() throws { try connection.ask(.manager, FenceListCommand()).show(output) }
 }
 
-/// `holdfast fence test`.
 struct FenceTest: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "test",
         abstract: "Check a host's fence agents now, without switching anything.",
         discussion: """
-            This host's manager runs each agent with the actions metadata, monitor and status. The test finds \
+            A manager runs each agent with the actions metadata, monitor and status: this host's, or for this host \
+            that of another. The test finds \
             unknown options, wrong secrets, unreachable devices and agents that call a running host off. It cannot \
             tell two running hosts apart; 'holdfast fence verify' can. The exit status is 3 if an \
             agent fails or is distrusted.
@@ -50,7 +49,7 @@ struct FenceTest: ParsableCommand {
             """
     )
 
-    @Argument(help: "The host, by its name in the pool; not this host.")
+    @Argument(help: "The host, by its name in the pool.")
     var host: String
 
     @Flag(help: "Use distrusted agents again, if the host is a member and they say that it is on.")
@@ -63,20 +62,38 @@ struct FenceTest: ParsableCommand {
     @OptionGroup var output: Output
 
     func run() throws {
-        var report = try connection.ask(.manager, FenceTestCommand(host: host, trustsAgain: trust))
-        var pauses = Int(wait) * 5
-        while report.levels.contains(where: \.isBeingChecked) {
-            guard pauses > 0 else {
-                throw CommandFailure(
-                    .timedOut,
-                    "the test did not end within \(wait) s; it needs this host's daemon. See 'holdfast fence list'"
-                )
-            }
-            usleep(200_000)
-            pauses -= 1
-            report.levels = try connection.ask(.manager, FenceListCommand()).levels.filter { $0.host == host }
+        _ = try connection.levels(of: host)
+        let tester = try connection.tester(of: host)
+        let test = TestAgentsRequest(host: host, trustsAgain: trust, tester: tester)
+        let answer = try connection.ask(tester, test, by: nil, wait: Double(wait))
+        try FenceListReport(levels: answer.levels ?? []).show(output)
+    }
+}
+
+extension Connection {
+    /// Throws if the host has no fence agent.
+    func levels(of host: String) throws(CommandFailure) -> [FenceListReport.Level] {
+        let levels = try ask(.manager, FenceListCommand()).levels.filter { $0.host == host }
+        guard levels.isEmpty else { return levels }
+        throw CommandFailure(
+            .missing,
+            "no [[fencing.agent]] has host = \"\(host)\"; 'holdfast fence list' shows the agents",
+            code: AdminErrorCode.unknownHost.rawValue
+        )
+    }
+
+    /// The host that runs the agents of `host`; none runs its own.
+    func tester(of host: String) throws(CommandFailure) -> String {
+        let own = try ask(.manager, ManagerStatusCommand()).host
+        guard own == host else { return own }
+        let others = try ask(.manager, HostListCommand()).hosts.filter { $0.name != host && $0.facts != nil }
+        guard let tester = others.first(where: { $0.state == "member" }) ?? others.first else {
+            throw CommandFailure(
+                .refused,
+                "a host never runs its own fence agents, and no other host answers"
+            )
         }
-        try report.show(output)
+        return tester.name
     }
 }
 

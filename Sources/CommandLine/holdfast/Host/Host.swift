@@ -1,5 +1,6 @@
 import ArgumentParser
 import DaemonAPI
+import ManagerAPI
 
 /// `holdfast host`: commands that act on one host.
 struct Host: ParsableCommand {
@@ -23,15 +24,23 @@ struct Host: ParsableCommand {
 }
 
 /// A command that the daemon answers with one sentence.
-protocol DaemonOrder: ParsableCommand {
+protocol OrderCommand: ParsableCommand {
     var connection: Connection { get }
     var output: Output { get }
 }
 
-extension DaemonOrder {
+extension OrderCommand {
     /// Sends the command and prints the daemon's reply.
-    func order<Command: AdminCommand>(_ command: Command) throws where Command.Reply == Accepted {
-        let reply = try connection.ask(.daemon, command)
-        try output.show(reply) { _ in reply.message }
+    func order(_ command: some DaemonOrder) throws(CommandFailure) {
+        try output.say(connection.ask(.daemon, command).message)
+    }
+
+    /// Gives the order to the daemon of `host`, or else of this host, and prints its reply.
+    func order(_ kind: HostOrder, on host: String?, by name: String?) throws(CommandFailure) {
+        guard let host, try connection.ask(.daemon, StatusCommand()).host != host else {
+            return try order(kind.command(by: name))
+        }
+        _ = try connection.row(host)
+        try output.say(connection.ask(host, HostOrderRequest(host: host, order: kind), by: name).text)
     }
 }

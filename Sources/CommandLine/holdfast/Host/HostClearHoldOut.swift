@@ -1,21 +1,24 @@
 import ArgumentParser
-import DaemonAPI
+import ManagerAPI
 
 /// `holdfast host clear-hold-out` ([FAULT-7], [FAULT-8]).
-struct HostClearHoldOut: DaemonOrder {
+struct HostClearHoldOut: OrderCommand {
     static let configuration = CommandConfiguration(
         commandName: "clear-hold-out",
-        abstract: "Let this host join again although it was removed, or fenced itself, too often.",
+        abstract: "Let a host join again although it was removed, or fenced itself, too often.",
         discussion: """
-            First find out why it failed so often: run 'holdfast why' with the name of this host.
+            First find out why it failed so often: run 'holdfast why' with the name of the host.
 
-            EXAMPLE: holdfast host clear-hold-out
+            EXAMPLE: holdfast host clear-hold-out lab2
             """
     )
+
+    @Argument(help: "The host. (default: this one)")
+    var host: String?
 
     @OptionGroup var asker: Operator
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
-    func run() throws { try order(ClearHoldOutCommand(by: asker.name)) }
+    func run() throws { try order(.clearHoldOut, on: host, by: asker.name) }
 }

@@ -2,7 +2,7 @@ import ArgumentParser
 import DaemonAPI
 
 /// `holdfast host confirm-dead` ([DEAD-5]).
-struct HostConfirmDead: DaemonOrder {
+struct HostConfirmDead: OrderCommand {
     static let configuration = CommandConfiguration(
         commandName: "confirm-dead",
         abstract: "Confirm that a host is dead, so that its VMs can be restarted.",

@@ -3,7 +3,7 @@ import DaemonAPI
 import ManagerAPI
 
 /// `holdfast host confirm-off` ([DEAD-4]).
-struct HostConfirmOff: DaemonOrder, VMRequest {
+struct HostConfirmOff: OrderCommand, RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "confirm-off",
         abstract:
@@ -32,12 +32,9 @@ struct HostConfirmOff: DaemonOrder, VMRequest {
         try confirmation.ask(
             "You confirm that \(host) is off. Its VMs will be restarted at once."
         )
+        let word = ConfirmOffRequest(name: host)
         if (try? connection.ask(.manager, VMListCommand()))?.awaitedHosts?.contains(host) == true {
-            var backup = PoolBackup(settings: nil, vms: [], hosts: nil)
-            backup.hostsOff = [host]
-            var command = PoolImportCommand(backup)
-            command.by = asker.name
-            try request(command)
+            try request(word)
             // Only a host of this pool has more to confirm.
             guard try connection.ask(.daemon, StatusCommand()).liveset.contains(host) else { return }
         }
@@ -45,11 +42,7 @@ struct HostConfirmOff: DaemonOrder, VMRequest {
         // First starts of VMs wait for a host in maintenance, even if the liveset has forgotten it.
         let report = try? connection.ask(.manager, HostEvacuationCommand(host: host))
         guard report?.isInMaintenance == true, report?.isMember == false else { return try outcome.get() }
-        var command = HostMaintenanceCommand(host: host, isOn: true)
-        command.confirmsOff = true
-        command.by = asker.name
-        let status = try connection.ask(.manager, command)
-        guard case .failure = outcome else { return }
-        try output.show(status) { _ in "first starts of VMs no longer wait for \(host)" }
+        let status = try submit(word)
+        if case .failure = outcome { try conclude(status) }
     }
 }

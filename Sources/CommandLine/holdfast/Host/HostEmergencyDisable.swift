@@ -1,11 +1,11 @@
 import ArgumentParser
-import DaemonAPI
+import ManagerAPI
 
 /// `holdfast host emergency-ha-disable` ([LEAVE-2]).
-struct HostEmergencyDisable: DaemonOrder {
+struct HostEmergencyDisable: OrderCommand {
     static let configuration = CommandConfiguration(
         commandName: "emergency-ha-disable",
-        abstract: "Disarm only this host, without the statefile. Its guests keep running unguarded.",
+        abstract: "Disarm only one host, without the statefile. Its guests keep running unguarded.",
         discussion: """
             This is the last resort when the statefile is permanently lost and guests must not be reset. The \
             host announces that it is unguarded. It disarms once the statefile or the disk of every \
@@ -18,6 +18,9 @@ struct HostEmergencyDisable: DaemonOrder {
             """
     )
 
+    @Argument(help: "The host; another one can be reached only through the statefile. (default: this one)")
+    var host: String?
+
     @OptionGroup var asker: Operator
     @OptionGroup var confirmation: Confirmation
     @OptionGroup var connection: Connection
@@ -27,10 +30,10 @@ struct HostEmergencyDisable: DaemonOrder {
         let name = try asker.answerable()
         try confirmation.ask(
             """
-            This host will run without its watchdog. If it hangs or loses its disks, nothing stops it and nobody
+            \(host ?? "This host") will run without its watchdog. If it hangs or loses its disks, nothing stops it and nobody
             restarts its VMs. On record: \(name).
             """
         )
-        try order(EmergencyDisableCommand(isConfirmed: true, by: name))
+        try order(.emergencyDisable, on: host, by: name)
     }
 }

@@ -1,15 +1,13 @@
 import ArgumentParser
 import DaemonAPI
-import Glibc
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
 
-/// `holdfast host evacuate`.
 struct HostEvacuate: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "evacuate",
-        abstract: "Move the VMs off this host for a shutdown; a system shutdown runs this by itself.",
+        abstract: "Move the VMs off a host for a shutdown; a system shutdown runs this by itself.",
         discussion: """
             Each VM follows its setting on-host-shutdown. By default it migrates. If it cannot, it is shut down \
             and restarted elsewhere, or here after the boot. The host takes VMs again after its next boot, or \
@@ -19,6 +17,9 @@ struct HostEvacuate: ParsableCommand {
             EXAMPLE: holdfast host evacuate --dry-run
             """
     )
+
+    @Argument(help: "The host. (default: this one)")
+    var host: String?
 
     @Flag(help: "Show what a shutdown would do, and change nothing.")
     var dryRun = false
@@ -34,42 +35,35 @@ struct HostEvacuate: ParsableCommand {
         // systemd forces a reboot after 30 minutes, and the host must still leave the pool.
         let latest = BootClock().now() + .seconds(24 * 60)
         let status = try connection.ask(.daemon, StatusCommand())
-        if status.phase == .member, status.poolState == .active {
-            try ShutdownEvacuation(host: status.host, connection: connection, output: output).run(
+        let name = try host == nil ? status.host : connection.host(host).name
+        if status.phase == .member, status.poolState == .active, status.members.contains(name) {
+            try ShutdownEvacuation(host: name, connection: connection, output: output).run(
                 by: asker.name,
                 isDry: dryRun
             )
         } else {
-            try output.say("\(status.host) is not a member of an active pool: nothing is moved")
+            let outsider = status.phase == .member ? name : status.host
+            try output.say("\(outsider) is not a member of an active pool: nothing is moved")
         }
         // Without a master nobody can announce that all hosts shut down, so each would wait for the others.
-        if status.poolState == .active { try awaitCeph(status.host, latest: latest) }
+        if status.poolState == .active { try awaitCeph(name, latest: latest) }
     }
 
     /// A shutdown cannot be called off, but systemd stops Ceph's daemons only after this command.
     private func awaitCeph(_ host: String, latest: MonotonicInstant) throws(CommandFailure) {
-        let deadline = min(latest, BootClock().now() + .seconds(Double(cephWait)))
-        var objection: String?
-        var shown: String?
-        while true {
+        let limit = dryRun ? .zero : min(latest - BootClock().now(), .seconds(Double(cephWait)))
+        var obstacle: String?
+        var progress = ProgressBar(output)
+        for _ in Ticker(for: limit, every: .seconds(1)) {
             // The manager may be restarting.
             if let report = try? connection.ask(.manager, HostEvacuationCommand(host: host)) {
-                objection = report.cephObjection
+                obstacle = report.dutyObstacle
             }
-            guard let objection else { return }
-            guard !dryRun, BootClock().now() < deadline else {
-                throw CommandFailure(
-                    .refused,
-                    "\(objection). Guests' disks can hang while it is down; see 'ceph status'"
-                )
-            }
-            if objection != shown, !output.json {
-                print("\(objection); waiting at most \(cephWait) s")
-                fflush(nil)
-            }
-            shown = objection
-            sleep(1)
+            guard let obstacle else { return }
+            if !dryRun { progress.show("\(obstacle); waiting at most \(cephWait) s") }
         }
+        let risk = "Guests' disks can hang while it is down; see 'ceph status'"
+        throw CommandFailure(.refused, "\(obstacle ?? ""). \(risk)")
     }
 }
 
@@ -99,17 +93,21 @@ struct ShutdownEvacuation {
         }
         // An empty host announces its shutdown too, so that no VM is sent to it.
         guard !isDry else { return }
-        var command = HostMaintenanceCommand(host: host, isOn: true)
-        command.isShutdown = true
-        command.by = by
-        _ = try connection.ask(.manager, command)
+        var shutdown = MaintenanceRequest(host: try connection.host(host).row, isOn: true)
+        shutdown.endingBoot = ""
+        _ = try connection.submit(shutdown, by: by, wait: 0)
         var shown: Set<String> = []
-        let begun = BootClock().now()
-        while true {
+        for elapsed in Ticker(for: .seconds(86_400), every: .milliseconds(300)) {
+            // The manager may be restarting.
+            report = (try? look()) ?? report
+            for (vm, outcome) in (report.outcomes ?? [:]).sorted(by: { $0.key < $1.key })
+            where shown.insert(vm).inserted {
+                output.note("\(vm) \(outcome)")
+            }
             let held = report.heldVMs ?? []
-            if held.isEmpty, report.isInMaintenance || BootClock().now() - begun > .seconds(5) { return }
+            if held.isEmpty, report.isInMaintenance || elapsed > .seconds(5) { return }
             let limit = report.isInMaintenance ? seconds : ShutdownEvacuation.timeoutSeconds
-            guard BootClock().now() - begun < .seconds(Double(limit)) else {
+            guard elapsed < .seconds(Double(limit)) else {
                 let advice =
                     report.isInMaintenance
                     ? "'holdfast vm list' says why, and 'holdfast vm stop --force' ends a VM"
@@ -118,14 +116,6 @@ struct ShutdownEvacuation {
                     .timedOut,
                     "VMs still run on \(host) after \(limit) s: \(held.joined(separator: ", ")); \(advice)"
                 )
-            }
-            usleep(300_000)
-            // The manager may be restarting.
-            report = (try? look()) ?? report
-            for (vm, outcome) in (report.outcomes ?? [:]).sorted(by: { $0.key < $1.key })
-            where shown.insert(vm).inserted && !output.json {
-                print("\(vm) \(outcome)")
-                fflush(nil)
             }
         }
     }

@@ -1,10 +1,9 @@
 import ArgumentParser
 import DaemonAPI
-import LinuxPlatform
 import PoolModel
 
 /// `holdfast host fence` ([FAULT-6]).
-struct HostFence: DaemonOrder {
+struct HostFence: OrderCommand {
     static let configuration = CommandConfiguration(
         commandName: "fence",
         abstract: "Have the pool stop a host and restart its protected VMs elsewhere.",
@@ -49,28 +48,21 @@ struct HostFence: DaemonOrder {
         }
         if life.isMember { _ = try connection.ask(.daemon, command) }
         if noWait, !life.isCertified {
-            let reply = Accepted(message: "\(host) is removed already, and may still run")
-            return try output.show(reply) { _ in reply.message }
+            return try output.say("\(host) is removed already, and may still run")
         }
-        let clock = BootClock()
-        let deadline = clock.now() + .seconds(Double(wait))
         var progress = ProgressBar(output)
-        repeat {
+        for _ in Ticker(for: .seconds(Double(wait)), every: .milliseconds(100)) {
             let present = (try? connection.ask(.daemon, LivesCommand())).flatMap { report in
                 report.isActive ? report.hosts.first { $0.name == host } : nil
             }
             if let present, present.isCertified || present.number > life.number {
-                let reply = Accepted(
-                    message: "\(host) is certified dead; 'holdfast why \(host)' shows the proof"
-                )
-                return try output.show(reply) { _ in reply.message }
+                return try output.say("\(host) is certified dead; 'holdfast why \(host)' shows the proof")
             }
             if present?.isMember == true, present?.phase == .member {
                 progress.show("waiting for a view without \(host)")
             }
             if present?.isMember == false { progress.show("waiting for the certificate of \(host)") }
-            clock.sleep(until: clock.now() + .milliseconds(100))
-        } while clock.now() < deadline
+        }
         throw CommandFailure(
             .timedOut,
             "\(host) is not certified dead after \(wait) s, and may still run; see 'holdfast why \(host)'"

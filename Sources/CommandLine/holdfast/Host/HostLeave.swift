@@ -7,16 +7,16 @@ import ManagerAPI
 import PoolModel
 
 /// `holdfast host leave` ([LEAVE-1]).
-struct HostLeave: DaemonOrder {
+struct HostLeave: OrderCommand {
     static let configuration = CommandConfiguration(
         commandName: "leave",
-        abstract: "Take this host out of the liveset cleanly, for maintenance or shutdown.",
+        abstract: "Take a host out of the liveset cleanly, for maintenance or shutdown.",
         discussion: """
-            This works only while no guest runs here. Otherwise the daemon refuses and stays armed. After the \
+            This works only while no guest runs there. Otherwise the daemon refuses and stays armed. After the \
             host has left, its watchdog is disarmed. No VM is restarted and no alert is raised. It joins again \
             after 'systemctl restart holdfastd'.
 
-            With --stop-vms the VMs that run here are stopped first, and stay off. With --wait the \
+            With --stop-vms the VMs that run there are stopped first, and stay off. With --wait the \
             command ends only once the host has left. With --or-fence a host that has not left by then fences \
             itself: its VMs are killed and it resets, so that they can be restarted elsewhere at once. A \
             system shutdown uses --evacuate, --wait and --or-fence.
@@ -26,18 +26,21 @@ struct HostLeave: DaemonOrder {
             """
     )
 
+    @Argument(help: "The host. (default: this one)")
+    var host: String?
+
     @Flag(
         name: .customLong("stop-vms"),
-        help: "Stop the VMs that run on this host first; they stay off."
+        help: "Stop the VMs that run on the host first; they stay off."
     )
     var stopVMs = false
     @Flag(help: "Move the VMs away first, as 'holdfast host evacuate' does.")
     var evacuate = false
 
-    @Option(help: ArgumentHelp("Seconds to wait until this host has left.", valueName: "seconds"))
+    @Option(help: ArgumentHelp("Seconds to wait until the host has left.", valueName: "seconds"))
     var wait = 0.0
 
-    @Flag(help: "Fence this host if it has not left when --wait expires.")
+    @Flag(help: "Fence the host if it has not left when --wait expires.")
     var orFence = false
 
     @Flag(help: "Cancel a leave that has not finished yet.")
@@ -55,13 +58,15 @@ struct HostLeave: DaemonOrder {
             throw ValidationError("--wait \(wait) is not between 0 and 3600 seconds")
         }
         guard wait > 0 || !orFence else {
-            throw ValidationError("--or-fence needs --wait: how long this host may take to leave")
+            throw ValidationError("--or-fence needs --wait: how long the host may take to leave")
         }
     }
 
     func run() throws {
-        guard !cancel else { return try order(StayCommand(by: asker.name)) }
-        try leave()
+        guard !cancel else { return try order(.stay, on: host, by: asker.name) }
+        let own = try connection.ask(.daemon, StatusCommand())
+        try leave(host ?? own.host, isActive: own.poolState == .active)
+        guard host ?? own.host == own.host else { return }
         if evacuate, orFence { keepCephForOthers() }
         // Only a system shutdown gives both options.
         guard evacuate, orFence, let status = try? connection.ask(.daemon, StatusCommand()),
@@ -73,23 +78,31 @@ struct HostLeave: DaemonOrder {
         )
     }
 
-    private func leave() throws {
+    /// The status of the host's daemon; nil if that is another host.
+    private func daemon() throws(CommandFailure) -> StatusReport? {
         let status = try connection.ask(.daemon, StatusCommand())
+        return host ?? status.host == status.host ? status : nil
+    }
+
+    /// A `PhaseWord`, or for another host any state of `holdfast host list`.
+    private func phase(of name: String) throws(CommandFailure) -> String {
+        if let status = try daemon() { return status.phase.rawValue }
+        _ = try connection.row(name)
+        return try connection.ask(.manager, HostListCommand()).hosts.first { $0.name == name }?.state ?? ""
+    }
+
+    private func leave(_ name: String, isActive: Bool) throws {
+        let present = try phase(of: name)
         // A host that never joined has nothing to leave. Do not delay its shutdown.
-        if status.phase != .member, status.phase != .leaving {
-            try output.say(
-                "\(status.host) is not a member (\(status.phase.rawValue)): there is nothing to leave"
-            )
-            return
+        guard ["member", "leaving", "silent"].contains(present) else {
+            return try output.say("\(name) is not a member (\(present)): there is nothing to leave")
         }
         // After `host evacuate`, the VMs have had their time.
-        if evacuate, status.poolState == .active,
-            (try? connection.ask(.manager, HostEvacuationCommand(host: status.host)))?.isShuttingDown != true
+        if evacuate, isActive,
+            (try? connection.ask(.manager, HostEvacuationCommand(host: name)))?.isShuttingDown != true
         {
             do throws(CommandFailure) {
-                try ShutdownEvacuation(host: status.host, connection: connection, output: output).run(
-                    by: asker.name
-                )
+                try ShutdownEvacuation(host: name, connection: connection, output: output).run(by: asker.name)
             } catch {
                 guard orFence else { throw error }
                 output.note(error.message)
@@ -99,19 +112,20 @@ struct HostLeave: DaemonOrder {
         var hasStopped = false
         while true {
             do {
-                if stopVMs { try stopAll(on: status.host, deadline: wait > 0 ? deadline : now + 60) }
+                if stopVMs { try stopAll(on: name, deadline: wait > 0 ? deadline : now + 60) }
                 // Stopping the VMs may have used up the whole timeout.
                 if !hasStopped { deadline = max(deadline, now + min(wait, 30)) }
                 hasStopped = true
                 awaitStandIn()
                 // After an evacuation the manager asks to leave too.
-                if try connection.ask(.daemon, StatusCommand()).phase == .member {
-                    try order(LeaveCommand(by: asker.name))
+                if try ["member", "silent"].contains(phase(of: name)) {
+                    try order(.leave, on: host, by: asker.name)
                 }
-                return try waitUntilLeft(deadline)
+                if wait > 0 { try waitUntilLeft(name, deadline) }
+                return
             } catch {
                 guard orFence else { throw error }
-                if now >= deadline { return try fence(status.host, error) }
+                if now >= deadline { return try fence(name, error) }
                 usleep(1_000_000)
             }
         }
@@ -127,7 +141,7 @@ struct HostLeave: DaemonOrder {
         let deadline = now + wait
         var hasSaid = false
         while now < deadline, let list = try? connection.ask(.manager, HostListCommand()) {
-            let runsCeph = list.hosts.contains { $0.name == status.host && $0.facts?.cephDuty != nil }
+            let runsCeph = list.hosts.contains { $0.name == status.host && $0.facts?.storageDuty != nil }
             let members = list.hosts.filter {
                 $0.name != status.host && ["member", "leaving"].contains($0.state)
             }
@@ -140,7 +154,7 @@ struct HostLeave: DaemonOrder {
 
     /// Waits for the end of a stand-in, which the daemon cannot tell from a guest.
     private func awaitStandIn() {
-        while (try? connection.ask(.daemon, StatusCommand()))?.hasGuests == true,
+        while (try? daemon())?.hasGuests == true,
             let status = try? connection.ask(.manager, ManagerStatusCommand()), status.hasStandIn == true,
             status.daemonAgeMilliseconds ?? .max < 5000
         {
@@ -158,11 +172,11 @@ struct HostLeave: DaemonOrder {
         var deadline = deadline
         var asked: Set<String> = []
         while true {
-            let mayRun = try connection.ask(.daemon, StatusCommand()).hasGuests
+            let mayRun = try daemon()?.hasGuests
             do {
                 let list = try connection.ask(.manager, VMListCommand())
                 let here = list.vms.filter { $0.host == host && $0.state != "off" }
-                if here.isEmpty, !mayRun { return }
+                if here.isEmpty, mayRun != true { return }
                 // A guest always gets its full stop grace, even if --wait is shorter.
                 if here.contains(where: { !asked.contains($0.name) }) {
                     deadline = max(deadline, now + Double(list.stopGraceSeconds ?? 60) + 20)
@@ -177,7 +191,7 @@ struct HostLeave: DaemonOrder {
             } catch {
                 guard orFence, now < deadline else { throw error }
                 // The manager may be restarting. It is not needed if no guest runs here.
-                if !mayRun { return }
+                if mayRun == false { return }
             }
             usleep(500_000)
         }
@@ -186,10 +200,12 @@ struct HostLeave: DaemonOrder {
     private func stop(_ vms: [VMReport], _ asked: inout Set<String>) throws {
         var failure: (any Error)?
         for vm in vms where !asked.contains(vm.name) {
-            var command = VMStopCommand(vm: vm.name)
-            command.by = asker.name ?? "holdfast host leave"
             do {
-                _ = try connection.ask(.manager, command)
+                _ = try connection.submit(
+                    StopRequest(name: vm.name),
+                    by: asker.name ?? "holdfast host leave",
+                    wait: 0
+                )
                 asked.insert(vm.name)
                 output.note("\(vm.name) is being stopped")
             } catch {
@@ -200,28 +216,19 @@ struct HostLeave: DaemonOrder {
         if let failure { throw failure }
     }
 
-    private func waitUntilLeft(_ deadline: Double) throws {
-        while wait > 0 {
-            let status = try connection.ask(.daemon, StatusCommand())
-            if status.phase == .left, !status.fencing.isArmed {
-                output.note("\(status.host) has left, and is disarmed")
-                return
-            }
-            if status.phase == .left, status.fencing.isUnstoppable == true {
-                output.note(
-                    "\(status.host) has left; its watchdog cannot be stopped (nowayout) and is fed on: do not kill"
-                        + " holdfastd"
-                )
-                return
-            }
-            guard now < deadline else {
-                throw CommandFailure(
-                    .timedOut,
-                    "\(status.host) has not left after \(wait) s (\(status.phase.rawValue)): 'holdfast status' says why"
-                )
-            }
-            usleep(300_000)
+    private func waitUntilLeft(_ name: String, _ deadline: Double) throws {
+        for _ in Ticker(for: .seconds(deadline - now)) where try phase(of: name) == "left" {
+            guard let fencing = try daemon()?.fencing else { return output.note("\(name) has left") }
+            if !fencing.isArmed { return output.note("\(name) has left, and is disarmed") }
+            guard fencing.isUnstoppable == true else { continue }
+            let caution = "its watchdog cannot be stopped (nowayout) and is fed on: do not kill holdfastd"
+            return output.note("\(name) has left; \(caution)")
         }
+        let state = try phase(of: name)
+        throw CommandFailure(
+            .timedOut,
+            "\(name) has not left after \(wait) s (\(state)): 'holdfast status' says why"
+        )
     }
 
     /// Monotonic time in seconds.

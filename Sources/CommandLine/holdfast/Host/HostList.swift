@@ -3,7 +3,6 @@ import DaemonAPI
 import Health
 import ManagerAPI
 
-/// `holdfast host list`.
 struct HostList: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
@@ -32,7 +31,6 @@ struct HostList: ParsableCommand {
     }
 }
 
-/// The hosts as a table.
 enum HostListText {
     static func of(_ report: HostListReport, _ ink: Ink) -> String {
         var table = TextTable(["HOST", "STATE", "VMS", "MEMORY", "FREE", "VERSION", "NOTE"])
@@ -74,6 +72,6 @@ enum HostListText {
         let check = EnableCheck.Host(host, among: hosts)
         let errors = check.obstacles + check.remarks
         guard errors.isEmpty else { return errors.joined(separator: "; ") }
-        return host.state == "member" ? host.objection ?? "" : ""
+        return host.state == "member" ? host.obstacle ?? "" : ""
     }
 }

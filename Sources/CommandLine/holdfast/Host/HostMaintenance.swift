@@ -1,12 +1,8 @@
 import ArgumentParser
-import DaemonAPI
-import Glibc
-import LinuxPlatform
 import ManagerAPI
 import PoolModel
 
-/// `holdfast host maintenance`.
-struct HostMaintenance: VMRequest {
+struct HostMaintenance: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "maintenance",
         abstract: "Empty a host and take it out of the pool, or bring it back.",
@@ -74,7 +70,8 @@ struct HostMaintenance: VMRequest {
     }
 
     func run() throws {
-        let name = try host ?? connection.ask(.manager, ManagerStatusCommand()).host
+        let target = try connection.host(host)
+        let name = target.name
         if dryRun {
             var question = HostEvacuationCommand(host: name)
             question.restarts = restart
@@ -86,74 +83,23 @@ struct HostMaintenance: VMRequest {
             }
             return
         }
-        var command = HostMaintenanceCommand(host: name, isOn: state == .on)
-        command.movesBack = moveBack
-        command.restarts = restart ? true : nil
-        command.ignoresCeph = ignoreCeph ? true : nil
-        command.by = asker.name
-        try request(command)
+        var change = MaintenanceRequest(host: target.row, isOn: state == .on)
+        change.movesBack = moveBack
+        change.restarts = restart ? true : nil
+        change.ignoresDuty = ignoreCeph ? true : nil
+        try request(change)
         guard untilLeft > 0, !noWait, waiting.wait > 0 else { return }
-        if state == .on { try waitUntilLeft(name) } else { waitUntilBack(name) }
-    }
-
-    /// The maintenance is over even if the host is still off, so that is no failure.
-    private func waitUntilBack(_ name: String) {
-        let deadline = BootClock().now() + .seconds(30)
-        while BootClock().now() < deadline {
-            // The host's services restart meanwhile.
-            let host = (try? connection.ask(.manager, HostListCommand()))?.hosts.first { $0.name == name }
-            if host?.state == "member", host?.isInMaintenance == false, isMember(name) {
-                return output.note(
-                    "\(name) has joined the pool again" + (moveBack ? "; its VMs move back now" : "")
-                )
-            }
-            usleep(500_000)
-        }
-        output.note("\(name) has not joined after 30 s. Switch it on, or run 'holdfast status' there")
-    }
-
-    /// The manager of a host that has left still shows the pool as it was, so only the daemon can tell.
-    private func isMember(_ name: String) -> Bool {
-        guard let report = try? connection.ask(.daemon, StatusCommand()) else { return false }
-        return report.phase == .member && report.members.contains(name)
-    }
-
-    func waitUntilLeft(_ name: String) throws {
-        var waited = 0.0
-        var most = 0
-        var progress = ProgressBar(output)
-        while true {
-            let report = try connection.ask(.manager, HostEvacuationCommand(host: name))
-            if report.steps.isEmpty, !report.isMember {
-                if !output.json { print("\(name) is empty and has left") }
-                return
-            }
-            most = max(most, report.steps.count)
-            let line = EvacuationText.progress(report, of: most)
-            progress.show(line)
-            if !restart, let step = report.steps.first(where: { $0.isGivenUp == true }),
-                !report.steps.contains(where: \.isMoving)
-            {
-                throw CommandFailure(
-                    .refused,
-                    "\(step.vm) does not migrate: \(step.failure ?? ""). \(name) stays in maintenance."
-                        + " Remove the cause and repeat the command,"
-                        + " or add --restart to shut the VM down and restart it elsewhere"
-                )
-            }
-            guard waited < untilLeft else {
-                throw CommandFailure(
-                    .timedOut,
-                    "\(name) has not left after \(untilLeft) s: \(line); it keeps trying; see 'holdfast why \(name)'"
-                )
-            }
-            usleep(500_000)
-            waited += 0.5
+        let advice = "\(name) has not left yet, and keeps trying; see 'holdfast why \(name)'"
+        do throws(CommandFailure) {
+            try connection.follow(change, for: .seconds(untilLeft), output, advice: advice)
+        } catch {
+            guard state == .off else { throw error }
+            // The maintenance is over even if the host is still off, so that is no failure.
+            output.note("\(name) has not joined after 30 s. Switch it on, or run 'holdfast status' there")
         }
     }
 }
 
-/// An evacuation as text.
 enum EvacuationText {
     static func of(_ report: EvacuationReport, _ ink: Ink) -> String {
         var lines = report.steps.map { step in
@@ -165,31 +111,8 @@ enum EvacuationText {
             return ink.bad("! ") + "\(step.vm) cannot leave: \(step.reason ?? "no host can run it")"
         }
         if lines.isEmpty { lines.append("no VM runs on \(report.host)") }
-        if let notChecked = report.cephNotChecked { lines.append(notChecked) }
+        if let notChecked = report.dutyNotChecked { lines.append(notChecked) }
         if let refusal = report.refusal { lines.append(ink.bad("! ") + "it would be refused: \(refusal)") }
         return lines.joined(separator: "\n")
-    }
-
-    /// `[######----]  3 of 5 VMs moved; moving: a, b`.
-    static func progress(_ report: EvacuationReport, of most: Int) -> String {
-        let done = most - report.steps.count
-        let moving = report.steps.filter(\.isMoving).map(\.vm)
-        let stuck = report.steps.filter { $0.target == nil }.map {
-            "\($0.vm): \($0.reason ?? "no place")"
-        }
-        var line = "\(ProgressBar.bar(done, of: most))  \(done) of \(most) VMs moved"
-        if !moving.isEmpty { line += "; moving: \(moving.joined(separator: ", "))" }
-        if !stuck.isEmpty { line += "; cannot move: \(stuck.joined(separator: "; "))" }
-        for step in report.steps where !step.isMoving && step.target != nil {
-            if step.isRestart == true {
-                line += "; \(step.vm) is shut down for a restart"
-            } else if let job = step.waitsFor {
-                line += "; \(step.vm) waits for \(job)"
-            } else if let failure = step.failure {
-                line += "; the migration of \(step.vm) has failed: \(failure)"
-            }
-        }
-        if report.steps.isEmpty { line += "; leaving the pool" }
-        return line
     }
 }

@@ -1,8 +1,7 @@
 import ArgumentParser
 import ManagerAPI
 
-/// `holdfast host set`.
-struct HostSetting: VMRequest {
+struct HostSetting: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "set",
         abstract: "Name a host's rack, or map its devices for VMs.",
@@ -38,9 +37,8 @@ struct HostSetting: VMRequest {
     }
 
     func run() throws {
-        var command = PoolSetCommand(PoolSettingsChange())
-        command.request.hosts = [host: settings.byKey]
-        command.by = asker.name
-        try request(command)
+        var change = PoolSettingsChange()
+        change.hosts = [host: settings.byKey]
+        try request(change)
     }
 }

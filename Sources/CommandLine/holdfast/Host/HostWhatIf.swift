@@ -3,7 +3,6 @@ import DaemonAPI
 import Health
 import ManagerAPI
 
-/// `holdfast host what-if`.
 struct HostWhatIf: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "what-if",

@@ -4,7 +4,6 @@ import LinuxPlatform
 import ManagerAPI
 import PoolModel
 
-/// `holdfast alerts`.
 struct Alerts: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Show and test the alerts by mail, webhook and Alertmanager.",
@@ -12,7 +11,6 @@ struct Alerts: ParsableCommand {
     )
 }
 
-/// `holdfast alerts status`.
 struct AlertsStatus: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
@@ -58,7 +56,6 @@ struct AlertsStatus: ParsableCommand {
     }
 }
 
-/// `holdfast alerts test`.
 struct AlertsTest: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "test",

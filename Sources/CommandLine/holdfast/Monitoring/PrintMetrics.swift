@@ -4,7 +4,6 @@ import DaemonAPI
 import LinuxPlatform
 import ManagerAPI
 
-/// `holdfast metrics`.
 struct PrintMetrics: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "metrics",

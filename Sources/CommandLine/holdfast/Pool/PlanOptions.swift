@@ -50,7 +50,6 @@ struct PlanOptions: ParsableArguments {
     }
 }
 
-/// Saved pools as files.
 enum SavedPoolFile {
     static func read(_ path: String) throws(CommandFailure) -> SavedPool {
         let text: Data

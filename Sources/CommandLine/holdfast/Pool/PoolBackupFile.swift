@@ -6,7 +6,6 @@ import LinuxPlatform
 import ManagerAPI
 import PoolChange
 
-/// `holdfast pool export`.
 struct PoolExport: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "export",
@@ -41,8 +40,7 @@ struct PoolExport: ParsableCommand {
     }
 }
 
-/// `holdfast pool import`.
-struct PoolImport: VMRequest {
+struct PoolImport: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "import",
         abstract: "Import the VMs and settings that 'pool export' wrote.",
@@ -68,6 +66,7 @@ struct PoolImport: VMRequest {
     @OptionGroup var waiting: Waiting
     @OptionGroup var changing: PoolChanging
 
+    var asker: Operator { changing.asker }
     var connection: Connection { changing.connection }
     var output: Output { changing.output }
 
@@ -89,9 +88,7 @@ struct PoolImport: VMRequest {
         guard !lines.isEmpty else { return try conclude(bringIn(backup, wait: waiting.wait)) }
         try changing.announce(lines.text + "\n" + PoolChanging.effect(of: goal, on: pool))
         let status = try bringIn(backup, wait: max(waiting.wait, 60))
-        guard status.state == .accepted else {
-            throw CommandFailure(.timedOut, "the request \(status.message)")
-        }
+        try status.requireAnswer()
         do throws(CommandFailure) {
             _ = try changing.make(.settings(goal), lines.summary, basis: pool.id)
         } catch {
@@ -121,9 +118,7 @@ struct PoolImport: VMRequest {
         after count: Int,
         wait: Double
     ) throws(CommandFailure) -> RequestStatus {
-        var command = PoolImportCommand(portion)
-        command.by = changing.asker.name
-        do throws(CommandFailure) { return try handIn(command, wait: wait) } catch {
+        do throws(CommandFailure) { return try submit(portion, waitingAtLeast: wait) } catch {
             throw failure(error.status, error.message, after: count)
         }
     }

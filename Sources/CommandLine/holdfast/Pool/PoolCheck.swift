@@ -6,7 +6,6 @@ import LinuxPlatform
 import ManagerAPI
 import PoolModel
 
-/// `holdfast pool check`.
 struct PoolCheck: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check",
@@ -86,7 +85,6 @@ struct PoolCheck: ParsableCommand {
     /// Waits for every host whose manager works.
     private func auditHosts(_ request: RequestStatus) throws(CommandFailure) -> PoolAudit {
         var request = request
-        let deadline = BootClock().now() + PoolCheck.timeout
         var list = try connection.ask(.manager, HostListCommand())
         func isAwaited(_ host: HostSummary) -> Bool {
             // A manager that has just started reports no facts for a moment.
@@ -94,9 +92,9 @@ struct PoolCheck: ParsableCommand {
             return !facts.phase.isEmpty && !["removed", "lost"].contains(host.state)
                 && request.answers?[host.name] == nil
         }
-        while request.state == .pending, list.hosts.contains(where: isAwaited), BootClock().now() < deadline {
-            usleep(200_000)
-            request = try connection.ask(.manager, VMRequestCommand(id: request.id))
+        for _ in Ticker(for: PoolCheck.timeout) {
+            guard request.state == .pending, list.hosts.contains(where: isAwaited) else { break }
+            request = try connection.answer(to: request, wait: 0)
             list = try connection.ask(.manager, HostListCommand())
         }
         return PoolAudit(
@@ -117,16 +115,16 @@ extension PoolCheckReport {
 extension Connection {
     /// Gives the hosts five seconds to finish their checks.
     func check(_ vm: String?) throws(CommandFailure) -> PoolCheckReport {
-        var report = try ask(.manager, PoolCheckCommand(vm: vm))
-        for _ in 0..<25 where !report.unanswered.isEmpty {
-            usleep(200_000)
+        var report = PoolCheckReport()
+        for _ in Ticker(for: .seconds(5)) {
             report = try ask(.manager, PoolCheckCommand(vm: vm))
+            if report.unanswered.isEmpty { break }
         }
         return report
     }
 }
 
-extension VMRequest {
+extension RequestCommand {
     /// Warns of the hosts that could not start a VM with its new definition.
     func showObstacles(of vm: String) throws(CommandFailure) {
         guard waiting.wait > 0 else { return }

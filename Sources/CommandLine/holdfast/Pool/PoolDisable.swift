@@ -3,7 +3,7 @@ import DaemonAPI
 import ManagerAPI
 
 /// `holdfast pool ha-disable` ([LEAVE-2]).
-struct PoolDisable: DaemonOrder {
+struct PoolDisable: OrderCommand {
     static let configuration = CommandConfiguration(
         commandName: "ha-disable",
         abstract: "Turn high availability off for the whole pool.",

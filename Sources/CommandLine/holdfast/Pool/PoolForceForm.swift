@@ -2,7 +2,7 @@ import ArgumentParser
 import DaemonAPI
 
 /// `holdfast pool force-form` ([JOIN-4]).
-struct PoolForceForm: DaemonOrder {
+struct PoolForceForm: OrderCommand {
     static let configuration = CommandConfiguration(
         commandName: "force-form",
         abstract: "Form a new liveset although members of the last one are not certified dead.",

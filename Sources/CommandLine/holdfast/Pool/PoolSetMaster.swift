@@ -2,7 +2,7 @@ import ArgumentParser
 import DaemonAPI
 
 /// `holdfast pool set-master` ([VIEW-6]).
-struct PoolSetMaster: DaemonOrder {
+struct PoolSetMaster: OrderCommand {
     static let configuration = CommandConfiguration(
         commandName: "set-master",
         abstract: "Make another host the master, which restarts VMs.",

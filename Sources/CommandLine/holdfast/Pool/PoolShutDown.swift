@@ -1,11 +1,8 @@
 import ArgumentParser
-import Glibc
-import LinuxPlatform
 import ManagerAPI
 import PoolModel
 
-/// `holdfast pool shutdown`.
-struct PoolShutDown: VMRequest {
+struct PoolShutDown: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "shutdown",
         abstract: "Stop all VMs in reverse order, then power off all hosts; for a UPS.",
@@ -47,45 +44,20 @@ struct PoolShutDown: VMRequest {
     func validate() throws { _ = try limitSeconds() }
 
     func run() throws {
-        var command = HostMaintenanceCommand(
-            host: try connection.ask(.manager, ManagerStatusCommand()).host,
-            isOn: !cancel
+        guard !cancel else { return try request(PoolShutdownRequest(nil)) }
+        let shutdown = PoolShutdownRequest(
+            PoolShutdown(limitSeconds: try limitSeconds(), powersOff: poweroff)
         )
-        command.poolShutdown = PoolShutdown(limitSeconds: try limitSeconds(), powersOff: poweroff)
-        command.by = asker.name
-        guard !cancel else { return try request(command) }
-        var running = try runningVMs()
+        let count = try connection.ask(.manager, VMListCommand()).vms.count { $0.host != nil }
         try confirmation.ask(
-            "This stops \(running.count) VMs" + (poweroff ? ", and powers off every host of the pool." : ".")
+            "This stops \(count) VMs" + (poweroff ? ", and powers off every host of the pool." : ".")
         )
-        try request(command)
+        try request(shutdown)
         guard waiting.wait > 0 else { return }
         let seconds =
             try limitSeconds() ?? connection.ask(.manager, PoolGetCommand()).shutdownLimitSeconds
             ?? RecordSettings.defaultShutdownLimitSeconds
-        let begun = BootClock().now()
-        while !running.isEmpty {
-            guard BootClock().now() - begun < .seconds(Double(seconds + 20)) else {
-                throw CommandFailure(
-                    .timedOut,
-                    "\(running.joined(separator: ", ")) did not stop within \(seconds) s; see 'holdfast vm list'"
-                )
-            }
-            usleep(200_000)
-            let left = try runningVMs()
-            for vm in running where !left.contains(vm) && !output.json { print("\(vm) is off") }
-            fflush(nil)
-            running = left
-        }
-        if !output.json {
-            print(
-                poweroff
-                    ? "all VMs are off; the hosts power off" : "all VMs are off; the hosts may be shut down"
-            )
-        }
-    }
-
-    private func runningVMs() throws(CommandFailure) -> [String] {
-        try connection.ask(.manager, VMListCommand()).vms.filter { $0.host != nil }.map(\.name)
+        let advice = "they did not stop within \(seconds) s; see 'holdfast vm list'"
+        try connection.follow(shutdown, for: .seconds(Double(seconds + 20)), output, advice: advice)
     }
 }

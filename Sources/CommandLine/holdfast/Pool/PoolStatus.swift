@@ -2,7 +2,6 @@ import ArgumentParser
 import DaemonAPI
 import ManagerAPI
 
-/// `holdfast pool status`.
 struct PoolStatus: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
@@ -44,7 +43,6 @@ extension PoolPlanReport {
     }
 }
 
-/// The pool's plan as text.
 struct PoolStatusText {
     let report: PoolPlanReport
     let ink: Ink

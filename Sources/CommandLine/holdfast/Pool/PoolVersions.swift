@@ -1,7 +1,6 @@
 import ArgumentParser
 import Config
 
-/// `holdfast pool versions`.
 struct PoolVersions: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "versions",

@@ -28,7 +28,7 @@ enum CommandAnswers {
         add(Trials.self, "vm test-failover")
         add(RequestStatus.self, "vm set, vm start, vm stop, vm migrate, vm remove")
         add(RequestStatus.self, "rule add, rule remove, host set, host maintenance")
-        add(RequestStatus.self, "host confirm-off, fence verify, pool set, pool shutdown, pool import")
+        add(RequestStatus.self, "host confirm-off, pool set, pool shutdown, pool import")
         add(RuleListReport.self, "rule list")
         add(HostListReport.self, "host list")
         add(HostLossReport.self, "host what-if")

@@ -4,7 +4,6 @@ import Health
 import LinuxPlatform
 import ManagerAPI
 
-/// `holdfast reference`.
 struct Reference: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Print every setting, condition, command and exit status as Markdown.",

@@ -2,7 +2,6 @@ import ArgumentParser
 import DaemonAPI
 import ManagerAPI
 
-/// `holdfast pool rehearsal`.
 struct PoolRehearsal: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rehearsal",

@@ -10,7 +10,7 @@ struct RuleCommands: ParsableCommand {
     )
 }
 
-struct RuleAdd: VMRequest {
+struct RuleAdd: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "add",
         abstract: "Add a placement rule.",
@@ -91,18 +91,11 @@ struct RuleAdd: VMRequest {
         guard replace || present == nil || present == rule else {
             throw CommandFailure(.refused, "there is another rule '\(name)' already; --replace replaces it")
         }
-        var command = PoolSetCommand(PoolSettingsChange())
-        command.request.rules = [rule]
-        command.by = asker.name
-        var status = try handIn(command, wait: waiting.wait)
+        var change = PoolSettingsChange()
+        change.rules = [rule]
+        var status = try submit(change)
         if status.state == .accepted {
             let list = try connection.ask(.manager, RuleListCommand())
-            guard list.rules.contains(rule) else {
-                throw CommandFailure(
-                    .refused,
-                    "the master has not stored the rule; upgrade Holdfast on all hosts first"
-                )
-            }
             let next = failback ? "the pool mends that when it can" : "'holdfast pool rebalance' mends that"
             status.message =
                 "added" + (list.broken.first { $0.name == name }.map { "; \($0.text); \(next)" } ?? "")
@@ -152,7 +145,7 @@ struct RuleList: ParsableCommand {
     }
 }
 
-struct RuleRemove: VMRequest {
+struct RuleRemove: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove",
         abstract: "Remove a placement rule; its VMs stay where they are.",
@@ -166,10 +159,9 @@ struct RuleRemove: VMRequest {
     @OptionGroup var output: Output
 
     func run() throws {
-        var command = PoolSetCommand(PoolSettingsChange())
-        command.request.removedRules = [name]
-        command.by = asker.name
-        var status = try handIn(command, wait: waiting.wait)
+        var change = PoolSettingsChange()
+        change.removedRules = [name]
+        var status = try submit(change)
         if status.state == .accepted { status.message = "removed" }
         try conclude(status)
     }

@@ -3,7 +3,6 @@ import Config
 import ManagerAPI
 import PoolChange
 
-/// `holdfast pool get`.
 struct PoolGet: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "get",

@@ -2,7 +2,6 @@ import ArgumentParser
 import Config
 import PoolChange
 
-/// `holdfast pool history`.
 struct PoolHistory: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "history",

@@ -1,13 +1,11 @@
 import ArgumentParser
 import Config
 import FoundationEssentials
-import LinuxPlatform
 import ManagerAPI
 import PoolChange
 import PoolModel
 
-/// `holdfast pool set`.
-struct PoolSet: VMRequest {
+struct PoolSet: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "set",
         abstract: "Change any setting of the pool.",
@@ -51,6 +49,7 @@ struct PoolSet: VMRequest {
     @OptionGroup var waiting: Waiting
     @OptionGroup var changing: PoolChanging
 
+    var asker: Operator { changing.asker }
     var connection: Connection { changing.connection }
     var output: Output { changing.output }
 
@@ -66,7 +65,7 @@ struct PoolSet: VMRequest {
         if !settings.isEmpty, !dryRun, settings.allSatisfy({ RecordSettings.keys.contains($0.key) }) {
             // These keys do not depend on others, so the master gets them as they are.
             _ = try AllSettings(record: RecordSettings()).setting(settings)
-            return try request(command(PoolSettingsChange(settings.byKey)))
+            return try request(PoolSettingsChange(settings.byKey))
         }
         let pool = places.contains(.configuration) ? try changing.report().configuration : nil
         let record = places.contains(.record) ? try connection.ask(.manager, PoolGetCommand()) : nil
@@ -82,12 +81,6 @@ struct PoolSet: VMRequest {
         } else {
             try change(present, to: present.setting(settings), pool)
         }
-    }
-
-    private func command(_ change: PoolSettingsChange) -> PoolSetCommand {
-        var command = PoolSetCommand(change)
-        command.by = changing.asker.name
-        return command
     }
 
     private func changeInEditor(_ present: AllSettings, _ pool: PoolConfiguration?) throws(CommandFailure) {
@@ -123,7 +116,7 @@ struct PoolSet: VMRequest {
         guard let pool, let configuration = goal.configuration, !shared.isEmpty else {
             if settings.isEmpty { try changing.announce(lines.text + "\nNothing restarts.") }
             guard let change else { return }
-            return try conclude(handIn(command(change), wait: waiting.wait))
+            return try request(change)
         }
         try changing.announce(lines.text + "\n" + PoolChanging.effect(of: configuration, on: pool))
         if let change { try tryOut(change) }
@@ -137,7 +130,7 @@ struct PoolSet: VMRequest {
     private func tryOut(_ change: PoolSettingsChange) throws(CommandFailure) {
         var trial = change
         trial.isTrial = true
-        let status = try handIn(command(trial), wait: max(waiting.wait, 15))
+        let status = try submit(trial, waitingAtLeast: 15)
         guard status.state == .accepted else {
             throw CommandFailure(.timedOut, "nothing was changed: the request \(status.message)")
         }
@@ -147,14 +140,11 @@ struct PoolSet: VMRequest {
     private func complete(_ change: PoolSettingsChange, after done: [SettingDifference])
         throws(CommandFailure)
     {
-        let clock = BootClock()
-        let deadline = clock.now() + .seconds(60)
         var failure = CommandFailure(.timedOut, "no master has answered")
-        while clock.now() < deadline {
+        for _ in Ticker(for: .seconds(60), every: .seconds(1)) {
             do throws(CommandFailure) {
-                if try handIn(command(change), wait: 60).state == .accepted { return }
+                if try submit(change, waitingAtLeast: 60).state == .accepted { return }
             } catch { failure = error }
-            clock.sleep(until: clock.now() + .seconds(1))
         }
         throw CommandFailure(
             failure.status,

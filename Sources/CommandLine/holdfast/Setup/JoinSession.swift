@@ -75,7 +75,7 @@ final class JoinSession {
             return found
         case .excluded:
             throw ChangeRefusal(
-                directory.closedToken?.objection
+                directory.closedToken?.obstacle
                     ?? "the token is wrong, or belongs to another pool; 'holdfast pool tokens new' there makes one"
             )
         }

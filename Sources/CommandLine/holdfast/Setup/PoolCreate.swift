@@ -8,7 +8,6 @@ import PoolModel
 import Statefile
 import StatefileLayout
 
-/// `holdfast pool create`.
 struct PoolCreate: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "create",

@@ -7,7 +7,6 @@ import PoolChange
 import PoolModel
 import Statefile
 
-/// `holdfast pool join`.
 struct PoolJoin: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "join",

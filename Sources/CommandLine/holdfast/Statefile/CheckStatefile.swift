@@ -6,7 +6,6 @@ import PoolModel
 import Statefile
 import StatefileLayout
 
-/// `holdfast statefile check`.
 struct CheckStatefile: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check",
@@ -48,7 +47,6 @@ struct CheckStatefile: ParsableCommand {
 
     /// How long the requests of one kind took.
     struct Latency: Codable {
-        /// One column of the histogram.
         struct Column: Codable {
             let upToSeconds: Double
             let count: Int
@@ -67,7 +65,6 @@ struct CheckStatefile: ParsableCommand {
         }
     }
 
-    /// A problem of the statefile.
     struct Finding: Codable {
         let isFatal: Bool
         let sentence: String
@@ -110,8 +107,8 @@ struct CheckStatefile: ParsableCommand {
         var findings = report.problems.map { Finding(isFatal: $0.isFatal, sentence: "\($0)") }
         if let cover, !cover.isEnough { findings.append(Finding(isFatal: false, sentence: "\(cover)")) }
         // XAPI chooses its statefile itself, and has no rados://.
-        if settings?.xapi == nil, let objection = source.cephObjection {
-            findings.append(Finding(isFatal: true, sentence: objection))
+        if settings?.xapi == nil, let obstacle = source.cephObstacle {
+            findings.append(Finding(isFatal: true, sentence: obstacle))
         }
         let result = Result(
             path: "\(source)",

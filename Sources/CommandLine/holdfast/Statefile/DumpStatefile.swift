@@ -1,7 +1,6 @@
 import ArgumentParser
 import Config
 
-/// `holdfast statefile dump`.
 struct DumpStatefile: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dump",

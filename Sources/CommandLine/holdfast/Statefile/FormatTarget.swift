@@ -48,8 +48,8 @@ struct FormatTarget {
         besides generation: PoolGeneration? = nil,
         authenticator: inout some MessageAuthenticator & ~Copyable
     ) throws -> Bool {
-        if let objection = source.cephObjection {
-            throw CommandFailure(.notWritten, "\(objection); nothing was written")
+        if let obstacle = source.cephObstacle {
+            throw CommandFailure(.notWritten, "\(obstacle); nothing was written")
         }
         guard !isToBeMade(source) else { return false }
         var device = try source.device(for: StatefileUse(.read, .tool))

@@ -59,12 +59,7 @@ struct MovingPool {
     /// Asks every host to test the new location, and throws with the reasons of all that cannot use it.
     func mustAllReach(_ trial: StatefileTrial) throws(CommandFailure) {
         teller.report("every host tries \(trial.address)")
-        var request = try connection.ask(.manager, StatefileTrialCommand(trial))
-        let deadline = clock.now() + MovingPool.timeout
-        while request.state == .pending, clock.now() < deadline {
-            clock.sleep(until: clock.now() + MovingPool.pause)
-            request = try connection.ask(.manager, VMRequestCommand(id: request.id))
-        }
+        let request = try connection.submit(trial, by: nil, wait: MovingPool.timeout.inSeconds)
         let errors = try connection.ask(.manager, HostListCommand()).hosts.compactMap { host in
             guard let answer = request.answers?[host.name] else {
                 return "\(host.name): no answer; does holdfast-manager run there, in this version?"

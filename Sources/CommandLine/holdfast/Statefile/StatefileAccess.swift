@@ -86,7 +86,6 @@ struct TransportAccess: ParsableArguments {
     }
 }
 
-/// Which statefile to read.
 struct StatefileAccess: ParsableArguments {
     @Argument(
         help: ArgumentHelp(

@@ -70,7 +70,6 @@ extension CommandFailure {
 }
 
 extension ExitStatus {
-    /// The exit status for a transport error.
     fileprivate init(_ sort: TransportErrorSort) {
         switch sort {
         case .unreachable, .refused: self = .missing

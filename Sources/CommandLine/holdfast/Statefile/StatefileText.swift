@@ -1,7 +1,6 @@
 import DaemonAPI
 import ManagerAPI
 
-/// A statefile as text.
 struct StatefileText {
     let contents: StatefileContents
     let ink: Ink
@@ -21,7 +20,6 @@ struct StatefileText {
             + "it is too small for pool records: VMs cannot be protected with it"
     }
 
-    /// The full dump.
     var all: String { [head, slots, ballots, view, poolRecords].joined(separator: "\n\n") }
 
     /// What a check found.

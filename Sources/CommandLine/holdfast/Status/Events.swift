@@ -69,7 +69,6 @@ struct Events: ParsableCommand {
     }
 }
 
-/// The severity of an event.
 enum EventLevelOption: String, CaseIterable, Comparable, ExpressibleByArgument {
     case debug
     case info

@@ -15,7 +15,7 @@ struct WhyHost {
     struct Explanation: Codable {
         let host: HostReport
         let joinObstacle: JoinObstacleReport?
-        let shortcomings: [String]
+        let obstacles: [String]
         let events: [EventReport]
         let vms: HostWhyReport?
         let managerError: String?
@@ -41,7 +41,7 @@ struct WhyHost {
         var explanation = Explanation(
             host: host,
             joinObstacle: host.isOwn ? report.joinObstacle : nil,
-            shortcomings: ownFaults,
+            obstacles: ownFaults,
             events: events,
             vms: vms,
             managerError: failure

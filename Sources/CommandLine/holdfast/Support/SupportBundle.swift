@@ -8,7 +8,6 @@ import PoolChange
 import PoolModel
 import Statefile
 
-/// `holdfast support-bundle`.
 struct SupportBundle: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "support-bundle",

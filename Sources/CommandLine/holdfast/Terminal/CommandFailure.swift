@@ -63,7 +63,6 @@ extension CommandFailure {
 }
 
 extension ExitStatus {
-    /// The status of a refusal.
     init(refusal code: AdminErrorCode) {
         switch code {
         case .forbidden: self = .forbidden

@@ -18,7 +18,6 @@ enum ExitStatus: Int32, CaseIterable {
     case notWritten = 73
     /// No answer in time; trying again may help.
     case timedOut = 75
-    /// Not allowed.
     case forbidden = 77
 
     /// The name of the case as one word: `timed-out`.

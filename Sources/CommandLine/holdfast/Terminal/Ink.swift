@@ -13,9 +13,7 @@ struct Ink {
     func warning(_ text: String) -> String { paint("33", text) }
     /// Protection is reduced.
     func bad(_ text: String) -> String { paint("31", text) }
-    /// Emphasised text.
     func strong(_ text: String) -> String { paint("1", text) }
-    /// Secondary text.
     func faint(_ text: String) -> String { paint("2", text) }
     func verdict(_ isGood: Bool, _ text: String) -> String { isGood ? good(text) : bad(text) }
 }

@@ -49,7 +49,10 @@ struct Output: ParsableArguments {
     }
 
     /// Prints a step on the way to the result; JSON leaves it out.
-    func note(_ line: String) { if !json { print(line) } }
+    func note(_ line: String) {
+        if !json { print(line) }
+        fflush(nil)
+    }
 
     /// A value as JSON of several lines with sorted keys, or of one line.
     static func json(_ value: some Encodable, isOneLine: Bool = false) throws(CommandFailure) -> String {

@@ -21,25 +21,16 @@ struct VMAdmit: ParsableCommand {
 
     /// The hook takes exit status 1 as a decision, and every other failure as the lack of one.
     func run() throws {
-        let (client, deadline) = (
-            connection.client(of: .manager), BootClock().now() + StartHook.limit - .seconds(0.5)
-        )
+        let limit = StartHook.limit - .seconds(0.5)
         let text = String(decoding: FileHandle.standardInput.readDataToEndOfFile(), as: UTF8.self)
         let attempt = StartAttempt(definition: text, isIncoming: incoming, isAllowed: allowed)
-        var status: RequestStatus
-        do throws(AdminClientError) {
-            status = try client.call(VMAdmitCommand(uuid: uuid, attempt))
-            while status.state == .pending, BootClock().now() < deadline {
-                usleep(20_000)
-                status = try client.call(VMRequestCommand(id: status.id))
-            }
+        let status: RequestStatus
+        do throws(CommandFailure) {
+            let submitted = try connection.ask(.manager, VMAdmitCommand(uuid: uuid, attempt))
+            status = try connection.answer(to: submitted, wait: limit.inSeconds)
         } catch {
-            let isDecided =
-                if case .refused(let failure) = error { failure.code == .refusedByMaster } else { false }
-            throw CommandFailure(
-                isDecided ? .refused : .unreachable,
-                CommandFailure(error, server: .manager).message
-            )
+            let isDecided = error.code == AdminErrorCode.refusedByMaster.rawValue
+            throw CommandFailure(isDecided ? .refused : .unreachable, error.message)
         }
         guard status.state == .pending else { return }
         throw CommandFailure(
@@ -49,7 +40,6 @@ struct VMAdmit: ParsableCommand {
     }
 }
 
-/// `holdfast vm allow-start`.
 struct VMAllowStart: ParsableCommand {
     private static let guarantees = """
         The other hosts may not learn of this start. You must guarantee all of this, or the VM's disks are destroyed:

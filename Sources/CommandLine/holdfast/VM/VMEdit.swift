@@ -3,8 +3,7 @@ import FoundationEssentials
 import ManagerAPI
 import PoolModel
 
-/// `holdfast vm edit`.
-struct VMEdit: VMRequest {
+struct VMEdit: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "edit",
         abstract: "Edit the definition of a VM of the process driver, from its next start.",
@@ -41,7 +40,7 @@ struct VMEdit: VMRequest {
 
     func run() throws {
         if let path = self.file {
-            try redefine(name, NewDefinition(text: TextFile.read(path), basedOn: nil), by: asker)
+            try redefine(name, NewDefinition(text: TextFile.read(path), basedOn: nil))
             return try showObstacles(of: name)
         }
         let former = try connection.ask(.manager, VMDefinitionCommand(vm: name))
@@ -55,7 +54,7 @@ struct VMEdit: VMRequest {
             if text == before {
                 try output.say("nothing was changed")
             } else {
-                try redefine(name, NewDefinition(text: text, basedOn: former.basedOn), by: asker)
+                try redefine(name, NewDefinition(text: text, basedOn: former.basedOn))
             }
         } catch { throw CommandFailure(error.status, "\(error.message); your text is in \(file)") }
         try? FileManager.default.removeItem(atPath: file)
@@ -63,8 +62,7 @@ struct VMEdit: VMRequest {
     }
 }
 
-/// `holdfast vm rename`.
-struct VMRename: VMRequest {
+struct VMRename: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "rename",
         abstract: "Rename a VM of the process driver; for libvirt, use 'virsh domrename'.",
@@ -86,20 +84,16 @@ struct VMRename: VMRequest {
     @OptionGroup var output: Output
 
     func run() throws {
-        var command = VMSetCommand(VMSettingsChange(name: name))
-        command.change.newName = newName
-        command.by = asker.name
-        try request(command)
+        var change = VMSettingsChange(name: name)
+        change.newName = newName
+        try request(change)
     }
 }
 
-extension VMRequest {
-    fileprivate func redefine(_ name: String, _ definition: NewDefinition, by asker: Operator)
-        throws(CommandFailure)
-    {
-        var command = VMSetCommand(VMSettingsChange(name: name))
-        command.change.definition = definition
-        command.by = asker.name
-        try conclude(handIn(command, wait: waiting.wait))
+extension RequestCommand {
+    fileprivate func redefine(_ name: String, _ definition: NewDefinition) throws(CommandFailure) {
+        var change = VMSettingsChange(name: name)
+        change.definition = definition
+        try request(change)
     }
 }

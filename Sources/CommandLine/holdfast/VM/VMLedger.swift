@@ -2,7 +2,6 @@ import ArgumentParser
 import DaemonAPI
 import ManagerAPI
 
-/// `holdfast vm ledger`.
 struct VMLedger: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "ledger",

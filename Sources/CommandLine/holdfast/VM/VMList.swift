@@ -1,7 +1,6 @@
 import ArgumentParser
 import ManagerAPI
 
-/// `holdfast vm list`.
 struct VMList: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",

@@ -23,7 +23,8 @@ struct VMChoice: ParsableArguments {
 
     /// The list, once it has every named VM; a host reports a new one within a second or two.
     func list(_ connection: Connection) throws(CommandFailure) -> VMListReport {
-        for attempt in 0... {
+        var missing = ""
+        for _ in Ticker(for: .seconds(3)) {
             let list = try connection.ask(.manager, VMListCommand())
             guard list.outside != nil else {
                 throw CommandFailure(
@@ -31,27 +32,17 @@ struct VMChoice: ParsableArguments {
                     "no host has listed libvirt's VMs; see 'systemctl status libvirtd'"
                 )
             }
-            if let host,
-                try !connection.ask(.manager, HostListCommand()).hosts.contains(where: { $0.name == host })
-            {
-                throw CommandFailure(
-                    .missing,
-                    "there is no host '\(host)' in the pool; 'holdfast host list' shows all"
-                )
-            }
+            _ = try connection.row(host)
             let found = (list.vms + (list.outside ?? [])).filter(includes)
-            let missing = names.first { name in !found.contains { $0.name == name || $0.uuid == name } }
-            guard let missing else { return list }
-            guard attempt < 15 else {
-                throw CommandFailure(
-                    .missing,
-                    "libvirt has no VM '\(missing)' on \(host ?? "any host that answers");"
-                        + " nothing was changed. 'holdfast vm list' shows all"
-                )
-            }
-            usleep(200_000)
+            let absent = names.first { name in !found.contains { $0.name == name || $0.uuid == name } }
+            guard let absent else { return list }
+            missing = absent
         }
-        preconditionFailure("the loop ends by itself")
+        throw CommandFailure(
+            .missing,
+            "libvirt has no VM '\(missing)' on \(host ?? "any host that answers");"
+                + " nothing was changed. 'holdfast vm list' shows all"
+        )
     }
 }
 
@@ -72,14 +63,16 @@ struct ProtectionOutcome: Codable {
     }
 }
 
-extension VMRequest {
+extension RequestCommand {
     /// Asks the home of each VM, and returns what they have refused.
-    fileprivate func ask(homesOf vms: [VMReport], _ command: (String, [String]) -> VMProtectionCommand)
+    fileprivate func ask(homesOf vms: [VMReport], spec: VMSpec?, isChosen: Bool = false)
         throws(CommandFailure) -> [String]
     {
         var refusals: [String] = []
         for (host, vms) in Dictionary(grouping: vms, by: { $0.home ?? "" }).sorted(by: { $0.key < $1.key }) {
-            let status = try handIn(command(host, vms.compactMap(\.uuid)), wait: waiting.wait)
+            var request = ProtectionRequest(host: host, uuids: vms.compactMap(\.uuid), spec: spec)
+            request.isChosen = isChosen
+            let status = try submit(request)
             guard let answer = status.answers?[host] else {
                 let names = vms.map(\.name).joined(separator: ", ")
                 guard status.state == .pending else {
@@ -102,8 +95,7 @@ extension VMRequest {
     }
 }
 
-/// `holdfast vm protect`.
-struct VMProtect: VMRequest {
+struct VMProtect: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "protect",
         abstract: "Protect libvirt VMs, on whichever host they are.",
@@ -155,23 +147,12 @@ struct VMProtect: VMRequest {
             }
             new.append(vm)
         }
-        outcome.refusals += try ask(homesOf: new) { host, uuids in
-            var command = VMProtectionCommand(ProtectionRequest(host: host, uuids: uuids, spec: spec))
-            command.change.isChosen = choice.host != nil
-            command.by = asker.name
-            return command
-        }
+        outcome.refusals += try ask(homesOf: new, spec: spec, isChosen: choice.host != nil)
         let old = before.vms.filter(choice.includes)
         for vm in old where vm.haRestartPriority.isEmpty || !set.isEmpty && !choice.all {
-            var command = VMSetCommand(
-                VMSettingsChange(
-                    name: vm.name,
-                    settings: (vm.haRestartPriority.isEmpty ? settings : set).byKey
-                )
-            )
-            command.by = asker.name
+            let texts = (vm.haRestartPriority.isEmpty ? settings : set).byKey
             do throws(CommandFailure) {
-                _ = try handIn(command, wait: waiting.wait)
+                _ = try submit(VMSettingsChange(name: vm.name, settings: texts))
             } catch {
                 outcome.refusals.append("'\(vm.name)' keeps its settings: \(error.message)")
             }
@@ -213,8 +194,7 @@ struct VMProtect: VMRequest {
     }
 }
 
-/// `holdfast vm release`.
-struct VMRelease: VMRequest {
+struct VMRelease: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "release",
         abstract: "Take libvirt VMs out of the pool, running or not.",
@@ -240,11 +220,7 @@ struct VMRelease: VMRequest {
         outcome.refusals = vms.filter { $0.home == nil }.map {
             "'\($0.name)' is not released, because no host has its definition yet; try again"
         }
-        outcome.refusals += try ask(homesOf: vms.filter { $0.home != nil }) { host, uuids in
-            var command = VMProtectionCommand(ProtectionRequest(host: host, uuids: uuids, spec: nil))
-            command.by = asker.name
-            return command
-        }
+        outcome.refusals += try ask(homesOf: vms.filter { $0.home != nil }, spec: nil)
         let left = Set(try connection.ask(.manager, VMListCommand()).vms.map(\.uuid))
         outcome.vms = vms.filter { !left.contains($0.uuid) }
         outcome.obstacles = outcome.vms.compactMap { vm in

@@ -2,7 +2,7 @@ import ArgumentParser
 import ManagerAPI
 
 /// `holdfast vm register`, with which the lab adds its processes.
-struct VMRegister: VMRequest {
+struct VMRegister: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "register",
         abstract: "Add a VM to the pool and start it.",
@@ -94,15 +94,13 @@ struct VMRegister: VMRequest {
     }
 
     func run() throws {
-        let text: String? = if let definition { try TextFile.read(definition) } else { nil }
-        var command = VMRegisterCommand(vm: name, spec: try VMSpec(settings))
-
-        command.host = host
-        command.start = start
-        command.by = asker.name
-        if let text { command.definition = text } else { command.command = program }
-        try request(command)
-        if text != nil { try showObstacles(of: name) }
+        // The process driver's definition.
+        var text = try Output.json(["command": program], isOneLine: true)
+        if let definition { text = try TextFile.read(definition) }
+        var registration = Registration(name: name, spec: try VMSpec(settings), definition: text)
+        registration.host = try connection.row(host)
+        registration.isStarted = start
+        try request(registration)
+        if definition != nil { try showObstacles(of: name) }
     }
-
 }

@@ -1,8 +1,7 @@
 import ArgumentParser
 import ManagerAPI
 
-/// `holdfast vm remove`.
-struct VMRemove: VMRequest {
+struct VMRemove: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove",
         abstract: "Remove a stopped VM from the pool.",
@@ -24,8 +23,6 @@ struct VMRemove: VMRequest {
 
     func run() throws {
         try confirmation.ask("The pool will forget \(name): how to run it, and how it is protected.")
-        var command = VMRemoveCommand(vm: name)
-        command.by = asker.name
-        try request(command)
+        try request(RemoveRequest(name: name))
     }
 }

@@ -1,8 +1,7 @@
 import ArgumentParser
 import ManagerAPI
 
-/// `holdfast vm set`.
-struct VMSet: VMRequest {
+struct VMSet: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "set",
         abstract: "Change how a VM is protected.",
@@ -32,11 +31,7 @@ struct VMSet: VMRequest {
 
     func validate() throws { _ = try VMSpec(settings) }
 
-    func run() throws {
-        var command = VMSetCommand(VMSettingsChange(name: name, settings: settings.byKey))
-        command.by = asker.name
-        try request(command)
-    }
+    func run() throws { try request(VMSettingsChange(name: name, settings: settings.byKey)) }
 }
 
 extension VMSpec {

@@ -1,9 +1,8 @@
 import ArgumentParser
-import Glibc
 import ManagerAPI
+import PoolModel
 
-/// `holdfast vm start`.
-struct VMStart: VMRequest {
+struct VMStart: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "start",
         abstract: "Start a VM. The master picks the host unless you name one.",
@@ -38,40 +37,14 @@ struct VMStart: VMRequest {
     @OptionGroup var output: Output
 
     func run() throws {
-        var command = VMStartCommand(vm: name)
-        command.host = host
-        command.by = asker.name
+        var start = StartRequest(name: name, host: try connection.row(host))
         if force || acceptStaleFirmware || !acceptOldDisk.isEmpty {
-            command.overrides = StartOverrides(trustsRecord: force, acceptsStaleFirmware: acceptStaleFirmware)
-            if !acceptOldDisk.isEmpty { command.overrides?.oldDisks = acceptOldDisk }
+            start.overrides = StartOverrides(trustsRecord: force, acceptsStaleFirmware: acceptStaleFirmware)
+            if !acceptOldDisk.isEmpty { start.overrides?.oldDisks = acceptOldDisk }
         }
-        try request(command)
-        if !noWait, waiting.wait > 0 { try waitUntilRunning() }
-    }
-
-    /// Waits while the start makes progress: 30 s for a host, and 15 minutes in all.
-    private func waitUntilRunning() throws(CommandFailure) {
-        var progress = ProgressBar(output)
-        var (note, unplaced) = ("", 0)
-        for _ in 0..<3600 where unplaced < 120 {
-            guard
-                let vm = try connection.ask(.manager, VMListCommand()).vms.first(where: { $0.name == name }),
-                vm.isWantedOn
-            else {
-                throw CommandFailure(.refused, "'\(name)' was stopped, renamed or removed meanwhile")
-            }
-            let runs = vm.state == "running" || vm.state == "leaving"
-            if runs, vm.awaitsReadiness != true {
-                return progress.show("\(ProgressBar.bar(3, of: 3))  runs on \(vm.host ?? "")")
-            }
-            if vm.state == "paused" || vm.state == "waiting" && (vm.failures > 0 || vm.doubt != nil) {
-                throw CommandFailure(.refused, "'\(name)' does not run: \(vm.note)")
-            }
-            note = vm.note
-            unplaced = vm.state == "waiting" ? unplaced + 1 : 0
-            progress.show("\(ProgressBar.bar(runs ? 2 : vm.state == "starting" ? 1 : 0, of: 3))  \(note)")
-            usleep(250_000)
-        }
-        throw CommandFailure(.timedOut, "'\(name)' does not run yet, and the pool keeps trying: \(note)")
+        try request(start)
+        guard !noWait, waiting.wait > 0 else { return }
+        let advice = "'\(name)' does not run yet, and the pool keeps trying"
+        try connection.follow(start, for: .seconds(900), output, advice: advice)
     }
 }

@@ -1,8 +1,7 @@
 import ArgumentParser
 import ManagerAPI
 
-/// `holdfast vm stop`.
-struct VMStop: VMRequest {
+struct VMStop: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "stop",
         abstract: "Stop a VM ('vm shutdown' is the same); it stays off until it is started again.",
@@ -26,10 +25,5 @@ struct VMStop: VMRequest {
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
-    func run() throws {
-        var command = VMStopCommand(vm: name)
-        command.force = force
-        command.by = asker.name
-        try request(command)
-    }
+    func run() throws { try request(StopRequest(name: name, isForced: force)) }
 }

@@ -5,7 +5,6 @@ import LinuxPlatform
 import ManagerAPI
 import PoolModel
 
-/// `holdfast watchdog info`.
 struct WatchdogInfo: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "info",

@@ -18,7 +18,6 @@ struct WatchdogRecord: Codable {
         OwnFile(directory: directory, name: "watchdog-test", kind: "holdfast-watchdog-test 1")
     }
 
-    /// The boot id of the kernel.
     static var presentBoot: String { SmallFile.firstLine(of: "/proc/sys/kernel/random/boot_id") ?? "unknown" }
 
     /// Syncs it to the host's own disk.

@@ -6,7 +6,6 @@ import LinuxPlatform
 import NodeRuntime
 import PoolModel
 
-/// `holdfast watchdog test`.
 struct WatchdogTest: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "test",
@@ -34,8 +33,8 @@ struct WatchdogTest: ParsableCommand {
 
     func run() throws {
         let settings = try DaemonSettings.read(config)
-        if let objection = WatchdogTest.objection(to: try connection.ask(.daemon, StatusCommand())) {
-            throw CommandFailure(.refused, objection)
+        if let obstacle = WatchdogTest.obstacle(to: try connection.ask(.daemon, StatusCommand())) {
+            throw CommandFailure(.refused, obstacle)
         }
         let fencing = settings.fencing
         let wanted = settings.timing.derived.watchdog
@@ -57,7 +56,7 @@ struct WatchdogTest: ParsableCommand {
     }
 
     /// Why this host must not be reset for a test; nil if it may be.
-    static func objection(to status: StatusReport) -> String? {
+    static func obstacle(to status: StatusReport) -> String? {
         let host = status.host
         if status.hasGuests {
             return "guests run on \(host), or may run: migrate or stop them, then run 'holdfast host leave'"

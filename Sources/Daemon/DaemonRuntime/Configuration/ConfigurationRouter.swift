@@ -52,6 +52,7 @@ enum ConfigurationRouter {
             var report = ConfigurationReport(state.applied)
             report.openTickets = state.openTickets + state.inbox.map(\.request.ticket)
             report.refusals = state.refusals
+            report.temporaryRefusals = state.temporaryRefusals
             return report
         }
         let standing = ChangeStanding(try status(requests), report.configuration)

@@ -26,6 +26,7 @@ final class ConfigurationService: Sendable {
         /// What the loop published last.
         var openTickets: [String] = []
         var refusals: [String: String] = [:]
+        var temporaryRefusals: [String] = []
     }
 
     let keys: LiveKeys

@@ -67,11 +67,12 @@ final class DaemonChangePort: ChangePort {
         let taken = store.state.withLock { $0.inbox }
         for command in taken { loop.submit(command.request, basis: command.basis, now: now) }
         let next = loop.turn(now: now)
-        let (open, refusals) = (loop.openTickets, loop.refusals.map { ($0.ticket, $0.text) })
+        let (open, refusals) = (loop.openTickets, loop.refusals)
         store.state.withLock { state in
             state.inbox.removeFirst(taken.count)
             state.openTickets = open
-            state.refusals = Dictionary(refusals) { $1 }
+            state.refusals = Dictionary(refusals.map { ($0.ticket, $0.text) }) { $1 }
+            state.temporaryRefusals = refusals.filter(\.isTemporary).map(\.ticket)
         }
         let warnings = loop.error.map { [WarningReport(.poolConfiguration, message: $0)] }
         _ = shared.replacePassing(warnings ?? [], of: .configuration)
@@ -159,7 +160,7 @@ final class DaemonChangePort: ChangePort {
         if examinations[id] == nil {
             examinations[id] = (.pending, now + DaemonChangePort.trialLimit)
             do throws(ChangeRefusal) { try beginExamination(configuration, members) } catch {
-                examinations[id]?.result = .unfit(error.text)
+                examinations[id]?.result = .unfit(error)
             }
         }
         let trial = store.state.withLock { $0.trials[id] }
@@ -169,7 +170,9 @@ final class DaemonChangePort: ChangePort {
             return examinations[id]?.result ?? .pending
         }
         let obstacle = trial?.obstacle(names: configuration.names)
-        if obstacle == nil || now > until { examinations[id]?.result = obstacle.map { .unfit($0) } ?? .fit }
+        if obstacle == nil || now > until {
+            examinations[id]?.result = obstacle.map { .unfit(ChangeRefusal($0)) } ?? .fit
+        }
         return examinations[id]?.result ?? .pending
     }
 
@@ -192,7 +195,7 @@ final class DaemonChangePort: ChangePort {
             mistakes.append("an armed host cannot change its watchdog; set fencing.watchdog in its own file")
         }
         if final.fencing.agents != present.fencing.agents {
-            mistakes += FenceAgent.objections(to: final.fencing.agents, folder: present.agentFolder)
+            mistakes += FenceAgent.obstacles(to: final.fencing.agents, folder: present.agentFolder)
         }
         // An agent of a former machine would say that the new one is off.
         for host in configuration.hosts
@@ -208,7 +211,7 @@ final class DaemonChangePort: ChangePort {
         let restarts = present.needsRestart(for: final) || last.settings.other != present.pool?.settings.other
         // A change that is under way goes on, and its restarts wait.
         if restarts, present.pool?.work == nil, let obstacle = shared.facts().restartObstacle {
-            throw ChangeRefusal(obstacle)
+            throw ChangeRefusal(obstacle, isTemporary: true)
         }
         let paths = newPaths(next.endpoints(configuration.names.map { members.contains($0) ? $0 : "" }))
         do throws(SystemError) {

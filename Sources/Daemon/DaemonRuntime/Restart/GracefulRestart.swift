@@ -21,7 +21,6 @@ struct GracefulRestart {
     init(settings: DaemonSettings) { self.settings = settings }
 
     enum Verdict {
-        /// Not yet.
         case wait
         /// The restart may begin.
         case begin

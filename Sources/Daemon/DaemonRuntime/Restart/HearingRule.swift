@@ -6,7 +6,6 @@ import LinuxPlatform
 ///
 /// It compares the heartbeats received with the configuration to those that the running daemon receives.
 struct HearingRule {
-    /// The networks of the configuration.
     let networks: [HeartbeatNetwork]
     /// The source address of each host's heartbeats, per network.
     let sources: [[String: SocketAddress]]

@@ -243,7 +243,7 @@ struct Assembly {
             codec: HeartbeatCodec(generation: generation, hostCount: settings.hostCount),
             authenticator: HMACAuthenticator(following: keys),
             transport: transport,
-            links: try CarrierWatch(networks: shared.settings.heartbeat.networks.map(\.interfaces)),
+            links: try CarrierMonitor(networks: shared.settings.heartbeat.networks.map(\.interfaces)),
             exchange: exchange,
             fence: parts.fence,
             engine: parts.engine,

@@ -3,7 +3,6 @@ import LinuxPlatform
 
 /// The directories that the daemon writes to.
 enum OwnDirectories {
-    /// Creates the missing directories.
     static func make(_ paths: PathSettings) throws(StartFailure) {
         for path in [paths.stateDirectory, paths.runDirectory] {
             do {

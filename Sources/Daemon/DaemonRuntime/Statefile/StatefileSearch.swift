@@ -14,7 +14,6 @@ import StatefileLayout
 /// During a move, this host reports that it has stopped, waits, and then follows (docs/decisions/0055). One
 /// thread owns the search.
 struct StatefileSearch {
-    /// The result of one attempt.
     enum Finding {
         /// The pool is here.
         case found(HeaderFound)

@@ -9,7 +9,7 @@ package import PoolModel
 package struct CarrierDisplay: ~Copyable {
     private let networks: [HeartbeatNetwork]
     private let file: String
-    private var watch: CarrierWatch?
+    private var monitor: CarrierMonitor?
     /// A ping target that has not answered by this time causes a warning.
     private let pingTargetsDue: MonotonicInstant
 
@@ -17,14 +17,14 @@ package struct CarrierDisplay: ~Copyable {
     package init(_ settings: DaemonSettings, now: MonotonicInstant) {
         networks = settings.heartbeat.networks
         file = settings.file
-        watch = try? CarrierWatch(networks: networks.map(\.interfaces))
+        monitor = try? CarrierMonitor(networks: networks.map(\.interfaces))
         pingTargetsDue = now + settings.timing.derived.firstPingWait
     }
 
     /// Updates the shared state and logs each new link warning.
     package mutating func show(on shared: DaemonSharedState, _ log: DaemonLog, now: MonotonicInstant) {
-        _ = watch?.observe()
-        let states = watch?.states
+        _ = monitor?.observe()
+        let states = monitor?.states
         let answers = shared.pingTargetAnswers
         var place = 0
         var warnings: [WarningReport] = []

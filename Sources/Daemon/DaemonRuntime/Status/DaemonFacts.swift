@@ -71,7 +71,6 @@ struct DaemonFacts: Sendable {
     var workingHosts: [String]?
     /// What is known of the statefile's device; nil before it was opened.
     var device: DeviceFacts?
-    /// The paths to the statefile.
     var paths: [PathFigures] = []
     /// What the storage thread does now, and since when.
     var activity: (doing: StatefileProgress.Activity, since: MonotonicInstant)?
@@ -92,14 +91,12 @@ struct DaemonFacts: Sendable {
     /// A vacant row has an empty name.
     var hosts: [String] { settings.pool?.names ?? header?.hostNames ?? [settings.host.name] }
 
-    /// The names of a set of hosts.
     func names(_ set: HostSet) -> [String] {
         // Once for the set: a status names each host for each host.
         let hosts = hosts
         return set.map { $0.row < hosts.count ? hosts[$0.row] : $0.description }
     }
 
-    /// The name of a row.
     func name(_ host: HostIndex) -> String { host.row < hosts.count ? hosts[host.row] : host.description }
 
     /// How long ago, in milliseconds; nil for never.

@@ -83,7 +83,6 @@ struct LoopThreads {
         )
     }
 
-    /// Starts the engine loop's thread.
     mutating func startEngine(_ parts: consuming sending EngineParts, waker: Waker) throws(SystemError) {
         let poller = Handover(try Poller(waker: waker))
         let parts = Handover(parts)
@@ -105,7 +104,6 @@ struct LoopThreads {
         grants.append(("engine", thread.realtime))
     }
 
-    /// Starts the storage loop's thread.
     mutating func startStorage<Port: StatefilePort & SendableMetatype & ~Copyable>(
         exchange: RoundExchange,
         waker: Waker,
@@ -147,7 +145,7 @@ struct EngineParts: ~Copyable {
     let codec: HeartbeatCodec
     let authenticator: HMACAuthenticator
     let transport: LiveTransport
-    let links: CarrierWatch
+    let links: CarrierMonitor
     let exchange: RoundExchange
     let fence: FenceLink
     let engine: EngineLink
@@ -158,7 +156,7 @@ struct EngineParts: ~Copyable {
     /// Builds the loop with a new engine.
     consuming func makeLoop()
         -> EngineLoop<
-            BootClock, LiveTransport, CarrierWatch, EngineSideOfRounds, ThreadedOrderSink,
+            BootClock, LiveTransport, CarrierMonitor, EngineSideOfRounds, ThreadedOrderSink,
             HMACAuthenticator
         >
     {

@@ -56,7 +56,7 @@ package struct HostFilter {
         if let has = offer.cpuModels, let needs = vm.cpuModel, !has.contains(needs) {
             return Self.noModel(needs)
         }
-        return vm.obstacles?[offer.name] ?? rules.objection(to: vm.id, on: row)
+        return vm.obstacles?[offer.name] ?? rules.obstacle(to: vm.id, on: row)
     }
 
     /// Why no second host could take a VM over; nil when one could, if it had the memory.

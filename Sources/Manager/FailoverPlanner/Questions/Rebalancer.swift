@@ -142,7 +142,8 @@ struct Rebalancer {
             var next = state
             let movers = group.filter { place($0.id, state) != host }
             for vm in movers {
-                guard vm.hindrance == nil, vm.agile, vm.unreceiving?.contains(pool.name(host)) != true,
+                guard vm.migrationObstacle == nil, vm.agile,
+                    vm.unreceiving?.contains(pool.name(host)) != true,
                     next.free[host.row] >= vm.sizeBytes, pool.filter.obstacle(vm, on: host.row) == nil,
                     rules.conflict(of: vm.id, on: host, { place($0, next).map { [$0] } ?? [] }) == nil,
                     let source = place(vm.id, state)

@@ -98,7 +98,7 @@ extension PlacementRules {
         let tied = PlacementRules.groups(required.map { PlacementRule($0.name, .together, vms: $0.vms) })
         for names in Set(tied.values).sorted(by: { $0[0] < $1[0] }) {
             let vms = names.map { name in
-                let allowed = hosts.indices.filter { own.objection(to: name, on: $0) == nil }
+                let allowed = hosts.indices.filter { own.obstacle(to: name, on: $0) == nil }
                 return LoadedVM(name: name, size: 0, home: nil, allowed: HostSet(rows: allowed))
             }
             let concerned = required.filter { $0.vms.contains(where: names.contains) }

@@ -56,7 +56,7 @@ package struct PlacementRules: Sendable {
     package func group(of vm: String) -> [String] { groups[vm] ?? [vm] }
 
     /// Why the VM may never run on the host, as a sentence about the host; nil if it may.
-    package func objection(to vm: String, on row: Int) -> String? {
+    package func obstacle(to vm: String, on row: Int) -> String? {
         guard names(vm) else { return nil }
         for mate in group(of: vm) {
             for index in byVM[mate] ?? [] where rules[index].isRequired {

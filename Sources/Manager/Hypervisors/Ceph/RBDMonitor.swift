@@ -2,9 +2,10 @@ import CephAccess
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
+import StorageAccess
 import Synchronization
 
-/// Carries out the looks of `RBDSchedule`, and the check of a VM's watchers before its start.
+/// Keeps probing the RBD disks of the pool, and checks a VM's watchers before its start.
 ///
 /// No call blocks.
 final class RBDMonitor: Sendable {
@@ -12,61 +13,69 @@ final class RBDMonitor: Sendable {
     private struct Gate {
         let request: String
         /// Nil lets the start pass.
-        var objection: HypervisorError?
+        var obstacle: HypervisorError?
         /// When the last check ended; nil while one runs.
         var checkedAt: MonotonicInstant?
     }
 
-    let book = Mutex(RBDSchedule())
+    let state = Mutex(RBDState())
     /// By UUID.
     private let gates = Mutex<[String: Gate]>([:])
     /// The UUIDs of the VMs whose former clients are being blocklisted.
     private let releasing = Mutex<Set<String>>([])
-    private let isClosed = Atomic(false)
-    private let watch: LibvirtMonitor
+    private let prober = Prober<RBDDisk, Never>(name: "hf-rbd", batchLimit: 32, slack: .seconds(5))
+    private let monitor: LibvirtMonitor
     private let queue: CallQueue
-    private let waker: Waker
     private let changed: @Sendable () -> Void
 
     /// How long a start may rely on a check.
     private static let gateLife = TimeSpan.seconds(5)
 
-    init(watch: LibvirtMonitor, changed: @escaping @Sendable () -> Void) throws(SystemError) {
-        self.watch = watch
+    init(monitor: LibvirtMonitor, changed: @escaping @Sendable () -> Void) throws(SystemError) {
+        self.monitor = monitor
         self.changed = changed
         queue = try CallQueue(threadCount: 8)
-        waker = try Waker()
-        _ = try PlatformThread.start(name: "hf-rbd") { [self] in
-            while !isClosed.load(ordering: .relaxed) {
-                let pause: Double = look() ? 0.25 : book.withLock { $0.vms.isEmpty } ? 600 : 1
-                _ = waker.wait(until: BootClock().now() + .seconds(pause))
-            }
+        prober.start { [self] disks, report in
+            guard let connection = monitor.connection else { return }
+            probe(disks, connection)
+            let known = state.withLock { $0 }
+            for disk in disks { report(disk, nil, known.pause(after: disk)) }
         }
     }
 
     func close() {
-        isClosed.store(true, ordering: .relaxed)
-        waker.wake()
+        prober.close()
         queue.close()
     }
 
     func track(_ vm: TrackedVM, disks: [RBDDisk]) {
-        book.withLock { $0.track(vm.uuid, disks: disks, isWantedOn: vm.isWantedOn) }
-        if !disks.isEmpty { waker.wake() }
+        let former = state.withLock { $0.vms[vm.uuid] }
+        guard former?.disks ?? [] != disks || former?.isWantedOn == !vm.isWantedOn else { return }
+        change { $0.track(vm.uuid, disks: disks, isWantedOn: vm.isWantedOn) }
+        prober.hurry(disks, isUrgent: false)
+    }
+
+    func keep(_ uuids: Set<String>) { change { $0.keep(uuids) } }
+
+    /// Each account has its own lane.
+    private func change(_ body: (inout RBDState) -> Void) {
+        state.withLock { state in
+            body(&state)
+            prober.track(
+                Dictionary(state.vms.values.flatMap(\.disks).map { ($0, "\($0.account.hashValue)") }) { $1 }
+            )
+        }
     }
 
     /// `run` describes the emulator of the VM with a UUID.
-    func follow(_ run: (String) -> RBDSchedule.Run?) {
-        var runs: [String: RBDSchedule.Run] = [:]
-        for uuid in book.withLock({ $0.vms }).keys { runs[uuid] = run(uuid) }
-        if book.withLock({ [runs] in $0.follow(runs) }) { waker.wake() }
+    func follow(_ run: (String) -> RBDState.Run?) {
+        var runs: [String: RBDState.Run] = [:]
+        for uuid in state.withLock({ $0.vms }).keys { runs[uuid] = run(uuid) }
+        prober.hurry(state.withLock { [runs] in $0.follow(runs) })
     }
 
-    /// Returns whether a look was due.
-    private func look() -> Bool {
-        guard let connection = watch.connection,
-            let look = book.withLock({ $0.nextLook(now: BootClock().now()) })
-        else { return false }
+    private func probe(_ disks: [RBDDisk], _ connection: LibvirtConnection) {
+        let look = state.withLock { $0.look(at: disks, now: BootClock().now()) }
         let answer = look.account.inspect(look.disks, connection) {
             $0.checksCapabilities = look.checksCapabilities
             $0.living = look.living
@@ -77,9 +86,9 @@ final class RBDMonitor: Sendable {
         where run.hasDiskError && answer.findings.contains(where: { $0.error == nil }) {
             failed[uuid] = connection.failedDisks(of: uuid)
         }
-        book.withLock { [failed] in $0.take(answer, of: look, failedTargets: failed, now: BootClock().now()) }
+        state.withLock { [failed] in $0.take(answer, of: look, failedTargets: failed, now: BootClock().now())
+        }
         changed()
-        return true
     }
 
     // MARK: Starts
@@ -99,27 +108,27 @@ final class RBDMonitor: Sendable {
         let (uuid, now) = (domain.uuid, BootClock().now())
         let asking = HypervisorError.preparing(name: domain.name, reason: "its storage has not answered yet")
         let known = gates.withLock { $0[uuid] }.flatMap { $0.request == request ? $0 : nil }
-        let gate = known ?? Gate(request: request, objection: asking, checkedAt: .distantPast)
+        let gate = known ?? Gate(request: request, obstacle: asking, checkedAt: .distantPast)
         let age = now - (gate.checkedAt ?? now)
-        guard gate.objection != nil || age > RBDMonitor.gateLife else { return }
-        if age >= .seconds(1), let connection = watch.connection {
-            gates.withLock { $0[uuid] = Gate(request: request, objection: gate.objection ?? asking) }
+        guard gate.obstacle != nil || age > RBDMonitor.gateLife else { return }
+        if age >= .seconds(1), let connection = monitor.connection {
+            gates.withLock { $0[uuid] = Gate(request: request, obstacle: gate.obstacle ?? asking) }
             queue.add { [self] in
                 guard gates.withLock({ $0[uuid]?.request }) == request else { return }
-                let found = objection(to: StartChecks(domain: domain, connection: connection), former)
+                let found = obstacle(to: StartChecks(domain: domain, connection: connection), former)
                 let ended = Gate(
                     request: request,
-                    objection: isForced ? nil : found,
+                    obstacle: isForced ? nil : found,
                     checkedAt: BootClock().now()
                 )
                 gates.withLock { if $0[uuid]?.request == request { $0[uuid] = ended } }
                 changed()
             }
         }
-        throw gate.objection ?? asking
+        throw gate.obstacle ?? asking
     }
 
-    private func objection(to checks: StartChecks, _ former: FormerClients) -> HypervisorError? {
+    private func obstacle(to checks: StartChecks, _ former: FormerClients) -> HypervisorError? {
         let name = checks.domain.name
         let (groups, connection) = (Dictionary(grouping: checks.rbdDisks, by: \.account), checks.connection)
         let findings = groups.flatMap { account, disks in
@@ -138,7 +147,7 @@ final class RBDMonitor: Sendable {
             }
         }
         let watchers = Set(findings.flatMap(\.1.watchers))
-        book.withLock { $0.predecessors[uuid] = watchers }
+        state.withLock { $0.predecessors[uuid] = watchers }
         for (disk, finding) in findings {
             if let error = finding.error {
                 // An upgraded host may lack the package, or a private secret's keyring. Its VMs must still

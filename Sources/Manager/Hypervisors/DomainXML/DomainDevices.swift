@@ -1,5 +1,4 @@
-/// One `<disk>` of a domain.
-package struct DomainDisk {
+package struct DomainDisk: Sendable {
     package let tree: XMLTree
 
     package init(_ tree: XMLTree) { self.tree = tree }

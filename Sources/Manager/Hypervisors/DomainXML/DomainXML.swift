@@ -1,6 +1,5 @@
 /// The parts of a libvirt domain definition that Holdfast needs.
 package struct DomainXML: Hashable, Sendable {
-    /// The domain's name.
     package let name: String
     /// Its identity, the same on every host; in lower case, as libvirt writes it.
     package let uuid: String
@@ -10,7 +9,6 @@ package struct DomainXML: Hashable, Sendable {
     /// The disks that its guest still has, although an edit removes them from its next start.
     let leavingDisks: [String]
 
-    /// Reads a definition.
     package init(_ text: String) throws(DomainXMLError) {
         var tree = try XMLTree(parsing: text)
         leavingDisks = tree[RecordedDomain.extras]?.all("edit").compactMap { DevicePairs.Edit($0).disk } ?? []

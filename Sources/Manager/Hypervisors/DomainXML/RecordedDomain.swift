@@ -21,9 +21,6 @@ package struct RecordedDomain: Equatable {
         guard var tree = try? XMLTree(parsing: text) else { return nil }
         let extras = tree[RecordedDomain.extras]
         tree[RecordedDomain.extras] = nil
-        // Earlier builds marked pending edits there.
-        tree["metadata"]?["holdfast:edits"] = nil
-        if tree["metadata"]?.children.isEmpty == true { tree["metadata"] = nil }
         next = tree
         stored = extras?["domain"] ?? tree
         snapshots = extras?.all("domainsnapshot") ?? []

@@ -12,7 +12,6 @@ struct DomainRecord: Hashable, Sendable {
     enum Phase: String {
         /// It may have been resumed.
         case starting
-        /// It ran.
         case running
         /// It was expected from another host.
         case incoming
@@ -63,8 +62,6 @@ extension DomainRecord {
 }
 
 /// The files of the domains: one each, `UUID.domain` in the guest directory.
-///
-/// Earlier versions named them after the domain.
 struct DomainFiles {
     let directory: String
 
@@ -72,7 +69,6 @@ struct DomainFiles {
         OwnFile(directory: directory, name: name + ".domain", kind: "holdfast-domain 1")
     }
 
-    /// The names of the domains that have a file.
     func names() throws(HypervisorError) -> [String] {
         do {
             let all = try FileManager.default.contentsOfDirectory(atPath: directory)

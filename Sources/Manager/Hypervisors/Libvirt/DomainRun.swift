@@ -112,7 +112,7 @@ final class DomainRun {
     /// Why no other host can take it over.
     var migrationBlocker: String?
     /// Why libvirt would refuse to migrate it now, although another host could restart it.
-    var hindrance: String?
+    var migrationObstacle: String?
     /// What its definition says was taken over at least once.
     var isDescribed = false
 

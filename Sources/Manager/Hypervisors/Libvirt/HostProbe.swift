@@ -8,7 +8,7 @@ import ManagerAPI
 struct HostProbe: Sendable {
     struct Outcome: Equatable, Sendable {
         /// What is wrong, as a sentence about the host.
-        var lack: String?
+        var obstacle: String?
         /// The interfaces that lead from a network or bridge to other hosts.
         var uplinks: [String] = []
         /// A secret's digest, or whatever else shows a change.
@@ -39,7 +39,7 @@ struct HostProbe: Sendable {
 
     func outcome(of need: HostNeed) -> Outcome {
         func lacking(_ isLacking: Bool, _ sentence: String) -> Outcome {
-            Outcome(lack: isLacking ? sentence : nil)
+            Outcome(obstacle: isLacking ? sentence : nil)
         }
         switch need {
         case .path(let path):
@@ -51,30 +51,30 @@ struct HostProbe: Sendable {
             // Another check reports a missing disk, and a start activates a logical volume.
             guard let status = try? FileStatus.of(path) else { return Outcome() }
             let flag = "/sys/dev/block/\(status.device.major):\(status.device.minor)/ro"
-            let lack =
+            let obstacle =
                 isWritten && status.kind == .block && SmallFile.firstLine(of: flag) == "1"
                 ? "has \(path) as a read-only device"
                 : refusal(of: path, isWritten: isWritten, isRelabeled: isRelabeled)
             // A mount can put another file at the path.
-            return Outcome(lack: lack, stamp: "\(DiskFile.Key(status))")
+            return Outcome(obstacle: obstacle, stamp: "\(DiskFile.Key(status))")
         case .folder(let path):
             guard let error = HostProbe.denial(of: path, .write) else { return Outcome() }
             guard error.name != "EROFS" else {
-                return Outcome(lack: "has \(path) on a read-only file system")
+                return Outcome(obstacle: "has \(path) on a read-only file system")
             }
             return lacking(error.name == "ENOENT", "does not reach \(path)")
         case .pipe(let path):
             return lacking([path, path + ".in"].allSatisfy(DiskImages.isMissing), "does not reach \(path)")
         case .tapName(let name):
-            return lacking(HostProbe.lack(ofLink: name) == nil, "has an interface \(name) already")
+            return lacking(HostProbe.obstacle(ofLink: name) == nil, "has an interface \(name) already")
         // libvirt's validation judges it.
         case .emulator(let path): return Outcome(stamp: (try? FileStatus.of(path)).map { "\($0.modified)" })
         case .storagePool(let name):
             return lacking(!connection.hasActivePool(name), "has no active storage pool '\(name)'")
         case .network(let name, let portGroup): return network(name, portGroup: portGroup)
         case .bridge(let name):
-            return Outcome(lack: HostProbe.lack(ofLink: name, isBridge: true), uplinks: [name])
-        case .link(let name): return Outcome(lack: HostProbe.lack(ofLink: name), uplinks: [name])
+            return Outcome(obstacle: HostProbe.obstacle(ofLink: name, isBridge: true), uplinks: [name])
+        case .link(let name): return Outcome(obstacle: HostProbe.obstacle(ofLink: name), uplinks: [name])
         case .networkFilter(let name):
             return lacking(connection.lacksNetworkFilter(name), "has no network filter '\(name)'")
         case .address(let address):
@@ -87,10 +87,10 @@ struct HostProbe: Sendable {
                 return Outcome(
                     stamp: value.flatMap { keyedDigest?(Array("secret \(name) ".utf8) + $0) } ?? ""
                 )
-            } catch { return Outcome(lack: "cannot read the secret \(name): \(error)") }
+            } catch { return Outcome(obstacle: "cannot read the secret \(name): \(error)") }
         // Only `NeedMonitor` knows the other domains.
         case .claim: return Outcome()
-        case .device(let device): return Outcome(lack: HostProbe.lack(of: device))
+        case .device(let device): return Outcome(obstacle: HostProbe.obstacle(of: device))
         case .processor(let number):
             let highest = DomainXML.highest(in: [SmallFile.firstLine(of: "/sys/devices/system/cpu/online")])
             return lacking(number > highest ?? .max, "has no processor \(number), to which the VM is pinned")
@@ -134,29 +134,29 @@ struct HostProbe: Sendable {
     private func network(_ name: String, portGroup: String?) -> Outcome {
         guard let state = connection.network(name), state.isActive,
             let tree = try? XMLTree(parsing: state.text)
-        else { return Outcome(lack: "has no active network '\(name)'") }
+        else { return Outcome(obstacle: "has no active network '\(name)'") }
         let (groups, bridge) = (tree.all("portgroup"), tree["bridge"]?.attributes["name"])
         let cards = tree["forward"]?.children.compactMap { $0.attributes["dev"] } ?? []
         // libvirt's own bridges have no cable.
         let isOwn = [nil, "nat", "route", "open"].contains(tree["forward"]?.attributes["mode"])
         var outcome = Outcome(uplinks: isOwn ? [] : bridge.map { [$0] } ?? cards)
         let isPlain = ([tree] + groups).allSatisfy { $0["virtualport"] == nil }
-        let lack =
-            bridge.map { HostProbe.lack(ofLink: $0, isBridge: isPlain) }
-            ?? cards.lazy.compactMap { HostProbe.lack(ofLink: $0) }.first
-        outcome.lack = lack.map { "\($0), which its network '\(name)' needs" }
+        let obstacle =
+            bridge.map { HostProbe.obstacle(ofLink: $0, isBridge: isPlain) }
+            ?? cards.lazy.compactMap { HostProbe.obstacle(ofLink: $0) }.first
+        outcome.obstacle = obstacle.map { "\($0), which its network '\(name)' needs" }
         if let portGroup, !groups.contains(where: { $0.attributes["name"] == portGroup }) {
-            outcome.lack = "has no port group '\(portGroup)' in its network '\(name)'"
+            outcome.obstacle = "has no port group '\(portGroup)' in its network '\(name)'"
         }
         return outcome
     }
 
-    private static func lack(ofLink name: String, isBridge: Bool = false) -> String? {
+    private static func obstacle(ofLink name: String, isBridge: Bool = false) -> String? {
         guard SmallFile.exists("/sys/class/net/\(name)") else { return "has no interface \(name)" }
         return isBridge && !SmallFile.exists("/sys/class/net/\(name)/bridge") ? "has no bridge \(name)" : nil
     }
 
-    private static func lack(of device: HostDevice) -> String? {
+    private static func obstacle(of device: HostDevice) -> String? {
         func hasUSB(_ files: [String], _ numbers: [Int], radix: Int) -> Bool {
             ((try? Folder.names(in: "/sys/bus/usb/devices")) ?? []).contains { name in
                 let texts = files.compactMap { SmallFile.firstLine(of: "/sys/bus/usb/devices/\(name)/\($0)") }
@@ -171,7 +171,7 @@ struct HostProbe: Sendable {
             case .scsi: SmallFile.exists("/sys/bus/scsi/devices/\("\(device)".dropFirst("scsi:".count))")
             case .mediated(let uuid): SmallFile.exists("/sys/bus/mdev/devices/\(uuid)")
             case .file(let path): SmallFile.exists(path)
-            case .link(let name): lack(ofLink: name) == nil
+            case .link(let name): obstacle(ofLink: name) == nil
             case .other: true
             }
         guard isThere else { return "does not have the device \(device)" }

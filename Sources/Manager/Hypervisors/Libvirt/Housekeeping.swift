@@ -26,7 +26,7 @@ struct Housekeeping {
     /// Does for a start by hand what the pool does before its own starts.
     func prepare(_ domain: DomainXML, firmware: [FirmwareFile]) throws(LibvirtError) {
         do {
-            try StartChecks(domain: domain, connection: connection).refreshVolumes(of: domain.name)
+            try StartChecks(domain: domain, connection: connection).activateDisks(of: domain.name)
             for file in firmware { try file.restore() }
         } catch {
             throw LibvirtError(.refused, "\(error)")

@@ -1,15 +1,20 @@
+import Health
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
+import StorageAccess
 import Synchronization
 
-/// Checks whether this host could start each VM of the pool, on a thread of its own.
+/// Checks in the background whether this host could start each VM of the pool.
 final class Inspector: Sendable {
+    private enum Subject: Hashable {
+        case vm(uuid: String)
+        case unmanagedGuests
+    }
+
     private struct SharedState {
         var knowledge = DiskKnowledge()
         var vms: [String: TrackedVM] { knowledge.vms }
-        /// When each VM is checked next; `distantPast` for one that has changed.
-        var due: [String: MonotonicInstant] = [:]
         var changed: Set<String> = []
         /// The VMs whose present definition the register does not know.
         var unregistered: Set<String> = []
@@ -24,7 +29,6 @@ final class Inspector: Sendable {
         var aliases: [String: [String: GuestNeeds.DiskUse]] = [:]
         /// How often those guests or the VMs have changed, and the count that `aliases` is from.
         var changes = (count: 0, resolved: 0)
-        var isClosed = false
 
         /// `files` is nil while they have not been looked at.
         mutating func register(_ vm: TrackedVM, paths: [(path: String, isRaw: Bool)], files: [DiskFile]?) {
@@ -37,10 +41,10 @@ final class Inspector: Sendable {
     private let shared = Mutex(SharedState())
     /// Held while new VMs are registered, so that a second caller waits for them too.
     private let registering = Mutex(())
-    let needWatch: NeedMonitor
+    let needMonitor: NeedMonitor
     private let rbd: RBDMonitor
-    private let waker: Waker
-    private let watch: LibvirtMonitor
+    private let prober = Prober<Subject, Never>(name: "hf-inspect", batchLimit: 1)
+    private let monitor: LibvirtMonitor
     private let ownStore: String
     private let runDirectory: String?
 
@@ -50,33 +54,35 @@ final class Inspector: Sendable {
     /// One VM's dead file server must not keep the others from starting.
     private static let registerTimeout = TimeSpan.seconds(3)
 
-    init(watch: LibvirtMonitor, rbd: RBDMonitor, _ settings: DriverSettings, runDirectory: String?)
-        throws(SystemError)
-    {
+    init(monitor: LibvirtMonitor, rbd: RBDMonitor, _ settings: DriverSettings, runDirectory: String?) {
         self.rbd = rbd
-        self.watch = watch
+        self.monitor = monitor
         self.ownStore = settings.directory
         self.runDirectory = runDirectory
-        needWatch = NeedMonitor(watch: watch, keyedDigest: settings.keyedDigest)
-        waker = try Waker()
-        _ = try PlatformThread.start(name: "hf-inspect") { [self] in
-            while !shared.withLock({ $0.isClosed }) {
-                while let connection = watch.connection, let vm = next() { inspect(vm, connection) }
-                if let connection = watch.connection { resolveUnmanaged(connection) }
-                let now = BootClock().now()
-                let due = shared.withLock { $0.due.values.min() } ?? .distantFuture
-                _ = waker.wait(until: min(max(due, now + .seconds(1)), now + Inspector.retryInterval))
-            }
+        needMonitor = NeedMonitor(monitor: monitor, keyedDigest: settings.keyedDigest)
+        prober.start { [weak self] subjects, report in
+            guard let self, let connection = monitor.connection else { return }
+            for subject in subjects { report(subject, nil, probe(subject, connection)) }
         }
-        try needWatch.begin(runDirectory: runDirectory) { [weak self] in self?.checkAgain($0) }
+        needMonitor.begin(runDirectory: runDirectory) { [weak self] in self?.checkAgain($0) }
+    }
+
+    /// Returns when the subject is due again.
+    private func probe(_ subject: Subject, _ connection: LibvirtConnection) -> TimeSpan? {
+        guard case .vm(let uuid) = subject else {
+            resolveUnmanaged(connection)
+            return nil
+        }
+        return shared.withLock { $0.vms[uuid] }.flatMap { inspect($0, connection) }
     }
 
     var inspection: Inspection {
+        prober.poll()
         var inspection = shared.withLock { $0.inspection }
-        needWatch.add(to: &inspection)
-        let book = rbd.book.withLock { $0 }
-        inspection.obstacles.merge(book.obstacles) { own, _ in own }
-        inspection.cephIP = book.ip
+        needMonitor.add(to: &inspection)
+        let state = rbd.state.withLock { $0 }
+        inspection.obstacles.merge(state.obstacles) { own, _ in own }
+        inspection.cephIP = state.ip
         return inspection
     }
 
@@ -84,26 +90,26 @@ final class Inspector: Sendable {
     var hasInspectedAll: Bool {
         shared.withLock {
             $0.changed.isEmpty && ($0.unmanaged.isEmpty || $0.changes.resolved == $0.changes.count)
-        } && rbd.book.withLock { $0.hasLookedAtAll }
+        } && rbd.state.withLock { $0.hasLookedAtAll }
     }
     func definition(of uuid: String) -> String? { shared.withLock { $0.vms[uuid]?.definition } }
     func plan(of uuid: String) -> FirmwarePlan? { shared.withLock { $0.vms[uuid]?.firmware } }
 
     func close() {
-        shared.withLock { $0.isClosed = true }
-        needWatch.close()
+        prober.close()
+        needMonitor.close()
     }
 
     func track(_ vms: [TrackedVM], disks: PoolDisks) {
         let waiting = Set(vms.filter(\.isWantedOn).map(\.uuid)).subtracting(disks.ordered)
         let uuids = Set(vms.map(\.uuid))
-        needWatch.track(uuids, waiting: waiting)
-        rbd.book.withLock { $0.keep(uuids) }
-        shared.withLock { shared in
+        needMonitor.track(uuids, waiting: waiting)
+        rbd.keep(uuids)
+        let changed = shared.withLock { shared in
             shared.knowledge.pool = disks
             let former = exchange(&shared.knowledge.vms, with: Dictionary(vms.map { ($0.uuid, $0) }) { $1 })
-            for vm in vms where former[vm.uuid] != vm {
-                shared.due[vm.uuid] = .distantPast
+            let changed = vms.filter { former[$0.uuid] != $0 }
+            for vm in changed {
                 shared.changed.insert(vm.uuid)
                 shared.changes.count += 1
                 if former[vm.uuid]?.definition != vm.definition { shared.unregistered.insert(vm.uuid) }
@@ -114,15 +120,20 @@ final class Inspector: Sendable {
                 shared.knowledge.register.set([], of: uuid)
                 shared.inspection.note(uuid, homes: nil, isSaved: false)
                 shared.inspection.note(uuid, Mobility())
-                shared.due[uuid] = nil
+                shared.inspection.note(uuid, conditions: [])
                 shared.inspection.obstacles[uuid] = nil
                 shared.changed.remove(uuid)
                 for path in shared.files.removeValue(forKey: uuid) ?? [] {
                     shared.inspection.firmware[path] = nil
                 }
             }
+            return changed
         }
-        waker.wake()
+        let subjects = uuids.map { Subject.vm(uuid: $0) } + [.unmanagedGuests]
+        prober.track(Dictionary(uniqueKeysWithValues: subjects.map { ($0, "") }))
+        // VMs that should run come first.
+        prober.hurry(changed.filter(\.isWantedOn).map { .vm(uuid: $0.uuid) })
+        prober.hurry(changed.map { .vm(uuid: $0.uuid) } + [.unmanagedGuests], isUrgent: false)
     }
 
     func track(processors: [String: String]) {
@@ -137,7 +148,7 @@ final class Inspector: Sendable {
             $0.unmanaged = unmanaged
             $0.changes.count += 1
         }
-        waker.wake()
+        prober.hurry([.unmanagedGuests])
     }
 
     func aliases(ofUnmanaged uuid: String) -> [String: GuestNeeds.DiskUse] {
@@ -164,10 +175,7 @@ final class Inspector: Sendable {
         }
     }
 
-    func checkAgain(_ uuid: String) {
-        shared.withLock { if $0.vms[uuid] != nil { $0.due[uuid] = .distantPast } }
-        waker.wake()
-    }
+    func checkAgain(_ uuid: String) { prober.hurry([.vm(uuid: uuid)]) }
 
     /// What this host knows about the disks of every tracked VM, inspected or not.
     ///
@@ -209,19 +217,6 @@ final class Inspector: Sendable {
         }
     }
 
-    /// VMs that should run come first.
-    private func next() -> TrackedVM? {
-        let now = BootClock().now()
-        return shared.withLock { shared in
-            let due = shared.due.filter { $0.value <= now }.compactMap { uuid, instant in
-                shared.vms[uuid].map { (vm: $0, rank: ($0.isWantedOn ? 0 : 1, instant)) }
-            }
-            guard let vm = due.min(by: { $0.rank < $1.rank })?.vm else { return nil }
-            shared.due[vm.uuid] = nil
-            return vm
-        }
-    }
-
     /// A volume keeps its last target, because libvirt stops a storage pool that it cannot refresh.
     private func note(_ volumes: [String: VolumePlace]) {
         shared.withLock {
@@ -232,13 +227,13 @@ final class Inspector: Sendable {
     }
 
     private func mobility(of uuid: String, _ checks: StartChecks) -> Mobility {
-        guard let sight = watch.sight, let name = sight.domain(uuid)?.name else {
+        guard let snapshot = monitor.snapshot, let name = snapshot.domain(uuid)?.name else {
             let processor = shared.withLock { $0.processors[uuid] }
             return Mobility(refusal: processor.flatMap(checks.refusal(ofProcessor:)))
         }
         return Mobility(
-            hindrance: runDirectory.flatMap { checks.tpmHindrance(statusFile: "\($0)/\(name).xml") },
-            processor: checks.chosenProcessor(state: sight.texts[uuid]?.state)
+            migrationObstacle: runDirectory.flatMap { checks.tpmObstacle(statusFile: "\($0)/\(name).xml") },
+            processor: checks.chosenProcessor(state: snapshot.texts[uuid]?.state)
         )
     }
 
@@ -260,13 +255,14 @@ final class Inspector: Sendable {
         )
         var needs = checks.domain.hostNeeds + (runsHere ? [] : checks.fileNeeds)
         if vm.hookProvidesDisks { needs += domain.secrets.map(HostNeed.secret) }
-        let lack = needWatch.lack(among: needs, of: vm, connection)
-        return checks.obstacle(runsHere: runsHere, lack: lack, knowledge(connection))
+        let unmet = needMonitor.obstacle(among: needs, of: vm, connection)
+        return checks.obstacle(runsHere: runsHere, unmet: unmet, knowledge(connection))
     }
 
-    private func inspect(_ vm: TrackedVM, _ connection: LibvirtConnection) {
+    /// Returns when the VM is due again; one that is off and fit is inspected only when it changes.
+    private func inspect(_ vm: TrackedVM, _ connection: LibvirtConnection) -> TimeSpan? {
         let domain = try? DomainXML(vm.definition)
-        let runsHere = watch.sight?.domain(vm.uuid) != nil
+        let runsHere = monitor.snapshot?.domain(vm.uuid) != nil
         let checks = domain.map { StartChecks(domain: $0, connection: connection) }
         let volumes = checks?.volumes() ?? [:]
         // Noted first, because the other checks read the disks and may hang.
@@ -284,8 +280,12 @@ final class Inspector: Sendable {
         let isFit =
             obstacle == nil && !isSaved && (vm.hookProvidesDisks || volumes.values.allSatisfy(\.isListed))
             && serials.allSatisfy { $1 >= vm.firmware.serials[$0] ?? 0 }
-        let next =
-            BootClock().now() + (isFit || !vm.isWantedOn ? Inspector.interval : Inspector.retryInterval)
+        let backends = DiskBackends()
+        let conditions = files.filter { $0.use != .read }.compactMap { file in
+            (try? backends.backend(of: file.path))?.condition(of: file.path).map {
+                Condition($0, .vm(vm.name), ["disk": file.name])
+            }
+        }
         shared.withLock { shared in
             guard shared.vms[vm.uuid] == vm else { return }
 
@@ -298,8 +298,10 @@ final class Inspector: Sendable {
             }
             for (path, serial) in serials where serial > 0 { shared.inspection.firmware[path] = serial }
             shared.changed.remove(vm.uuid)
-            if vm.isWantedOn || !isFit, shared.due[vm.uuid] == nil { shared.due[vm.uuid] = next }
+            shared.inspection.note(vm.uuid, conditions: conditions)
         }
+        guard vm.isWantedOn else { return isFit ? nil : Inspector.interval }
+        return isFit ? Inspector.interval : Inspector.retryInterval
     }
 }
 
@@ -323,7 +325,7 @@ extension DomainXML {
 /// What this host knows about the migration of one VM.
 private struct Mobility {
     /// Why it cannot leave this host.
-    var hindrance: String?
+    var migrationObstacle: String?
     /// The processor that libvirt has chosen for it here.
     var processor: String?
     /// Why it cannot come to this host.
@@ -337,11 +339,17 @@ extension Inspection {
             all[uuid] = reason.map { String($0.prefix(300)) }
             return all.isEmpty ? nil : all
         }
-        unmovable = setting(mobility.hindrance, in: unmovable)
+        unmovable = setting(mobility.migrationObstacle, in: unmovable)
         unreceivable = setting(mobility.refusal, in: unreceivable)
         var all = (processors ?? [:]).mapValues { $0.filter { $0 != uuid } }.filter { !$0.value.isEmpty }
         if let text = mobility.processor { all[text] = ((all[text] ?? []) + [uuid]).sorted() }
         processors = all.isEmpty ? nil : all
+    }
+
+    fileprivate mutating func note(_ uuid: String, conditions own: [Condition]) {
+        var all = conditions ?? [:]
+        all[uuid] = own.isEmpty ? nil : own
+        conditions = all.isEmpty ? nil : all
     }
 
     fileprivate mutating func note(_ uuid: String, homes own: DiskHomes?, isSaved: Bool) {

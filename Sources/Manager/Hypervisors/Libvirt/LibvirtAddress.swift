@@ -10,7 +10,6 @@ package struct LibvirtAddress: Sendable {
     /// Nil where this process does not see libvirt's files; no hook asks it then.
     package var folders: LibvirtFolders?
 
-    /// The libvirt with these addresses.
     package init(uri: String, runDirectory: String? = "/run/libvirt/qemu", migrationURI: String) {
         self.uri = uri
         self.runDirectory = runDirectory

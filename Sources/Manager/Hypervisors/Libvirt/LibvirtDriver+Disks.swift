@@ -61,14 +61,21 @@ extension LibvirtDriver {
         do throws(DomainXMLError) { domain = try DomainXML(definition) } catch {
             return .refused("its definition cannot be read: \(error)")
         }
-        let verdict = diskChecks.verdict(for: request) { [inspector, connection = watch.connection] in
+        guard !activations.isBusy(domain.uuid) else { return .pending("its disks are being given up") }
+        let verdict = diskChecks.verdict(for: request) { [inspector, connection = monitor.connection] in
             guard domain.volumes.isEmpty || connection != nil else {
                 return .pending("libvirtd does not answer")
             }
             // The storage driver does not wait for the hook, so it can say where a volume is.
-            let placed =
-                connection.map { StartChecks(domain: domain, connection: $0).placed }
-                ?? PlacedDisks(domain, volumes: [:])
+            let checks = connection.map { StartChecks(domain: domain, connection: $0) }
+            if inspector.definition(of: domain.uuid) != nil {
+                do throws(HypervisorError) {
+                    try checks?.activateDisks(of: domain.name, ifAbsent: true)
+                } catch {
+                    return .refused(error.description)
+                }
+            }
+            let placed = checks?.placed ?? PlacedDisks(domain, volumes: [:])
             return placed.verdict(inspector.knowledge(nil), isIncoming: isIncoming)
         }
         // The source of a migration is a client of the same images.

@@ -7,7 +7,7 @@ extension LibvirtDriver {
     /// Whether a write of a domain that is gone can still reach its disk.
     func mayStillWrite(_ run: DomainRun, _ now: MonotonicInstant) -> Bool {
         // A migration completes all writes first, and a guest that never ran here has issued none.
-        let how = watch.ending(of: run.record.uuid)
+        let how = monitor.ending(of: run.record.uuid)
         if run.hasMigratedOut || how == .migrated || run.isNeverResumed || run.step == .incoming {
             return false
         }

@@ -30,7 +30,7 @@ extension LibvirtDriver {
         )
         let run = DomainRun(record, .incoming, now: now)
         run.address = address.migrationURI
-        _ = watch.takeEnding(definition.uuid)
+        _ = monitor.takeEnding(definition.uuid)
         files.remove(definition.uuid)
         try files.write(record)
         runs[definition.uuid] = run
@@ -39,29 +39,25 @@ extension LibvirtDriver {
     /// Throws `preparing` until this host's logical volumes of an incoming VM are current, and its
     /// paths are known to lead to its devices.
     private func awaitVolumes(of definition: DomainXML, _ order: GuestSpec) throws(HypervisorError) {
-        let mayHaveVolumes = definition.disks.contains {
-            $0.volume != nil || $0.format == "qcow2" || $0.path?.hasPrefix("/dev/") == true
-                || $0.tree.attributes["type"] == "block"
-        }
-        guard mayHaveVolumes else { return }
-        if let result = refreshes.results.withLock({ $0.removeValue(forKey: order.orderID) }) {
-            refreshes.begun.withLock { _ = $0.remove(order.orderID) }
+        let uuid = definition.uuid
+        guard definition.mayNeedActivation else { return }
+        if case .done(order.orderID, let result) = activations.states.withLock({ $0[uuid] }) {
+            activations.states.withLock { $0[uuid] = nil }
             return try result.get()
         }
-        if let connection = watch.connection, refreshes.begun.withLock({ $0.insert(order.orderID).inserted })
-        {
-            let (refreshes, inspector, watch) = (refreshes, inspector, watch)
-            queue.add {
+        if let connection = monitor.connection, !activations.isBusy(uuid) {
+            activations.states.withLock { $0[uuid] = .busy }
+            queue.add { [activations, inspector, monitor] in
                 let result = Result { () throws(HypervisorError) in
                     let checks = StartChecks(domain: definition, connection: connection)
-                    try checks.refreshVolumes(of: order.name)
+                    try checks.activateDisks(of: order.name)
                     guard let mismatch = checks.placed.mismatch(inspector.knowledge(connection)) else {
                         return
                     }
                     throw .failed(name: order.name, reason: "this host \(mismatch)")
                 }
-                refreshes.results.withLock { $0[order.orderID] = result }
-                watch.look()
+                activations.states.withLock { $0[uuid] = .done(orderID: order.orderID, result) }
+                monitor.refresh()
             }
         }
         throw .preparing(name: order.name, reason: "its disks are being checked")
@@ -72,7 +68,7 @@ extension LibvirtDriver {
         guard let run = run(name), run.step == .running, !run.wasStopped else {
             throw .failed(name: name, reason: "it does not run here, so it cannot be migrated")
         }
-        guard let connection = watch.connection else {
+        guard let connection = monitor.connection else {
             throw .failed(name: name, reason: "libvirt does not answer, so it cannot be migrated now")
         }
         let now = clock.now()
@@ -84,9 +80,9 @@ extension LibvirtDriver {
         run.step = .migratingOut
         run.isAwaited = true
         run.changedAt = now
-        let (answers, watch, uuid, orderID) = (answers, watch, record.uuid, record.orderID)
+        let (answers, monitor, uuid, orderID) = (answers, monitor, record.uuid, record.orderID)
         let work = Housekeeping(uuid: uuid, connection: connection, folders: self.address.folders)
-        let (recorded, media) = (sight?.stored[uuid]?.history, media)
+        let (recorded, media) = (snapshot?.stored[uuid]?.history, media)
         queue.add {
             var failure: LibvirtError?
             // The destination may lack a medium.
@@ -109,7 +105,7 @@ extension LibvirtDriver {
                 failure = error
             }
             answers.put(Answers.Letter(uuid: uuid, orderID: orderID, answer: .migratedOut(failure)))
-            watch.look()
+            monitor.refresh()
         }
     }
 
@@ -145,12 +141,12 @@ extension LibvirtDriver {
             run.isStranded = false
             return
         }
-        guard now - run.pressedAt > .seconds(1), let connection = watch.connection else { return }
+        guard now - run.pressedAt > .seconds(1), let connection = monitor.connection else { return }
         run.pressedAt = now
-        let (watch, uuid) = (watch, run.record.uuid)
+        let (monitor, uuid) = (monitor, run.record.uuid)
         queue.add {
             try? connection.resume(uuid)
-            watch.look()
+            monitor.refresh()
         }
     }
 
@@ -191,12 +187,12 @@ extension LibvirtDriver {
     private func hasArrived(_ run: DomainRun) -> Bool {
         let deadline = clock.now() + LibvirtDriver.releaseLimit
         while true {
-            if let domain = watch.sight?.domain(run.record.uuid), !domain.isIncoming {
+            if let domain = monitor.snapshot?.domain(run.record.uuid), !domain.isIncoming {
                 run.record.name = domain.name
                 return true
             }
             guard clock.now() < deadline else { return false }
-            watch.look()
+            monitor.refresh()
             clock.sleep(until: clock.now() + .milliseconds(50))
         }
     }

@@ -2,7 +2,6 @@ import LinuxPlatform
 package import ManagerAPI
 package import PoolModel
 
-/// Starting.
 extension LibvirtDriver {
     /// Begins a start, or continues it.
     ///
@@ -61,11 +60,14 @@ extension LibvirtDriver {
         throws(HypervisorError)
     {
         let now = clock.now()
-        guard let connection = watch.connection, watch.error(now: now) == nil else {
+        guard let connection = monitor.connection, monitor.error(now: now) == nil else {
             throw silence(order.name, now)
         }
         guard !isBusy(definition.uuid) else { throw .notPermitted("libvirt is changing its definition") }
-        if let other = watch.sight?.domain(definition.uuid) {
+        guard !activations.isBusy(definition.uuid) else {
+            throw .notPermitted("its disks are being given up")
+        }
+        if let other = monitor.snapshot?.domain(definition.uuid) {
             throw .stillRuns(name: order.name, detail: "as the domain '\(other.name)', which has its uuid")
         }
         try rbd.admit(definition, for: order)
@@ -83,11 +85,11 @@ extension LibvirtDriver {
         let run = DomainRun(record, .creating, now: now)
         run.migrationBlocker = definition.migrationBlocker
         // Discard a late event from an earlier run of this domain.
-        _ = watch.takeEnding(definition.uuid)
+        _ = monitor.takeEnding(definition.uuid)
         run.isAwaited = true
         run.isNeverResumed = true
         runs[definition.uuid] = run
-        let (answers, watch, gate, inspector) = (answers, watch, run.gate, inspector)
+        let (answers, monitor, gate, inspector) = (answers, monitor, run.gate, inspector)
         let firmware = definition.firmwareFiles(order.firmware, ownStore: settings.directory)
         let (folders, media) = (address.folders, media)
         queue.add {
@@ -114,7 +116,7 @@ extension LibvirtDriver {
                 }
             }
             answers.put(Answers.Letter(uuid: record.uuid, orderID: record.orderID, answer: .made(result)))
-            watch.look()
+            monitor.refresh()
         }
     }
 
@@ -150,7 +152,7 @@ extension LibvirtDriver {
 
     /// The error for an unresponsive libvirt; after `silenceLimit` the start fails, so another host can try.
     private func silence(_ name: String, _ now: MonotonicInstant) -> HypervisorError {
-        let error = watch.error(now: now) ?? ("it was not reached yet", .zero)
+        let error = monitor.error(now: now) ?? ("it was not reached yet", .zero)
         let reason = "libvirt on this host does not answer: \(error.text); see 'systemctl status libvirtd'"
         return error.span > LibvirtDriver.silenceLimit
             ? .failed(name: name, reason: reason) : .notPermitted(reason)
@@ -162,21 +164,21 @@ extension LibvirtDriver {
         throws(HypervisorError)
     {
         let name = run.record.name
-        guard let connection = watch.connection else { throw silence(name, clock.now()) }
+        guard let connection = monitor.connection else { throw silence(name, clock.now()) }
         try LeaseCheck.require(for: name, permit, now: clock.now)
         // From here on it may run, whatever libvirt answers.
         run.step = .released
         run.isAwaited = true
         run.changedAt = clock.now()
         run.isNeverResumed = false
-        let (answers, watch, record) = (answers, watch, run.record)
+        let (answers, monitor, record) = (answers, monitor, run.record)
         queue.add {
             var failure: LibvirtError?
             do throws(LibvirtError) { try connection.resume(record.uuid) } catch { failure = error }
             answers.put(
                 Answers.Letter(uuid: record.uuid, orderID: record.orderID, answer: .released(failure))
             )
-            watch.look()
+            monitor.refresh()
         }
         let deadline = clock.now() + LibvirtDriver.releaseLimit
         while run.isAwaited, clock.now() < deadline {
@@ -210,7 +212,7 @@ extension LibvirtDriver {
                 if run.stuck == nil { run.step = .failing(error) }
             }
             // The list that counts is one that was begun after this.
-            watch.look()
+            monitor.refresh()
         }
     }
 

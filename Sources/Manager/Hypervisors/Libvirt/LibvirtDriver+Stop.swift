@@ -28,8 +28,8 @@ extension LibvirtDriver {
         run.pressedAt = now
         let isAsked = run.killAt != nil && !run.isCondemned
         if !isAsked { Emulator.kill(run.record.process) }
-        guard let connection = watch.connection else { return }
-        let (watch, uuid, killed) = (watch, run.record.uuid, isAsked ? nil : run.record.process)
+        guard let connection = monitor.connection else { return }
+        let (monitor, uuid, killed) = (monitor, run.record.uuid, isAsked ? nil : run.record.process)
         queue.add {
             // While libvirt waits for an emulator that cannot die, it lists and migrates no other domain.
             let deadline = BootClock().now() + .seconds(1)
@@ -39,21 +39,21 @@ extension LibvirtDriver {
             }
             // What fails is tried again, until the domain is gone.
             if isAsked { try? connection.shutDown(uuid) } else { try? connection.destroy(uuid) }
-            watch.look()
+            monitor.refresh()
         }
     }
 
     /// Updates a domain's state from its timeouts and libvirt's newest list.
-    func follow(_ run: DomainRun, _ sight: LibvirtSnapshot?, _ now: MonotonicInstant) {
+    func follow(_ run: DomainRun, _ snapshot: LibvirtSnapshot?, _ now: MonotonicInstant) {
         if run.step == .parked, now - run.askedAt > LibvirtDriver.parkingLimit { run.step = .leaving }
         if let killAt = run.killAt, now >= killAt {
             run.killAt = nil
             run.pressedAt = .distantPast
         }
         breakStuckStart(run, now)
-        if let sight { noteWatch(run, sight) }
-        guard let sight, sight.begun > run.changedAt, !run.isAwaited else { return }
-        let domain = sight.domain(run.record.uuid)
+        if let snapshot { noteSeen(run, snapshot) }
+        guard let snapshot, snapshot.begun > run.changedAt, !run.isAwaited else { return }
+        let domain = snapshot.domain(run.record.uuid)
         take(domain, for: run, now)
         if run.step == .incoming, let domain {
             run.isMade = true
@@ -79,12 +79,12 @@ extension LibvirtDriver {
         if now - run.pressedAt > LibvirtDriver.pressInterval { press(run, now) }
     }
 
-    private func noteWatch(_ run: DomainRun, _ sight: LibvirtSnapshot) {
-        if sight.domain(run.record.uuid) != nil {
-            run.watchedAt = sight.confirmed
+    private func noteSeen(_ run: DomainRun, _ snapshot: LibvirtSnapshot) {
+        if snapshot.domain(run.record.uuid) != nil {
+            run.watchedAt = snapshot.confirmed
             run.hasEndedUnwatched = nil
         } else if run.hasEndedUnwatched == nil, run.record.phase == .running {
-            run.hasEndedUnwatched = sight.begun - (run.watchedAt ?? run.record.startedAt) > .seconds(3)
+            run.hasEndedUnwatched = snapshot.begun - (run.watchedAt ?? run.record.startedAt) > .seconds(3)
         }
     }
 
@@ -95,7 +95,7 @@ extension LibvirtDriver {
         run.pause = domain?.pause ?? (!run.isPaused && now - run.diskErrorAt < .seconds(3) ? .diskError : nil)
         guard let domain else { return }
         run.record.name = domain.name
-        run.hadDiskErrors = watch.hadDiskErrors(domain.uuid)
+        run.hadDiskErrors = monitor.hadDiskErrors(domain.uuid)
         run.record.memoryMiB = max(run.record.memoryMiB, domain.memoryMiB)
         // Somebody has ended it and started it again. A fence must stop the new emulator too.
         guard run.step == .running,
@@ -103,7 +103,7 @@ extension LibvirtDriver {
             let process = emulator.process(of: domain.name),
             process != run.record.process, process.isRunning
         else { return }
-        _ = watch.takeEnding(domain.uuid)
+        _ = monitor.takeEnding(domain.uuid)
         if run.isUnmanaged { run.record.process = process } else { try? enclose(run) }
     }
 
@@ -115,12 +115,12 @@ extension LibvirtDriver {
     }
 
     /// Nothing of it is left: libvirt does not list it, and its emulator has ended.
-    func isGone(_ run: DomainRun, _ sight: LibvirtSnapshot?) -> Bool {
+    func isGone(_ run: DomainRun, _ snapshot: LibvirtSnapshot?) -> Bool {
         if hasDiedInSilence(run, clock.now()) { return true }
-        guard !run.isAwaited, let sight, sight.begun > run.changedAt else { return false }
+        guard !run.isAwaited, let snapshot, snapshot.begun > run.changedAt else { return false }
         // One that is expected may not have come yet.
         if run.step == .incoming, !run.isMade, !run.wasStopped { return false }
-        return sight.domain(run.record.uuid) == nil && run.record.process?.isRunning != true
+        return snapshot.domain(run.record.uuid) == nil && run.record.process?.isRunning != true
     }
 
     /// Whether libvirt has reported how the domain ended, or the wait has timed out.
@@ -134,7 +134,7 @@ extension LibvirtDriver {
         guard now - since <= LibvirtDriver.endLimit else { return true }
         // The next host needs the last firmware state.
         guard carrier.hasPassed(since) else { return false }
-        guard let how = watch.ending(of: run.record.uuid) else {
+        guard let how = monitor.ending(of: run.record.uuid) else {
             return now - since > LibvirtDriver.wordLimit
         }
         return how != .destroyed || run.wasStopped || run.isUnmanaged
@@ -145,8 +145,8 @@ extension LibvirtDriver {
         let record = run.record
         // A manager that was down has missed the event.
         let how =
-            watch.takeEnding(record.uuid)
-            ?? (sight?.stored[record.uuid]?.hasManagedSave == true ? .saved : .unknown)
+            monitor.takeEnding(record.uuid)
+            ?? (snapshot?.stored[record.uuid]?.hasManagedSave == true ? .saved : .unknown)
         let cause = cause(of: run, how, now)
         if [.destroyed, .saved, .shutDown].contains(cause), record.phase == .running, how != .migrated {
             chores.report(.stopped(uuid: record.uuid, isByOperator: cause != .shutDown))

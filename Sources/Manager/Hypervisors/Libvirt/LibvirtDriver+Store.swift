@@ -29,20 +29,21 @@ extension LibvirtDriver: DefinitionStore {
     package var domains: [String: KnownDomain]? { error == nil ? known : nil }
 
     package func hasListed(since instant: MonotonicInstant) -> Bool {
-        if listedAt < instant { watch.look() }
+        if listedAt < instant { monitor.refresh() }
         return listedAt >= instant
     }
 
     package func definition(_ query: DefinitionQuery) -> LiveDefinition? {
-        guard let sight, clock.now() - sight.confirmed < LibvirtDriver.gap, let live = lives[query.uuid],
-            sight.domain(query.uuid) == nil || sight.texts[query.uuid] != nil
+        guard let snapshot, clock.now() - snapshot.confirmed < LibvirtDriver.gap,
+            let live = lives[query.uuid],
+            snapshot.domain(query.uuid) == nil || snapshot.texts[query.uuid] != nil
         else { return nil }
-        var definition = live.definition(query, stored: sight.stored[query.uuid])
+        var definition = live.definition(query, stored: snapshot.stored[query.uuid])
         // A migration that has lost its client leaves the source paused, while the destination may run.
         if let run = runs[query.uuid], run.isPaused, run.step == .running, !run.isStranded,
             run.record.sentAt == nil
         {
-            definition?.hasLeft = sight.domain(query.uuid)?.isPausedByMigration == true
+            definition?.hasLeft = snapshot.domain(query.uuid)?.isPausedByMigration == true
         }
         return definition
     }
@@ -95,18 +96,18 @@ extension LibvirtDriver: DefinitionStore {
     }
 
     package func startByHand(_ uuid: String) -> Bool {
-        guard !isBusy(uuid), watch.connection != nil else { return false }
+        guard !isBusy(uuid), monitor.connection != nil else { return false }
         perform("start", uuid, "start") { work throws(LibvirtError) in try work.connection.start(uuid) }
         return true
     }
 
     package func disown(_ uuid: String) {
-        guard let run = runs[uuid], !run.isUnmanaged, let domain = sight?.domain(uuid) else { return }
+        guard let run = runs[uuid], !run.isUnmanaged, let domain = snapshot?.domain(uuid) else { return }
         disown(run, domain, clock.now())
     }
 
     package func mayHaveLeft(_ uuid: String, named name: String, since: Int64, isThisBoot: Bool) -> Bool {
-        let event = isThisBoot ? watch.lastEnding(of: uuid, since: since) : nil
+        let event = isThisBoot ? monitor.lastEnding(of: uuid, since: since) : nil
         guard event != .migrated, address.folders != nil else { return event == .migrated }
         return switch DomainLog(of: name, uuid: uuid, since: since) {
         case .migrated: true
@@ -136,12 +137,12 @@ extension LibvirtDriver: DefinitionStore {
     }
 
     package func takeNews() -> [StoreNews] {
-        let changes = watch.takeDefinitionChanges().map { uuid, isDefined in
+        let changes = monitor.takeDefinitionChanges().map { uuid, isDefined in
             inspector.checkAgain(uuid)
             return isDefined ? StoreNews.defined(uuid: uuid) : .undefined(uuid: uuid)
         }
         return (carrier.takeSentences() + exchange(&notices, with: [])).map { .warning($0) }
-            + inspector.needWatch.takeSentences().map { .notice($0) } + changes
+            + inspector.needMonitor.takeSentences().map { .notice($0) } + changes
             + chores.news.withLock { exchange(&$0, with: []) }
     }
 
@@ -152,12 +153,12 @@ extension LibvirtDriver: DefinitionStore {
     }
 
     /// Checks the checkpoints once in each run of a VM's emulator.
-    func checkCheckpoints(_ sight: LibvirtSnapshot) {
-        checkedRuns = checkedRuns.filter { sight.domain($0.key)?.id == $0.value }
-        for domain in sight.domains where domain.state == .running && checkedRuns[domain.uuid] == nil {
-            guard guarded?.contains(domain.uuid) == true, let stored = sight.stored[domain.uuid],
+    func checkCheckpoints(_ snapshot: LibvirtSnapshot) {
+        checkedRuns = checkedRuns.filter { snapshot.domain($0.key)?.id == $0.value }
+        for domain in snapshot.domains where domain.state == .running && checkedRuns[domain.uuid] == nil {
+            guard guarded?.contains(domain.uuid) == true, let stored = snapshot.stored[domain.uuid],
                 !isBusy(domain.uuid),
-                let connection = watch.connection
+                let connection = monitor.connection
             else { continue }
             checkedRuns[domain.uuid] = domain.id
             guard !stored.history.checkpoints.isEmpty else { continue }
@@ -179,7 +180,7 @@ extension LibvirtDriver: DefinitionStore {
         _ verb: String,
         _ body: @escaping @Sendable (Housekeeping) throws(LibvirtError) -> Void
     ) -> Chores.Chore? {
-        guard !isBusy(uuid), let connection = watch.connection else { return nil }
+        guard !isBusy(uuid), let connection = monitor.connection else { return nil }
         if let chore = chores.all.withLock({ $0[uuid] }), chore.key == key, let endedAt = chore.endedAt,
             clock.now() - endedAt < LibvirtDriver.retryInterval, chore.error != nil || key.hasPrefix("define")
         {
@@ -187,7 +188,7 @@ extension LibvirtDriver: DefinitionStore {
         }
         chores.all.withLock { $0[uuid] = Chores.Chore(key: key) }
         let work = Housekeeping(uuid: uuid, connection: connection, folders: address.folders)
-        let (chores, watch, name) = (chores, watch, known?[uuid]?.name ?? uuid)
+        let (chores, monitor, name) = (chores, monitor, known?[uuid]?.name ?? uuid)
         queue.add {
             var chore = Chores.Chore(key: key)
             do throws(LibvirtError) {
@@ -198,7 +199,7 @@ extension LibvirtDriver: DefinitionStore {
             }
             chore.endedAt = BootClock().now()
             chores.all.withLock { [chore] in $0[uuid] = chore }
-            watch.look()
+            monitor.refresh()
         }
         return nil
     }

@@ -31,12 +31,12 @@ extension LibvirtDriver {
         }
         // Somebody else may have started a domain with this UUID.
         guard isLate, !(run.isNeverResumed && run.gate.close()), address.runDirectory != nil,
-            watch.sight?.domain(run.record.uuid)?.state != .running
+            monitor.snapshot?.domain(run.record.uuid)?.state != .running
         else { return }
         let stuck = run.stuck ?? (since: now, daemon: emulator.daemon)
         run.stuck = stuck
         // The daemon is looked at first. Once it is dead, no further emulator can appear.
-        let isDaemonGone = stuck.daemon.map { !$0.isRunning } ?? (watch.connection == nil)
+        let isDaemonGone = stuck.daemon.map { !$0.isRunning } ?? (monitor.connection == nil)
         let processes = Emulator.processes(uuid: run.record.uuid)
         processes.forEach(Emulator.kill)
         run.isCutOff = isDaemonGone && processes.isEmpty
@@ -54,7 +54,7 @@ extension LibvirtDriver {
     /// Whether the emulator's death proves the end of a domain, because libvirt cannot say so.
     func hasDiedInSilence(_ run: DomainRun, _ now: MonotonicInstant) -> Bool {
         // Only libvirt knows the outcome of a migration.
-        guard let silence = watch.error(now: now)?.span, run.step != .migratingOut || run.hasMigratedOut,
+        guard let silence = monitor.error(now: now)?.span, run.step != .migratingOut || run.hasMigratedOut,
             run.wasStopped || run.isCondemned || run.hasMigratedOut
                 || run.step == .running && silence > LibvirtDriver.silenceLimit
         else { return false }

@@ -30,10 +30,10 @@ extension LibvirtDriver: GuestTracker {
     /// Finds XML that libvirt cannot read, and another VM's disk under any name.
     ///
     /// Every start checks again.
-    package func objection(to definition: String) -> String? {
+    package func obstacle(to definition: String) -> String? {
         let (inspector, begun) = (inspector, clock.now())
         if begun - looking.since > .seconds(10) { looking = (begun, .zero) }
-        guard looking.spent < .seconds(1), let connection = watch.connection,
+        guard looking.spent < .seconds(1), let connection = monitor.connection,
             let domain = try? DomainXML(definition)
         else { return nil }
         defer { looking.spent = looking.spent + (clock.now() - begun) }
@@ -73,7 +73,9 @@ extension LibvirtDriver: GuestTracker {
                 return guest
             }
         }
-        let unmovable = runs.compactMapValues(\.hindrance).merging(inspection.unmovable ?? [:]) { own, _ in
+        let unmovable = runs.compactMapValues(\.migrationObstacle).merging(inspection.unmovable ?? [:]) {
+            own,
+            _ in
             own
         }
         if !unmovable.isEmpty { inspection.unmovable = unmovable }
@@ -83,11 +85,11 @@ extension LibvirtDriver: GuestTracker {
     package var volumes: [String: VolumePlace] { inspector.volumes }
     package var hasInspectedAll: Bool { inspector.hasInspectedAll }
 
-    func rbdRun(_ uuid: String) -> RBDSchedule.Run? {
+    func rbdRun(_ uuid: String) -> RBDState.Run? {
         guard let run = runs[uuid], run.record.phase == .running, let process = run.record.process,
             let state = lives[uuid]?.state
         else { return nil }
-        var found = RBDSchedule.Run(pid: process.pid, disks: Set(state.neededLayers.compactMap(\.identity)))
+        var found = RBDState.Run(pid: process.pid, disks: Set(state.neededLayers.compactMap(\.identity)))
         found.hasDiskError = run.pause == .diskError
         return found
     }
@@ -95,22 +97,22 @@ extension LibvirtDriver: GuestTracker {
     package func unpause(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant)
         throws(HypervisorError)
     {
-        guard let run = runs[uuid], run.step == .running, !run.isAwaited, let connection = watch.connection
+        guard let run = runs[uuid], run.step == .running, !run.isAwaited, let connection = monitor.connection
         else { return }
         try LeaseCheck.require(for: run.record.name, permit, now: clock.now)
         run.isAwaited = true
-        let (answers, watch, orderID, sleeps) = (answers, watch, run.record.orderID, run.pause == .asleep)
+        let (answers, monitor, orderID, sleeps) = (answers, monitor, run.record.orderID, run.pause == .asleep)
         queue.add {
             // The next list shows whether it has worked.
             if sleeps { try? connection.wake(uuid) } else { try? connection.resume(uuid) }
             answers.put(Answers.Letter(uuid: uuid, orderID: orderID, answer: .unpaused))
-            watch.look()
+            monitor.refresh()
         }
     }
 
     package func cancelMigration(_ uuid: String) {
         guard let run = runs[uuid], clock.now() - run.pressedAt > .seconds(1),
-            let connection = watch.connection
+            let connection = monitor.connection
         else { return }
         run.pressedAt = clock.now()
         sideQueue.add { try? connection.abortJob(uuid) }
@@ -119,7 +121,7 @@ extension LibvirtDriver: GuestTracker {
     package func askAgent(_ uuid: String) -> MonotonicInstant? {
         guard let run = runs[uuid] else { return nil }
         let now = clock.now()
-        if now >= run.agent.dueAt, let connection = watch.connection {
+        if now >= run.agent.dueAt, let connection = monitor.connection {
             run.agent.dueAt = .distantFuture
             let (answers, orderID) = (answers, run.record.orderID)
             sideQueue.add {
@@ -142,14 +144,14 @@ extension LibvirtDriver: GuestTracker {
         if hasAnswered { run.agent.answeredAt = clock.now() }
     }
 
-    /// Notes the definitions in `sight`, and tells the carrier which firmware files are in use.
-    func followDefinitions(_ sight: LibvirtSnapshot?, _ now: MonotonicInstant) {
+    /// Notes the definitions in `snapshot`, and tells the carrier which firmware files are in use.
+    func followDefinitions(_ snapshot: LibvirtSnapshot?, _ now: MonotonicInstant) {
         var jobs: [FirmwareCarrier.Job: Int] = [:]
         lives = lives.filter { known?[$0.key] != nil || runs[$0.key] != nil }
         for uuid in Set(runs.keys).union(known?.keys.map(\.self) ?? []) {
             let (live, run) = (lives[uuid] ?? LiveDomain(), runs[uuid])
             lives[uuid] = live
-            let texts = run?.record.phase == .running ? sight?.texts[uuid] : nil
+            let texts = run?.record.phase == .running ? snapshot?.texts[uuid] : nil
             let isNew = live.take(texts)
             guard let run, run.record.phase == .running else { continue }
             if let plan = inspector.plan(of: uuid) {
@@ -163,7 +165,7 @@ extension LibvirtDriver: GuestTracker {
             guard !run.isUnmanaged else { continue }
             if isNew || !run.isDescribed, let state = live.state {
                 run.migrationBlocker = state.migrationBlocker
-                run.hindrance = live.hindrance
+                run.migrationObstacle = live.migrationObstacle
                 run.isDescribed = true
                 let former = run.record
                 run.record.firmware = state.firmware

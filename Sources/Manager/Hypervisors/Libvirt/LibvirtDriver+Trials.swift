@@ -12,7 +12,7 @@ extension LibvirtDriver: FailoverTester {
     private static let standInMiB = 512
 
     package func dueTrial(after delay: TimeSpan) -> String? {
-        let due = trials.shared.withLock { $0.book.due(after: delay, now: clock.now()) }
+        let due = trials.shared.withLock { $0.schedule.due(after: delay, now: clock.now()) }
         guard !due.isEmpty, hostRefusal == nil else { return nil }
         let (obstacles, freeMiB) = (inspector.inspection.obstacles, freeMiB)
         let sizes = trials.shared.withLock { $0.sizes }

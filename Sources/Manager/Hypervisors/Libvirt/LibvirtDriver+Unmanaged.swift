@@ -8,8 +8,8 @@ import PoolModel
 /// destroy its disks.
 extension LibvirtDriver {
     /// Finds libvirt's domains that have no start order.
-    func findUnmanaged(_ sight: LibvirtSnapshot?, _ now: MonotonicInstant) {
-        for domain in sight?.domains ?? [] where !domain.isIncoming {
+    func findUnmanaged(_ snapshot: LibvirtSnapshot?, _ now: MonotonicInstant) {
+        for domain in snapshot?.domains ?? [] where !domain.isIncoming {
             // Drop the entry that libvirt's files gave without a UUID.
             if runs[domain.name]?.record.uuid == "" { runs[domain.name] = nil }
             guard runs[domain.uuid] == nil else { continue }
@@ -19,9 +19,9 @@ extension LibvirtDriver {
     }
 
     /// Notes their disks, so that no host starts a VM on one of them.
-    func noteUnmanagedDisks(_ sight: LibvirtSnapshot?) {
+    func noteUnmanagedDisks(_ snapshot: LibvirtSnapshot?) {
         let former = exchange(&unmanaged, with: [:])
-        for (uuid, texts) in sight?.texts ?? [:] where runs[uuid]?.isUnmanaged == true {
+        for (uuid, texts) in snapshot?.texts ?? [:] where runs[uuid]?.isUnmanaged == true {
             if let known = former[uuid], known.text == texts.state {
                 unmanaged[uuid] = known
             } else if let domain = try? DomainXML(texts.state) {
@@ -56,7 +56,7 @@ extension LibvirtDriver {
     /// again.
     package func adopt(_ order: GuestSpec) throws(HypervisorError) {
         let definition = try? DomainXML(order.definition)
-        guard let run = runs[definition?.uuid ?? order.id], watch.sight != nil else {
+        guard let run = runs[definition?.uuid ?? order.id], monitor.snapshot != nil else {
             throw .preparing(name: order.name, reason: "libvirt does not list a domain with its uuid")
         }
         guard run.isUnmanaged else { return }

@@ -14,7 +14,7 @@ package final class LibvirtDriver: HypervisorDriver {
     let settings: DriverSettings
     let files: DomainFiles
     let emulator: Emulator
-    let watch: LibvirtMonitor
+    let monitor: LibvirtMonitor
     let queue: CallQueue
     let clock = BootClock()
     /// For calls that must neither wait for starts and migrations, nor hold them up.
@@ -28,7 +28,7 @@ package final class LibvirtDriver: HypervisorDriver {
     let rbd: RBDMonitor
     let chores = Chores()
     /// The list that `runs` reflects, and its domains.
-    var sight: LibvirtSnapshot?
+    var snapshot: LibvirtSnapshot?
     var known: [String: KnownDomain]?
     /// The VMs for which the hook asks, and when their list may be written again after a failure.
     var guarded: Set<String>?
@@ -56,11 +56,13 @@ package final class LibvirtDriver: HypervisorDriver {
     var notices: [String] = []
     /// By UUID, each with the text that it was read from.
     var unmanaged: [String: (text: String, guest: UnmanagedGuest)] = [:]
-    /// How long `objection` has looked at disks, counted from when.
+    /// How long `obstacle` has looked at disks, counted from when.
     var looking = (since: MonotonicInstant.distantPast, spent: TimeSpan.zero)
     /// What libvirt answered since the last turn.
     let answers = Answers()
-    let refreshes = VolumeRefreshes()
+    let activations = DiskActivations()
+    /// The UUIDs of the domains whose disks may be active on this host.
+    var visitors: Set<String> = []
 
     /// How long a start waits for libvirt to resume a domain; it never waits for the creation.
     static let releaseLimit = TimeSpan.seconds(3)
@@ -88,13 +90,13 @@ package final class LibvirtDriver: HypervisorDriver {
         files = DomainFiles(directory: settings.directory)
         emulator = Emulator(runDirectory: address.runDirectory, guestCgroup: settings.guestCgroup)
         do throws(SystemError) {
-            watch = try LibvirtMonitor(address, changed: changed)
+            monitor = try LibvirtMonitor(address, changed: changed)
             // One thread for each of the most starts that `parallel-starts` allows.
             queue = try CallQueue(threadCount: 16)
             sideQueue = try CallQueue(threadCount: 4)
-            rbd = try RBDMonitor(watch: watch, changed: changed)
-            inspector = try Inspector(
-                watch: watch,
+            rbd = try RBDMonitor(monitor: monitor, changed: changed)
+            inspector = Inspector(
+                monitor: monitor,
                 rbd: rbd,
                 settings,
                 runDirectory: address.runDirectory
@@ -114,11 +116,11 @@ package final class LibvirtDriver: HypervisorDriver {
             )
             trials = try TrialRunner(
                 address,
-                watch: watch,
+                monitor: monitor,
                 inspector: inspector,
                 directory: settings.directory
             )
-            media = try MediaMonitor(watch: watch, needs: inspector.needWatch)
+            media = MediaMonitor(monitor: monitor, needs: inspector.needMonitor)
             carrier = try FirmwareCarrier { [inspector] in inspector.checkAgain($0) }
         } catch {
             throw .unusable("no threads for libvirt: \(error)")
@@ -126,7 +128,7 @@ package final class LibvirtDriver: HypervisorDriver {
     }
 
     deinit {
-        watch.close()
+        monitor.close()
         queue.close()
         sideQueue.close()
         inspector.close()
@@ -147,11 +149,10 @@ package final class LibvirtDriver: HypervisorDriver {
             + " \(group)"
     }
 
-    /// As configured.
     package var totalMiB: Int { settings.totalMiB }
 
     /// Its processors, their models, and the networks that are up.
-    package var capabilities: HostCapabilities { watch.capabilities }
+    package var capabilities: HostCapabilities { monitor.capabilities }
 
     /// What the domain XML names.
     package func needs(of definition: String) -> GuestNeeds {
@@ -165,7 +166,7 @@ package final class LibvirtDriver: HypervisorDriver {
 
     /// What is wrong with libvirt; what ran counts as running meanwhile.
     package var error: String? {
-        watch.error(now: clock.now()).map {
+        monitor.error(now: clock.now()).map {
             "libvirt does not answer at \(address.uri) (\($0.text)): what ran on this host counts as running, and "
                 + "nothing is started here; see 'systemctl status libvirtd'"
         }
@@ -187,10 +188,10 @@ package final class LibvirtDriver: HypervisorDriver {
             if let sentence = try recoverGuests(name) { sentences.append(sentence) }
         }
         let deadline = clock.now() + .seconds(5)
-        while watch.sight == nil, clock.now() < deadline {
+        while monitor.snapshot == nil, clock.now() < deadline {
             clock.sleep(until: clock.now() + .milliseconds(50))
         }
-        if watch.sight == nil { sentences += meetUnlisted() }
+        if monitor.snapshot == nil { sentences += meetUnlisted() }
         return sentences
     }
 
@@ -216,7 +217,6 @@ package final class LibvirtDriver: HypervisorDriver {
                 FirmwareFile(path: path, uuid: record.uuid, stores: []).outdateCopies()
             }
         }
-        if name != record.uuid, (try? files.write(record)) != nil { files.remove(name) }
         return "'\(record.name)' may still run as domain \(record.uuid), order \(record.orderID)"
     }
 
@@ -225,8 +225,8 @@ package final class LibvirtDriver: HypervisorDriver {
     /// Every domain that runs or may run, including unmanaged ones.
     package func guests() -> [Guest] {
         var guests = runs.values.filter { !$0.isCutOff && !isAbandoned($0) }.map(\.guest)
-        let book = rbd.book.withLock { $0 }
-        for index in guests.indices { book.describe(&guests[index]) }
+        let state = rbd.state.withLock { $0 }
+        for index in guests.indices { state.describe(&guests[index]) }
         return guests.sorted { $0.name < $1.name }
     }
 
@@ -240,20 +240,20 @@ package final class LibvirtDriver: HypervisorDriver {
     package func ended() -> [GuestEnd] {
         takeAnswers()
         let now = clock.now()
-        let sight = watch.sight
-        if sight?.begun != listedAt {
-            findUnmanaged(sight, now)
-            noteUnmanagedDisks(sight)
-            known = sight?.known
+        let snapshot = monitor.snapshot
+        if snapshot?.begun != listedAt {
+            findUnmanaged(snapshot, now)
+            noteUnmanagedDisks(snapshot)
+            known = snapshot?.known
         }
-        self.sight = sight
-        followDefinitions(sight, now)
-        listedAt = sight?.begun ?? listedAt
-        if let sight { checkCheckpoints(sight) }
+        self.snapshot = snapshot
+        followDefinitions(snapshot, now)
+        listedAt = snapshot?.begun ?? listedAt
+        if let snapshot { checkCheckpoints(snapshot) }
         var ends: [GuestEnd] = []
         for (id, run) in runs {
-            follow(run, sight, now)
-            guard isGone(run, sight) else {
+            follow(run, snapshot, now)
+            guard isGone(run, snapshot) else {
                 run.goneSince = nil
                 run.proof = nil
                 watchDying(run, now)
@@ -273,6 +273,7 @@ package final class LibvirtDriver: HypervisorDriver {
             if let end = ending(of: run, now) { ends.append(end) }
         }
         rbd.follow(rbdRun)
+        deactivateLeftDisks()
         return ends
     }
 }

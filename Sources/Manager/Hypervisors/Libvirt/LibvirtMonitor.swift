@@ -40,7 +40,7 @@ struct LibvirtSnapshot: Sendable {
 final class LibvirtMonitor: Sendable {
     private struct SharedState {
         var connection: LibvirtConnection?
-        var sight: LibvirtSnapshot?
+        var snapshot: LibvirtSnapshot?
         var endings: [String: DomainEnding.How] = [:]
         var error: String? = "it was not reached yet"
         var errorSince: MonotonicInstant
@@ -81,7 +81,7 @@ final class LibvirtMonitor: Sendable {
     }
 
     /// Refreshes the list at once.
-    func look() {
+    func refresh() {
         shared.withLock { $0.isListWanted = true }
         waker.wake()
     }
@@ -94,7 +94,7 @@ final class LibvirtMonitor: Sendable {
     /// The connection, while there is one.
     var connection: LibvirtConnection? { shared.withLock { $0.connection } }
     /// The newest list; it stays when the connection is lost.
-    var sight: LibvirtSnapshot? { shared.withLock { $0.sight } }
+    var snapshot: LibvirtSnapshot? { shared.withLock { $0.snapshot } }
 
     /// What the host had for domains when it was last asked.
     var capabilities: HostCapabilities { shared.withLock { $0.capabilities } }
@@ -151,7 +151,7 @@ final class LibvirtMonitor: Sendable {
                     while clock.now() < due, connection.isAlive, folderTimes == modified,
                         !shared.withLock({ exchange(&$0.isListWanted, with: false) })
                     {
-                        shared.withLock { $0.sight?.confirmed = lookedAt }
+                        shared.withLock { $0.snapshot?.confirmed = lookedAt }
                         _ = waker.wait(until: clock.now() + .milliseconds(500))
                         lookedAt = clock.now()
                     }
@@ -203,13 +203,13 @@ final class LibvirtMonitor: Sendable {
             shared.withLock { $0.definitionChanges[uuid] = true }
             changed()
         }
-        look()
+        refresh()
     }
 
     private func texts(of domain: LibvirtDomain, _ connection: LibvirtConnection) throws(LibvirtError)
         -> DomainTexts
     {
-        var texts = sight?.texts[domain.uuid] ?? DomainTexts(state: "", live: "")
+        var texts = snapshot?.texts[domain.uuid] ?? DomainTexts(state: "", live: "")
         let state = try connection.text(of: domain.uuid, .state)
         if state != texts.state {
             texts.state = state
@@ -222,7 +222,7 @@ final class LibvirtMonitor: Sendable {
     private func stored(_ connection: LibvirtConnection, rereadsHistory: Bool) throws(LibvirtError)
         -> [String: StoredDomain]
     {
-        let former = sight?.stored ?? [:]
+        let former = snapshot?.stored ?? [:]
         var found: [String: StoredDomain] = [:]
         let saved = try connection.savedUUIDs()
         for domain in try connection.definedDomains() {
@@ -251,7 +251,7 @@ final class LibvirtMonitor: Sendable {
     private func list(_ connection: LibvirtConnection, rereadsHistory: Bool) throws(LibvirtError) {
         ask()
         let begun = clock.now()
-        let (former, domains) = (self.sight, try connection.domains())
+        let (former, domains) = (self.snapshot, try connection.domains())
         var found: [String: DomainTexts] = [:]
         for domain in domains { found[domain.uuid] = try? texts(of: domain, connection) }
         if found != former?.texts {
@@ -265,9 +265,9 @@ final class LibvirtMonitor: Sendable {
         where stored[uuid] != former?.stored[uuid] && (try? connection.text(of: uuid, .state)) != texts.state
         {
             found[uuid] = nil
-            look()
+            refresh()
         }
-        let sight = LibvirtSnapshot(
+        let snapshot = LibvirtSnapshot(
             begun: begun,
             confirmed: begun,
             domains: domains,
@@ -276,7 +276,7 @@ final class LibvirtMonitor: Sendable {
         )
         shared.withLock { shared in
             shared.connection = connection
-            shared.sight = sight
+            shared.snapshot = snapshot
             shared.error = nil
             shared.askedAt = nil
         }

@@ -101,7 +101,7 @@ final class LiveDomain {
         return definition
     }
 
-    var hindrance: String? {
+    var migrationObstacle: String? {
         state?.disks.contains { $0.tree["mirror"] != nil } == true
             ? "it has a block job; see 'virsh blockjob'" : nil
     }

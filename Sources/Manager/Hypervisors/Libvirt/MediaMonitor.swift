@@ -1,50 +1,79 @@
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
+import StorageAccess
 import Synchronization
 
 /// Finds the media that this host cannot read, and puts back those that a start or a migration has left out.
 final class MediaMonitor: Sendable {
+    private enum Subject: Hashable {
+        /// Reading the definitions takes too long for the manager's loop.
+        case definitions
+        case medium(identity: String)
+        case refill(uuid: String)
+    }
+
     private struct SharedState {
         var vms: [String: TrackedVM] = [:]
-        var hasChanged = false
+        /// By UUID: the optional media of the VMs that have any.
+        var media: [String: [DomainDisk]] = [:]
+        /// By UUID: the definition that `media` was read from.
+        var read: [String: String] = [:]
         /// The guests that have `XMLTree.owedMedia`.
         var owed: Set<String> = []
-        /// By UUID.
-        var unreadable: [String: String] = [:]
         /// The media that are being read; one that hangs gets no second thread.
         var reading: Set<String> = []
-        var isClosed = false
     }
 
     private let shared = Mutex(SharedState())
-    private let waker: Waker
-    private let watch: LibvirtMonitor
+    /// A finding means that the medium is unreadable.
+    private let prober = Prober<Subject, Bool>(name: "hf-media")
+    private let monitor: LibvirtMonitor
     private let needs: NeedMonitor
 
     private static let readTimeout = TimeSpan.seconds(3)
-    private static let interval = TimeSpan.seconds(300)
-    private static let retryInterval = TimeSpan.seconds(5)
 
-    init(watch: LibvirtMonitor, needs: NeedMonitor) throws(SystemError) {
-        self.watch = watch
+    init(monitor: LibvirtMonitor, needs: NeedMonitor) {
+        self.monitor = monitor
         self.needs = needs
-        waker = try Waker()
-        _ = try PlatformThread.start(name: "hf-media") { [self] in run() }
+        trackSubjects()
+        prober.start { [self] subjects, report in
+            guard let connection = monitor.connection else { return }
+            for subject in subjects {
+                switch subject {
+                case .definitions:
+                    readDefinitions()
+                    report(subject, nil, nil)
+                case .refill(let uuid):
+                    refill(uuid, connection)
+                    report(subject, nil, .seconds(5))
+                case .medium(let identity):
+                    let medium = shared.withLock { $0.media }.values.joined().first {
+                        $0.identity == identity
+                    }
+                    let fails = medium.map { !isReadable($0, connection) } == true
+                    report(subject, fails ? true : nil, .seconds(fails ? 30 : 300))
+                }
+            }
+        }
     }
 
-    var unreadable: [String: String]? { shared.withLock { $0.unreadable.isEmpty ? nil : $0.unreadable } }
+    /// By UUID: the media without which this host would start a VM.
+    var unreadable: [String: String]? {
+        let findings = prober.poll().findings
+        guard !findings.isEmpty else { return nil }
+        return shared.withLock { $0.media }.compactMapValues { media in
+            MediaMonitor.names(of: media.filter { findings[.medium(identity: $0.identity ?? "")] != nil })
+        }
+    }
 
     func track(_ vms: [String: TrackedVM]) {
-        shared.withLock {
-            $0.vms = vms
-            $0.hasChanged = true
-        }
-        waker.wake()
+        shared.withLock { $0.vms = vms }
+        prober.hurry([.definitions])
     }
 
     func follow(owed: Set<String>) {
-        if shared.withLock({ exchange(&$0.owed, with: owed) }) != owed { waker.wake() }
+        if shared.withLock({ exchange(&$0.owed, with: owed) }) != owed { trackSubjects() }
     }
 
     /// What a restart of the VM would boot.
@@ -52,40 +81,30 @@ final class MediaMonitor: Sendable {
         shared.withLock { $0.vms[uuid]?.definition }.flatMap { try? DomainXML($0).tree }
     }
 
-    func close() { shared.withLock { $0.isClosed = true } }
+    func close() { prober.close() }
 
-    private func run() {
-        var known: [String: (definition: String, media: [DomainDisk])] = [:]
-        var answers: [String: (isReadable: Bool, until: MonotonicInstant)] = [:]
-        let clock = BootClock()
-        while !shared.withLock({ $0.isClosed }) {
-            if let connection = watch.connection {
-                let (vms, owed, hasChanged) = shared.withLock {
-                    ($0.vms, $0.owed, exchange(&$0.hasChanged, with: false))
-                }
-                for uuid in owed { refill(uuid, connection) }
-                if hasChanged {
-                    known = vms.mapValues { [known] vm in
-                        if let former = known[vm.uuid], former.definition == vm.definition { return former }
-                        let media = (try? DomainXML(vm.definition))?.tree.optionalMedia ?? []
-                        return (vm.definition, media.filter(\.isOptional))
-                    }
-                }
-                answers = answers.filter { $0.value.until > clock.now() }
-                let unreadable = known.compactMapValues { vm in
-                    MediaMonitor.names(
-                        of: vm.media.filter { medium in
-                            if let answer = answers[medium.identity ?? ""] { return !answer.isReadable }
-                            let isReadable = isReadable(medium, connection)
-                            let wait = isReadable ? MediaMonitor.interval : MediaMonitor.retryInterval * 6
-                            answers[medium.identity ?? ""] = (isReadable, clock.now() + wait)
-                            return !isReadable
-                        }
-                    )
-                }
-                shared.withLock { $0.unreadable = unreadable }
+    private func readDefinitions() {
+        var (vms, media, read) = shared.withLock { ($0.vms, $0.media, $0.read) }
+        media = media.filter { vms[$0.key] != nil }
+        for vm in vms.values where read[vm.uuid] != vm.definition {
+            let found = (try? DomainXML(vm.definition))?.tree.optionalMedia.filter(\.isOptional) ?? []
+            media[vm.uuid] = found.isEmpty ? nil : found
+        }
+        shared.withLock { [media, vms] in
+            $0.media = media
+            $0.read = vms.mapValues(\.definition)
+        }
+        trackSubjects()
+    }
+
+    /// One lane serves all, because each read has its own time limit.
+    private func trackSubjects() {
+        shared.withLock { shared in
+            let media = shared.media.values.joined().compactMap(\.identity).map {
+                Subject.medium(identity: $0)
             }
-            _ = waker.wait(until: clock.now() + MediaMonitor.retryInterval)
+            let subjects = media + shared.owed.map { .refill(uuid: $0) } + [.definitions]
+            prober.track(Dictionary(subjects.map { ($0, "") }) { $1 })
         }
     }
 
@@ -103,7 +122,7 @@ final class MediaMonitor: Sendable {
         }
         // From now on, only a person empties the other drives.
         let owed = live.owedMedia.filter { missing.map(\.target).contains($0.key) }
-        if owed != live.owedMedia, (try? connection.setOwedMedia(owed, of: uuid)) != nil { watch.look() }
+        if owed != live.owedMedia, (try? connection.setOwedMedia(owed, of: uuid)) != nil { monitor.refresh() }
     }
 
     /// Whether the medium in a drive can be read soon.
@@ -124,13 +143,7 @@ final class MediaMonitor: Sendable {
     }
 
     private static func reads(_ medium: DomainDisk, _ probe: HostProbe) -> Bool {
-        if let servers = medium.servers {
-            return servers.split(separator: " or ").contains { server in
-                guard let colon = server.lastIndex(of: ":"), let port = UInt16(server[colon...].dropFirst())
-                else { return true }
-                return TCPPort.accepts(String(server[..<colon].dropFirst("tcp:".count)), port)
-            }
-        }
+        if let servers = medium.servers { return DiskBackends(mounts: nil).probe(servers) == nil }
         var path = medium.path
         if let volume = medium.volume {
             path = try? probe.connection.path(ofVolume: volume.name, in: volume.pool)

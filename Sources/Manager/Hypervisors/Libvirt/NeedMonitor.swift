@@ -1,13 +1,16 @@
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
+import StorageAccess
 import Synchronization
 
 /// Notices when this host changes in a way that matters to a VM, and has that VM inspected again.
 ///
 /// An inspection is too costly to repeat often. But it notes the outcome of each `HostNeed`, and those are
-/// cheap, and shared by many VMs. Each duty has its own thread, because files and libvirt can hang.
+/// cheap, and shared by many VMs. Each duty has its own lane, because files and libvirt can hang.
 final class NeedMonitor: Sendable {
+    private enum Duty: String, CaseIterable { case needs, files, autostart, uplinks }
+
     /// What the last inspection of a VM has found.
     struct Entry: Sendable {
         var outcomes: [HostNeed: HostProbe.Outcome]
@@ -40,38 +43,48 @@ final class NeedMonitor: Sendable {
         var deadUplinks: [String] = []
         var secrets: [String: String] = [:]
         var sentences: [String] = []
-        var isClosed = false
+        var fileRounds = 0
     }
 
     private let shared = Mutex(SharedState())
-    private let watch: LibvirtMonitor
+    private let prober = Prober<Duty, Never>(name: "hf-needs")
+    private let monitor: LibvirtMonitor
     private let keyedDigest: KeyedDigest?
 
-    init(watch: LibvirtMonitor, keyedDigest: KeyedDigest?) {
-        self.watch = watch
+    init(monitor: LibvirtMonitor, keyedDigest: KeyedDigest?) {
+        self.monitor = monitor
         self.keyedDigest = keyedDigest
     }
 
     /// `changed` is called with the UUID of a VM whose inspection is out of date.
-    func begin(runDirectory: String?, changed: @escaping @Sendable (String) -> Void) throws(SystemError) {
-        try every(.seconds(2), "hf-needs", state: ()) { [self] _ in
-            compare(changed) { need, _ in !need.isFile }
-        }
-        try every(.seconds(2), "hf-need-files", state: 0) { [self] round in
-            round += 1
-            compare(changed) { [round] need, entry in need.isFile && (entry.isWantedOn || round % 5 == 0) }
-        }
-        try every(.seconds(2), "hf-autostart", state: Set<String>()) { [self] in startAwaited(&$0, changed) }
-        try every(.seconds(1), "hf-uplinks", state: (Uplinks(), DomainJobs(folder: runDirectory))) { [self] in
-            let (uplinks, jobs) = ($0.0.dead(among: networks), $0.1.read(watch.sight?.domains ?? []))
-            shared.withLock {
-                $0.deadUplinks = uplinks
-                $0.jobs = jobs
+    func begin(runDirectory: String?, changed: @escaping @Sendable (String) -> Void) {
+        let owed = Mutex<Set<String>>([])
+        let links = Mutex((Uplinks(), DomainJobs(folder: runDirectory)))
+        prober.track(Dictionary(uniqueKeysWithValues: Duty.allCases.map { ($0, $0.rawValue) }))
+        prober.start { [self] duties, report in
+            let (duty, begun) = (duties[0], BootClock().now())
+            switch duty {
+            case .needs: compare(changed) { need, _ in !need.isFile }
+            case .files:
+                let round = shared.withLock { exchange(&$0.fileRounds, with: $0.fileRounds + 1) }
+                compare(changed) { need, entry in need.isFile && (entry.isWantedOn || round % 5 == 0) }
+            case .autostart: owed.withLock { startAwaited(&$0, changed) }
+            case .uplinks:
+                let (uplinks, jobs) = links.withLock {
+                    ($0.0.dead(among: networks), $0.1.read(monitor.snapshot?.domains ?? []))
+                }
+                shared.withLock {
+                    $0.deadUplinks = uplinks
+                    $0.jobs = jobs
+                }
             }
+            // No duty takes more than a thirtieth of the time.
+            let pause = max(.seconds(duty == .uplinks ? 1 : 2), (BootClock().now() - begun) * 30)
+            report(duty, nil, min(pause, .seconds(8)))
         }
     }
 
-    func close() { shared.withLock { $0.isClosed = true } }
+    func close() { prober.close() }
     func takeSentences() -> [String] { shared.withLock { exchange(&$0.sentences, with: []) } }
 
     func track(_ uuids: Set<String>, waiting: Set<String>) {
@@ -86,7 +99,7 @@ final class NeedMonitor: Sendable {
     }
 
     /// Says what this host lacks of a VM's needs now, and keeps watching them.
-    func lack(among needs: [HostNeed], of vm: TrackedVM, _ connection: LibvirtConnection) -> String? {
+    func obstacle(among needs: [HostNeed], of vm: TrackedVM, _ connection: LibvirtConnection) -> String? {
         let outcomes = needs.map(look(connection))
         let entry = Entry(outcomes: Dictionary(zip(needs, outcomes)) { $1 }, isWantedOn: vm.isWantedOn)
         shared.withLock { shared in
@@ -95,33 +108,15 @@ final class NeedMonitor: Sendable {
                 shared.secrets[name] = outcome.stamp
             }
         }
-        return outcomes.lazy.compactMap(\.lack).first
+        return outcomes.lazy.compactMap(\.obstacle).first
     }
 
     func add(to inspection: inout Inspection) {
+        prober.poll()
         shared.withLock { shared in
             inspection.jobs = shared.jobs.isEmpty ? nil : shared.jobs
             inspection.deadUplinks = shared.deadUplinks.isEmpty ? nil : shared.deadUplinks
             inspection.secrets = shared.secrets.isEmpty ? nil : shared.secrets
-        }
-    }
-
-    /// Repeats `duty`, and pauses longer if it would otherwise take more than a thirtieth of the time.
-    private func every<State: Sendable>(
-        _ interval: TimeSpan,
-        _ name: String,
-        state: State,
-        _ duty: @escaping @Sendable (inout State) -> Void
-    ) throws(SystemError) {
-        _ = try PlatformThread.start(name: name) { [self] in
-            var state = state
-            let clock = BootClock()
-            while !shared.withLock({ $0.isClosed }) {
-                let begun = clock.now()
-                duty(&state)
-                let pause = TimeSpan.milliseconds((clock.now() - begun).inMilliseconds * 30)
-                clock.sleep(until: clock.now() + min(max(interval, pause), .seconds(8)))
-            }
         }
     }
 
@@ -136,7 +131,7 @@ final class NeedMonitor: Sendable {
     private func look(_ connection: LibvirtConnection) -> (HostNeed) -> HostProbe.Outcome {
         let (probe, (former, pool)) = (probe(connection), shared.withLock { ($0.running, $0.pool) })
         var running: [String: Holdings] = [:]
-        for (uuid, texts) in watch.sight?.texts ?? [:] {
+        for (uuid, texts) in monitor.snapshot?.texts ?? [:] {
             running[uuid] = former[uuid]?.text == texts.live ? former[uuid] : Holdings(texts.live)
         }
         shared.withLock { [running] in $0.running = running }
@@ -144,7 +139,7 @@ final class NeedMonitor: Sendable {
             guard let claim = need.claim,
                 let (uuid, holder) = running.first(where: { $0.value.claims.contains(claim) })
             else { return probe.outcome(of: need) }
-            let rivalry = HostProbe.Outcome(lack: "runs '\(holder.name)', which has \(claim)")
+            let rivalry = HostProbe.Outcome(obstacle: "runs '\(holder.name)', which has \(claim)")
             if case .device = need { return rivalry }
             // The pool plans with the claims of its own VMs.
             return pool.contains(uuid) ? HostProbe.Outcome() : rivalry
@@ -153,7 +148,7 @@ final class NeedMonitor: Sendable {
 
     private func compare(_ changed: (String) -> Void, where isDue: (HostNeed, Entry) -> Bool) {
         let entries = shared.withLock { $0.entries }
-        guard !entries.isEmpty, let connection = watch.connection else { return }
+        guard !entries.isEmpty, let connection = monitor.connection else { return }
         let look = look(connection)
         var found: [HostNeed: HostProbe.Outcome] = [:]
         for (uuid, entry) in entries {
@@ -162,7 +157,7 @@ final class NeedMonitor: Sendable {
                 found[need] = outcome
                 guard outcome != former, connection.isAlive else { continue }
                 // The host's list of networks must follow too.
-                if !outcome.uplinks.isEmpty || need.networkName != nil { watch.look() }
+                if !outcome.uplinks.isEmpty || need.networkName != nil { monitor.refresh() }
                 changed(uuid)
             }
         }
@@ -183,12 +178,14 @@ final class NeedMonitor: Sendable {
     private func startAwaited(_ owed: inout Set<String>, _ changed: (String) -> Void) {
         let (entries, waiting) = shared.withLock { ($0.entries, $0.waiting) }
         func lacks(_ uuid: String) -> [HostNeed] {
-            entries[uuid].flatMap { $0.isWantedOn ? $0.outcomes : nil }?.filter { $1.lack != nil }.map(\.key)
+            entries[uuid].flatMap { $0.isWantedOn ? $0.outcomes : nil }?.filter { $1.obstacle != nil }.map(
+                \.key
+            )
                 ?? []
         }
         owed = owed.union(waiting).filter { !lacks($0).isEmpty }
         let needs = Set(owed.flatMap(lacks))
-        guard !needs.isEmpty, let connection = watch.connection else { return }
+        guard !needs.isEmpty, let connection = monitor.connection else { return }
         var started: [String] = []
         for name in Set(needs.compactMap(\.networkName)) {
             guard let state = connection.network(name), state.autostarts, !state.isActive else { continue }
@@ -210,7 +207,7 @@ final class NeedMonitor: Sendable {
         shared.withLock {
             $0.sentences += started.map { "libvirt's \($0) was started, because a VM waits for it" }
         }
-        watch.look()
+        monitor.refresh()
         owed.forEach(changed)
     }
 }

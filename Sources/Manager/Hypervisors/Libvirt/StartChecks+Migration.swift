@@ -6,7 +6,7 @@ extension StartChecks {
     /// Why libvirt refuses to migrate the running domain with its TPM; nil if it does not.
     ///
     /// `statusFile` is libvirt's own file for the domain. No call of libvirt shows what it has noted there.
-    func tpmHindrance(statusFile: String) -> String? {
+    func tpmObstacle(statusFile: String) -> String? {
         let isShared = domain.firmware.filter { $0.hasSuffix(".permall") }.contains { path in
             DiskFile.home(of: path).map { $0.localDevice == nil } == true
         }

@@ -1,19 +1,20 @@
-package import LinuxPlatform
+import LinuxPlatform
 import ManagerAPI
 import PoolModel
+package import StorageAccess
 import Synchronization
 
-/// Logical volumes, whose devices do not follow what another host does to them.
+/// Disks that a host must activate, such as logical volumes.
 extension StartChecks {
     static func isVolume(_ path: String) -> Bool { (try? LogicalVolume.at(path)) != nil }
 
-    /// Activates and refreshes every logical volume in the chains of the domain's disks.
-    func refreshVolumes(of name: String) throws(HypervisorError) {
+    /// Activates every layer of the domain's disks, or with `ifAbsent` only of those that are not there.
+    func activateDisks(of name: String, ifAbsent: Bool = false) throws(HypervisorError) {
         // A look at an ISO hangs with its server.
         for disk in domain.disks where !disk.isRemovable || disk.path?.hasPrefix("/dev/") == true {
-            guard let top = try? path(of: disk) else { continue }
-            do throws(LogicalVolume.Failure) {
-                try DiskVolumes.refresh(top, isQCOW2: disk.format == "qcow2", formats: disk.formats)
+            guard let top = try? path(of: disk), !ifAbsent || DiskImages.isMissing(top) else { continue }
+            do throws(DiskError) {
+                try DiskChain.activate(top, isQCOW2: disk.format == "qcow2", formats: disk.formats)
             } catch {
                 throw .failed(
                     name: name,
@@ -24,19 +25,33 @@ extension StartChecks {
             _ = try? path(of: disk)
         }
     }
+
+    /// Deactivates the disks that only this VM has, and returns what has gone wrong.
+    ///
+    /// The images below them stay, because another VM may be about to open one.
+    func deactivateDisks() -> [String] {
+        let backends = DiskBackends()
+        return placed.all.filter { $0.disk.use == .write }.compactMap { _, _, path in
+            do throws(DiskError) { try backends.backend(of: path).deactivate(path) } catch {
+                return "\(path) stays active here, although '\(domain.name)' has left: \(error)"
+            }
+            return nil
+        }
+    }
 }
 
-/// The logical volumes below one disk.
-package enum DiskVolumes {
-    /// Makes each volume in the chain that begins at `top` current, and returns the chain; it may block.
+/// A disk and the images below it.
+package enum DiskChain {
+    /// Activates each layer of the chain that begins at `top`, and returns the chain; it may block.
     @discardableResult
-    package static func refresh(_ top: String, isQCOW2: Bool, formats: [String: String] = [:])
-        throws(LogicalVolume.Failure) -> [String]
+    package static func activate(_ top: String, isQCOW2: Bool, formats: [String: String] = [:])
+        throws(DiskError) -> [String]
     {
+        let backends = DiskBackends(listAge: .zero)
         var chain = [ImageLayer(path: top, isQCOW2: isQCOW2)]
         while let layer = chain.last, chain.count < 200 {
             // A header can be read only when its volume is current.
-            try LogicalVolume.at(layer.path, age: .zero)?.makeCurrent()
+            try backends.backend(of: layer.path).activate(layer.path)
             guard let below = layer.below(formats: formats) else { break }
             chain.append(below)
         }
@@ -44,8 +59,50 @@ package enum DiskVolumes {
     }
 }
 
-/// The refreshes for incoming VMs, by order.
-final class VolumeRefreshes: Sendable {
-    let begun = Mutex<Set<String>>([])
-    let results = Mutex<[String: Result<Void, HypervisorError>]>([:])
+/// Keeps the activation and the deactivation of one VM's disks from overlapping.
+final class DiskActivations: Sendable {
+    enum State {
+        case busy
+        /// The disks were activated for this incoming migration, or that has failed.
+        case done(orderID: String, Result<Void, HypervisorError>)
+    }
+
+    /// By UUID.
+    let states = Mutex<[String: State]>([:])
+
+    func isBusy(_ uuid: String) -> Bool {
+        if case .busy = states.withLock({ $0[uuid] }) { true } else { false }
+    }
+}
+
+extension DomainXML {
+    /// Whether a disk of it can be, or build on, one that a host must activate.
+    var mayNeedActivation: Bool { hasVolumes || disks.contains { $0.format == "qcow2" } }
+
+    fileprivate var hasVolumes: Bool {
+        disks.contains {
+            $0.volume != nil || $0.path?.hasPrefix("/dev/") == true || $0.tree.attributes["type"] == "block"
+        }
+    }
+}
+
+extension LibvirtDriver {
+    /// Deactivates the disks of each VM of the pool that this host neither runs nor defines any more.
+    func deactivateLeftDisks() {
+        guard let known, let connection = monitor.connection else { return }
+        let present = Set(known.keys).union(runs.keys)
+        for uuid in visitors.subtracting(present) where !activations.isBusy(uuid) {
+            visitors.remove(uuid)
+            guard let domain = inspector.definition(of: uuid).flatMap({ try? DomainXML($0) }),
+                domain.hasVolumes
+            else { continue }
+            activations.states.withLock { $0[uuid] = .busy }
+            sideQueue.add { [activations, chores] in
+                let errors = StartChecks(domain: domain, connection: connection).deactivateDisks()
+                for error in errors { chores.report(.warning(error)) }
+                activations.states.withLock { $0[uuid] = nil }
+            }
+        }
+        visitors.formUnion(present)
+    }
 }

@@ -10,8 +10,8 @@ struct StartChecks {
 
     /// Why a start would fail on this host, as a sentence about the host; nil if nothing is known against it.
     ///
-    /// `lack` is what the host lacks of the domain's `HostNeed`s.
-    func obstacle(runsHere: Bool, lack: String?, _ knowledge: DiskKnowledge) -> String? {
+    /// `unmet` is what the host lacks of the domain's `HostNeed`s.
+    func obstacle(runsHere: Bool, unmet: String?, _ knowledge: DiskKnowledge) -> String? {
         var paths = domain.storages.filter { !listedBases.contains($0) }
         for disk in domain.disks where !disk.isOptional {
             do throws(LibvirtError) {
@@ -32,7 +32,7 @@ struct StartChecks {
         if let wrong = wrongDisk(knowledge) { return wrong }
         guard !runsHere else { return nil }
         if let firmwareRival { return firmwareRival }
-        return lack ?? emulatorRefusal(of: domain.tree).map { "cannot run its definition: \($0)" }
+        return unmet ?? emulatorRefusal(of: domain.tree).map { "cannot run its definition: \($0)" }
     }
 
     /// Where this host has the domain's volumes, by their identities.
@@ -55,7 +55,7 @@ struct StartChecks {
         throws(HypervisorError)
         -> String
     {
-        try refreshVolumes(of: order.name)
+        try activateDisks(of: order.name)
         if let hold = placed.leftDisk(knowledge) { throw .held(name: order.name, hold) }
         if !order.overrides.trustsRecord {
             if let wrong = wrongDisk(knowledge) {

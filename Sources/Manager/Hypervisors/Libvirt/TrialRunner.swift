@@ -9,7 +9,7 @@ final class TrialRunner: Sendable {
     struct SharedState {
         var vms: [String: TrackedVM] = [:]
         var hasChanged = false
-        var book = TrialSchedule()
+        var schedule = TrialSchedule()
         /// The memory that each VM needs with its emulator, in MiB.
         var sizes: [String: Int] = [:]
         var versions = HypervisorVersions()
@@ -26,7 +26,7 @@ final class TrialRunner: Sendable {
         var isClosed = false
 
         mutating func publish(now: MonotonicInstant) {
-            let current = book.current
+            let current = schedule.current
             let times = current.filter { $0.value.error == nil }.mapValues(\.wallSeconds)
             proofs = times.isEmpty ? nil : TrialTimes(times)
             publishedAt = now
@@ -44,7 +44,7 @@ final class TrialRunner: Sendable {
 
     let shared = Mutex(SharedState())
     private let waker: Waker
-    private let watch: LibvirtMonitor
+    private let monitor: LibvirtMonitor
     private let inspector: Inspector
     private let uri: String
     private let directory: String
@@ -61,12 +61,12 @@ final class TrialRunner: Sendable {
     /// QEMU's user reaches this place, and libvirt's security drivers permit it.
     private var folder: String { "/var/lib/libvirt/qemu/\(StandIn.name)-\(uuid.suffix(12))" }
 
-    init(_ address: LibvirtAddress, watch: LibvirtMonitor, inspector: Inspector, directory: String)
+    init(_ address: LibvirtAddress, monitor: LibvirtMonitor, inspector: Inspector, directory: String)
         throws(SystemError)
     {
         self.inspector = inspector
         uri = address.uri
-        self.watch = watch
+        self.monitor = monitor
         self.directory = directory
         uuid =
             StandIn.uuidPrefix + String(TrialTimes.hash(address.migrationURI) | 1 << 63, radix: 16).suffix(12)
@@ -84,12 +84,12 @@ final class TrialRunner: Sendable {
         let bytes = (try? SmallFile.read("\(directory)/\(TrialRunner.bookName)", limit: 16 << 20)) ?? []
         let entries =
             (try? JSONDecoder().decode([String: TrialSchedule.Entry].self, from: Data(bytes))) ?? [:]
-        shared.withLock { $0.book.entries = entries }
+        shared.withLock { $0.schedule.entries = entries }
         var (shapes, lookedAt) = ([String: Shape](), MonotonicInstant.distantPast)
         weak var known: LibvirtConnection?
         while !shared.withLock({ $0.isClosed }) {
             let trial = shared.withLock { $0.trial }
-            if let connection = watch.connection {
+            if let connection = monitor.connection {
                 let isNew = exchange(&known, with: connection) !== connection
                 if isNew { clear(connection) }
                 if shared.withLock({ exchange(&$0.hasChanged, with: false) }) || isNew || trial != nil
@@ -133,14 +133,14 @@ final class TrialRunner: Sendable {
             TrialTimes.hash("\($0.hash) \(software) \($0.software.map { times[$0] ?? 0 })")
         }
         let (sizes, now) = (shapes.mapValues(\.memoryMiB), clock.now())
-        let running = watch.sight?.domains.filter { $0.state == .running }.map(\.uuid) ?? []
+        let running = monitor.snapshot?.domains.filter { $0.state == .running }.map(\.uuid) ?? []
         shared.withLock { shared in
-            let before = shared.book.current
-            shared.book.follow(fingerprints, now: now)
+            let before = shared.schedule.current
+            shared.schedule.follow(fingerprints, now: now)
             // A VM that runs here refutes its trial.
-            for uuid in running where before[uuid]?.error != nil { shared.book.entries[uuid] = nil }
+            for uuid in running where before[uuid]?.error != nil { shared.schedule.entries[uuid] = nil }
             shared.sizes = sizes
-            if shared.book.current != before || now - shared.publishedAt >= TrialRunner.batchInterval {
+            if shared.schedule.current != before || now - shared.publishedAt >= TrialRunner.batchInterval {
                 shared.publish(now: now)
             }
         }
@@ -148,7 +148,7 @@ final class TrialRunner: Sendable {
 
     private func carryOut(_ vm: String, isAwaited: Bool) {
         let (text, fingerprint) = shared.withLock {
-            ($0.vms[vm]?.definition, $0.book.subjects[vm]?.fingerprint)
+            ($0.vms[vm]?.definition, $0.schedule.subjects[vm]?.fingerprint)
         }
         let domain = try? DomainXML(text ?? "")
         var outcome = domain.map(compareDisks) ?? TrialOutcome(.notTried, "does not have the VM's definition")
@@ -168,13 +168,15 @@ final class TrialRunner: Sendable {
         }
         let now = clock.now()
         let entries = shared.withLock { shared in
-            shared.book.note(entry, of: vm, now: now)
-            let isLast = shared.book.due(after: .zero, now: now).allSatisfy { watch.sight?.domain($0) != nil }
+            shared.schedule.note(entry, of: vm, now: now)
+            let isLast = shared.schedule.due(after: .zero, now: now).allSatisfy {
+                monitor.snapshot?.domain($0) != nil
+            }
             if isAwaited || isLast || entry?.error != shared.failures[vm] { shared.publish(now: now) }
             shared.trial = nil
             shared.hasAsked = false
             shared.outcome = outcome
-            return shared.book.entries
+            return shared.schedule.entries
         }
         guard let data = try? JSONEncoder().encode(entries) else { return }
         // If this fails, the next run of the manager repeats the trial.

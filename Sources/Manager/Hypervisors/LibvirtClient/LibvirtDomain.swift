@@ -3,7 +3,6 @@ package import ManagerAPI
 
 /// A domain that is active on a host: libvirt's word for a guest.
 package struct LibvirtDomain: Hashable, Sendable {
-    /// The current state.
     package enum State: String, Hashable, Sendable {
         /// Its processors run, or wait for something.
         case running
@@ -20,7 +19,6 @@ package struct LibvirtDomain: Hashable, Sendable {
     package var uuid: String
     /// The number of this run on this host.
     package var id: Int32
-    /// The current state.
     package var state: State
     /// It is being received from another host.
     package var isIncoming: Bool
@@ -53,7 +51,6 @@ package struct LibvirtDomain: Hashable, Sendable {
 /// A definition that libvirt keeps on a host and starts by itself when the host boots.
 package struct AutostartedDomain: Hashable, Sendable {
     package let name: String
-    /// Its identity.
     package let uuid: String
 }
 
@@ -68,17 +65,13 @@ package struct DomainEnding: Hashable, Sendable {
         case shutDown = "shut itself down"
         /// It shut down after somebody had pressed its power button.
         case switchedOff = "was shut down by somebody through libvirt"
-        /// Somebody destroyed it through libvirt.
         case destroyed = "was ended by somebody through libvirt"
-        /// The guest crashed.
         case crashed = "crashed"
         /// It runs on another host now, or may.
         case migrated = "was handed over to another host"
         /// Its memory was saved to a file.
         case saved = "was saved to a file"
-        /// Its emulator ended.
         case failed = "ended because its emulator did"
-        /// libvirt did not say.
         case unknown = "ended, and libvirt did not say how"
     }
 

@@ -2,7 +2,6 @@ import CLibvirt
 
 /// Why libvirt did not do what it was asked.
 package struct LibvirtError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// What follows from it.
     package enum Kind: Hashable, Sendable {
         /// libvirtd is not there, or the connection broke: what was asked may have been done or not.
         case connection
@@ -20,7 +19,6 @@ package struct LibvirtError: Error, Hashable, Sendable, CustomStringConvertible 
         case refused
     }
 
-    /// What follows from it.
     package let kind: Kind
     /// libvirt's own words.
     package let description: String

@@ -44,10 +44,8 @@ package final class ProcessDriver: HypervisorDriver {
             + " guests \(group)"
     }
 
-    /// As configured.
     package var totalMiB: Int { settings.totalMiB }
 
-    /// Its processors.
     package let capabilities = {
         var capabilities = HostCapabilities()
         capabilities.cpuCount = ProcessInfo.processInfo.activeProcessorCount

@@ -16,7 +16,6 @@ final class RunningProcess {
     enum Phase: Hashable {
         /// Parked, for a guest that comes from another host: it has not executed anything yet.
         case parked
-        /// Resumed.
         case running
         /// Asked to end, so that it can start on another host.
         case leaving

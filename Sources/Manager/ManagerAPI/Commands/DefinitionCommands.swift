@@ -25,8 +25,7 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
     package struct Finding: Codable, Sendable, Equatable {
         package var vm: String
         package var text: String
-        /// Nil from a manager of an earlier version.
-        package var kind: Kind?
+        package var kind: Kind
         /// Set if one host cannot start the VM: that host, and the rest of `text` after its name.
         package var host: String?
         package var reason: String?
@@ -76,7 +75,6 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
 
 /// What one host is asked to do about some of its VMs.
 package struct ProtectionRequest: Codable, Hashable, Sendable {
-    /// The host's name.
     package var host: String
     package var uuids: [String]
     /// The settings with which they join the pool; nil releases them.
@@ -88,32 +86,6 @@ package struct ProtectionRequest: Codable, Hashable, Sendable {
         self.host = host
         self.uuids = uuids
         self.spec = spec
-    }
-}
-
-/// `vm-protection`: protect or release VMs of one host; that host's answer names those that it has refused.
-package struct VMProtectionCommand: AdminCommand {
-    package typealias Reply = RequestStatus
-    package static let name = "vm-protection"
-    package var change: ProtectionRequest
-
-    /// The operator, for the ledger.
-    package var by: String?
-
-    package init(_ change: ProtectionRequest) { self.change = change }
-}
-
-/// `vm-test-failover`: hosts start a stand-in for a VM; each answer holds a `TrialOutcome`.
-package struct VMTestFailoverCommand: AdminCommand {
-    package typealias Reply = RequestStatus
-    package static let name = "vm-test-failover"
-    package var vm: String
-    /// Only this host; nil for all.
-    package var host: String?
-
-    package init(vm: String, host: String?) {
-        self.vm = vm
-        self.host = host
     }
 }
 

@@ -2,45 +2,15 @@ package import DaemonAPI
 
 /// `fence-list`: the fence agents, and the result of their last check from this host.
 package struct FenceListCommand: AdminQuestion {
-    /// The agents.
     package typealias Reply = FenceListReport
     package static let name = "fence-list"
-    /// Asks for the list.
     package init() {}
-}
-
-/// `fence-test`: checks a host's agents soon, without switching anything.
-package struct FenceTestCommand: AdminCommand {
-    /// The host's agents; `fence-list` shows when their checks are over.
-    package typealias Reply = FenceListReport
-    package static let name = "fence-test"
-    package var host: String
-    /// Whether agents that lied are used again if they pass the check.
-    package var trustsAgain: Bool
-
-    package init(host: String, trustsAgain: Bool) {
-        self.host = host
-        self.trustsAgain = trustsAgain
-    }
-}
-
-/// `fence-verify`: switches an empty host off and on with one level of its agents, and watches it.
-package struct FenceVerifyCommand: AdminCommand, Equatable {
-    package typealias Reply = Accepted
-    package static let name = "fence-verify"
-    package var host: String
-    package var level: Int
-
-    package init(host: String, level: Int) {
-        self.host = host
-        self.level = level
-    }
 }
 
 /// The fence agents, without their options.
 package struct FenceListReport: Codable, Sendable, Equatable {
     /// The agents of one host that must all confirm *off*.
-    package struct Level: Codable, Sendable, Equatable {
+    package struct Level: Codable, Hashable, Sendable {
         package enum State: String, Codable, Sendable, CaseIterable {
             case untested, working, failing
             /// They said *off* for a host that ran, and are not used.

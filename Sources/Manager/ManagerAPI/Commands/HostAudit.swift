@@ -1,9 +1,7 @@
 import DaemonAPI
 package import Health
 
-/// `pool-audit`: asks every host to examine itself and its way to the others.
-///
-/// Each host's answer holds its `HostAudit`.
+/// `pool-audit`: submits an `AuditRequest`, which the read-only group may do too.
 package struct PoolAuditCommand: AdminQuestion {
     package typealias Reply = RequestStatus
     package static let name = "pool-audit"

@@ -33,12 +33,14 @@ package struct HostFacts: Codable, Hashable, Sendable {
     package var incident: IncidentMark?
     /// What it knows about fence agents that lied; nil if none ever did.
     package var agentTrust: AgentTrust?
+    /// How far it has come with a request that takes long; nil if it has none.
+    package var taskProgress: String?
     /// Its daemon cannot take part in decisions yet; nil if it can.
     package var isInQuarantine: Bool?
     /// Its NFS mounts; nil if it has none.
     package var nfsMounts: [NFSMount]?
-    /// Nil if the pool uses no Ceph, or if this host runs none of its OSDs and monitors.
-    package var cephDuty: CephDuty?
+    /// `storageDuty`, under its name in the record.
+    var cephDuty: StorageDuty?
 
     /// The facts of a host whose daemon does not answer, for this reason.
     package init(daemonError: String) { obstacles = ["its daemon does not answer: \(daemonError)"] }

@@ -7,9 +7,7 @@ package struct HostGaps: Codable, Hashable, Sendable {
     package var storages: [String] = []
     /// Bridges and networks.
     package var networks: [String] = []
-    /// Processor models.
     package var cpuModels: [String] = []
 
-    /// No gap.
     package init() {}
 }

@@ -2,10 +2,8 @@ import DaemonAPI
 
 /// `host-list`: every host of the pool, as its own manager describes it.
 package struct HostListCommand: AdminQuestion {
-    /// The hosts, and how fresh that is.
     package typealias Reply = HostListReport
     package static let name = "host-list"
-    /// Asks for the list.
     package init() {}
 }
 
@@ -19,7 +17,6 @@ package struct HostListReport: Codable, Sendable, Equatable {
     package init() {}
 }
 
-/// One host, for lists.
 package struct HostSummary: Codable, Sendable, Equatable {
     package var name = ""
     /// The daemon's phase, such as `member`, `joining`, `left` or `disabled`.
@@ -27,7 +24,6 @@ package struct HostSummary: Codable, Sendable, Equatable {
     /// It is `silent` while the manager does not report, `removed` until the host is certified dead, and then
     /// `lost`.
     package var state = ""
-    /// It is the master of the pool.
     package var isMaster = false
     /// It takes no VMs, and leaves once it is empty.
     package var isInMaintenance = false
@@ -46,7 +42,7 @@ package struct HostSummary: Codable, Sendable, Equatable {
     /// What `host set` has set; nil if nothing.
     package var settings: [String: String]?
     /// Why it takes no VMs; nil when it does.
-    package var objection: String?
+    package var obstacle: String?
 
     package init() {}
 }

@@ -4,7 +4,6 @@ import DaemonAPI
 package struct HostLossCommand: AdminQuestion {
     package typealias Reply = HostLossReport
     package static let name = "host-loss"
-    /// The host, by name.
     package var host: String
 
     package init(host: String) { self.host = host }

@@ -41,15 +41,11 @@ package struct LedgerEntry: Codable, Hashable, Sendable {
     /// When, in seconds since 1970.
     package var wallSeconds: Int64
     package var vm: String
-    /// What happened.
     package var kind: LedgerKind
-    /// The host that it is about.
     package var host: Int?
-    /// The order that it is about.
     package var orderID: StartOrderID?
     /// The certificates behind it.
     package var proofs: [CertificateReport]
-    /// A description for operators.
     package var text: String
     /// In a `running` line after the loss of a host: how long each phase took, if the master saw them all.
     package var recovery: RecoveryTimes?

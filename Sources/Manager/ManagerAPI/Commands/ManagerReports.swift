@@ -1,6 +1,5 @@
 package import DaemonAPI
 
-/// One VM, for lists.
 package struct VMReport: Codable, Sendable, Equatable {
     package var name = ""
     /// `running`, `starting`, `stopping`, `off`, `waiting` (should run and may be started), `unknown` (its
@@ -17,7 +16,6 @@ package struct VMReport: Codable, Sendable, Equatable {
     /// The memory it takes, in MiB.
     package var memoryMiB = 0
 
-    /// It should run.
     package var isWantedOn = false
     /// The order that it runs by: `e7-12`.
     package var orderID: String?
@@ -127,7 +125,6 @@ package struct LedgerReport: Codable, Sendable, Equatable {
 
 /// The state of this host's manager.
 package struct ManagerStatusReport: Codable, Sendable, Equatable {
-    /// This host.
     package var host = ""
     /// What it does as master: `none`, `surveying`, `taking-over`, `acting`.
     package var role = "none"
@@ -137,7 +134,6 @@ package struct ManagerStatusReport: Codable, Sendable, Equatable {
     package var seen = RecordVersion.zero
     /// The epoch that it has shown.
     package var epoch: UInt64 = 0
-    /// What runs here.
     package var running: [RunningGuest] = []
     /// A trial is under way, whose stand-in the daemon takes for a guest.
     package var hasStandIn: Bool?

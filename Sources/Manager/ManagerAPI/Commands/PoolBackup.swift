@@ -12,12 +12,10 @@ package struct PoolBackup: Codable, Hashable, Sendable {
     package var vms: [Registration]
     /// The host names for the rows in the VMs' host preferences.
     ///
-    /// It is nil in a backup from an earlier version, and after the rows were matched to the importing pool.
+    /// It is nil after the rows were matched to the importing pool.
     package var hosts: [String]?
     /// The names of all hosts that may still run its VMs; `matched` fills it in.
     package var awaitedHosts: [String]?
-    /// Hosts of an earlier import that an operator has confirmed off.
-    package var hostsOff: [String]?
 
     /// Adapts the backup to a pool with these hosts, which may be fewer or in another order.
     ///
@@ -37,7 +35,6 @@ package struct PoolBackup: Codable, Hashable, Sendable {
             if vm.host != nil, matched.vms[index].host == nil, vm.spec.migrationBlocker != nil {
                 matched.vms[index].holds.add(.boundHostRemoved)
             }
-            matched.vms[index].spec.affinity = vm.spec.affinity.flatMap(newRow)
         }
         matched.settings?.hosts = settings?.hosts?.filter { names.contains($0.key) }
         if let failures = settings?.failuresToTolerate {

@@ -4,7 +4,6 @@ package import DaemonAPI
 
 /// `pool-plan`: the host failures that the pool tolerates, what breaks the plan, and hosts in maintenance.
 package struct PoolPlanCommand: AdminQuestion {
-    /// The plan.
     package typealias Reply = PoolPlanReport
     package static let name = "pool-plan"
 
@@ -12,19 +11,6 @@ package struct PoolPlanCommand: AdminQuestion {
     package var isFresh: Bool?
 
     package init(isFresh: Bool? = nil) { self.isFresh = isFresh }
-}
-
-/// `pool-set`: change settings of the pool; what is left out stays as it is.
-package struct PoolSetCommand: AdminCommand {
-    /// The current state.
-    package typealias Reply = RequestStatus
-    package static let name = "pool-set"
-    /// The changes.
-    package var request: PoolSettingsChange
-    /// The operator, for the ledger.
-    package var by: String?
-    /// Asks for these changes.
-    package init(_ request: PoolSettingsChange) { self.request = request }
 }
 
 /// `pool-get`: the settings in the pool record.
@@ -52,95 +38,21 @@ package struct RearmCommand: AdminCommand {
     }
 }
 
-/// `statefile-try`: every host tests another statefile.
-package struct StatefileTrialCommand: AdminCommand {
-    /// A host that cannot use it refuses, and says why.
-    package typealias Reply = RequestStatus
-    package static let name = "statefile-try"
-    /// The statefile to test.
-    package var trial: StatefileTrial
-    package init(_ trial: StatefileTrial) { self.trial = trial }
-}
-
 /// `pool-export`: everything that operators have configured in the pool.
 package struct PoolExportCommand: AdminCommand {
-    /// The backup.
     package typealias Reply = PoolBackup
     package static let name = "pool-export"
     package init() {}
 }
 
-/// `pool-import`: import VMs and settings from a backup.
-package struct PoolImportCommand: AdminCommand {
-    /// The current state.
-    package typealias Reply = RequestStatus
-    package static let name = "pool-import"
-    /// The backup.
-    package var backup: PoolBackup
-    /// The operator, for the ledger.
-    package var by: String?
-    package init(_ backup: PoolBackup) { self.backup = backup }
-}
-
-/// `vm-move`: migrate a running VM to another host.
-package struct VMMoveCommand: AdminCommand {
-    /// The current state.
-    package typealias Reply = RequestStatus
-    package static let name = "vm-move"
-    /// The VM's name.
-    package var vm: String
-    /// The host, by name; nil for the best place.
-    package var host: String?
-    /// The operator, for the ledger.
-    package var by: String?
-    /// Asks for the VM of this name to be moved.
-    package init(vm: String) { self.vm = vm }
-}
-
-/// `host-maintenance`: empty a host and take it out of the liveset, or bring it back.
-package struct HostMaintenanceCommand: AdminCommand {
-    /// The current state.
-    package typealias Reply = RequestStatus
-    package static let name = "host-maintenance"
-    /// The host, by name.
-    package var host: String
-    /// True begins maintenance; false ends it.
-    package var isOn: Bool
-    /// When maintenance ends, migrate the evacuated VMs back.
-    package var movesBack: Bool?
-    /// The host shuts down: VMs that cannot migrate are stopped, and the maintenance ends with its next boot.
-    package var isShutdown: Bool?
-    /// Only notes that the host, if it is in maintenance, is switched off.
-    package var confirmsOff: Bool?
-    /// VMs that cannot migrate are shut down, and restarted on other hosts.
-    package var restarts: Bool?
-    /// All hosts shut down, or no longer do so.
-    package var poolShutdown: PoolShutdown?
-    /// For `fence verify`: the host is emptied, and stays a member.
-    package var staysMember: Bool?
-    /// The host may go although Ceph cannot do without it.
-    package var ignoresCeph: Bool?
-    /// The operator, for the ledger.
-    package var by: String?
-
-    /// Asks for the maintenance of `host` to begin or end.
-    package init(host: String, isOn: Bool) {
-        self.host = host
-        self.isOn = isOn
-    }
-}
-
 /// `host-evacuation`: where the VMs of a host would go, or are going; changes nothing.
 package struct HostEvacuationCommand: AdminCommand {
-    /// The plan, and how far it is.
     package typealias Reply = EvacuationReport
     package static let name = "host-evacuation"
-    /// The host, by name.
     package var host: String
-    /// As in `HostMaintenanceCommand`.
+    /// As in `MaintenanceRequest`.
     package var restarts: Bool?
 
-    /// Asks about `host`.
     package init(host: String) { self.host = host }
 }
 
@@ -148,7 +60,6 @@ package struct HostEvacuationCommand: AdminCommand {
 package struct PoolPlanReport: Codable, Sendable, Equatable {
     /// The pool as the planner sees it; `pool status --from` reads it.
     package var pool = SavedPool(hosts: [], vms: [])
-    /// What the planner says of it.
     package var answer = PoolAnswer()
     /// The host failures to tolerate; nil if none are configured.
     package var failuresToTolerate: Int?
@@ -165,7 +76,6 @@ package struct PoolPlanReport: Codable, Sendable, Equatable {
     package var maintenance: [String] = []
     /// The acting master, as far as this host knows.
     package var master: String?
-    /// What is wrong, as text.
     package var warnings: [String] = []
 
     package init() {}
@@ -173,7 +83,6 @@ package struct PoolPlanReport: Codable, Sendable, Equatable {
 
 /// Where the VMs of a host go.
 package struct EvacuationReport: Codable, Sendable, Equatable {
-    /// One VM.
     package struct Step: Codable, Sendable, Equatable {
         package var vm: String
         /// The host that takes it; nil when none can.
@@ -203,9 +112,7 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
     package var host = ""
     /// The remaining VMs, in migration order.
     package var steps: [Step] = []
-    /// It is in maintenance.
     package var isInMaintenance = false
-    /// It is a member of the liveset.
     package var isMember = false
     /// Why maintenance would be refused now; nil if it would be accepted or has begun.
     package var refusal: String?
@@ -215,10 +122,10 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
     package var heldVMs: [String]?
     /// Its shutdown has been announced.
     package var isShuttingDown: Bool?
-    /// Why Ceph cannot do without the host now; a shutdown waits for that.
-    package var cephObjection: String?
-    /// What Ceph could not be asked about the host.
-    package var cephNotChecked: String?
+    /// Why the storage that the host serves cannot do without it now; a shutdown waits for that.
+    package var dutyObstacle: String?
+    /// What that storage could not be asked.
+    package var dutyNotChecked: String?
     /// By VM: how each has left since the maintenance began, to follow its name.
     package var outcomes: [String: String]?
 

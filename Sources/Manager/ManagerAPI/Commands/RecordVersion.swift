@@ -39,7 +39,6 @@ package struct StartOrderID: Codable, Hashable, Sendable, CustomStringConvertibl
     /// Counts orders.
     package var number: UInt64
 
-    /// The order with this place.
     package init(epoch: UInt64, number: UInt64) {
         self.epoch = epoch
         self.number = number

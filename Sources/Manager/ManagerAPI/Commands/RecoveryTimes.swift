@@ -41,7 +41,6 @@ package struct LedgerTotals: Codable, Hashable, Sendable {
     package var starts: [String: UInt64] = [:]
     /// The times of all recoveries, by the name of the phase; `total` holds their sums.
     package var recoveries: [String: HistogramReport] = [:]
-    /// The newest recovery.
     package var lastRecovery: RecoveryTimes?
     /// When it was complete, in seconds since 1970.
     package var lastRecoveryWallSeconds: Int64?

@@ -3,7 +3,6 @@ package struct RunningGuest: Codable, Hashable, Sendable {
     package var name: String
     /// The order that started it.
     package var orderID: StartOrderID?
-    /// The current state.
     package var state: Guest.State
     /// The memory it takes, in MiB.
     package var memoryMiB: Int
@@ -22,7 +21,6 @@ package struct RunningGuest: Codable, Hashable, Sendable {
     package var hasLateWrites: Bool?
     /// Its readiness check has not passed yet, so later restart groups wait.
     package var awaitsReadiness: Bool?
-    /// As in `Guest`.
     package var cephClients: [CephClients]?
 
     /// What identifies it in calls to the driver.

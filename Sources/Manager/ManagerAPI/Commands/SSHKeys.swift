@@ -4,7 +4,6 @@
 package struct SSHKeys: Codable, Hashable, Sendable {
     /// The key with which the host logs in on the others.
     package var client: String
-    /// The key of its SSH server.
     package var server: String
 
     /// The account that the package makes for these logins.

@@ -72,13 +72,10 @@ package struct VMSettingsChange: Codable, Hashable, Sendable {
     package var settings: [String: String]
     package var newName: String?
     package var definition: NewDefinition?
-    /// Aborts its migration.
-    package var cancelsMove: Bool?
 
-    // An earlier version misses `name` and refuses the change. It would otherwise accept it without effect.
     private enum CodingKeys: String, CodingKey {
         case name = "target"
-        case settings, newName, definition, cancelsMove
+        case settings, newName, definition
     }
 
     package init(name: String, settings: [String: String] = [:]) {

@@ -6,7 +6,6 @@ package struct Guest: Hashable, Sendable {
     package enum State: String, Codable, Hashable, Sendable {
         /// Its start has begun.
         case starting
-        /// It runs.
         case running
         /// It was paused by somebody, holds its memory and does nothing.
         case paused
@@ -17,9 +16,7 @@ package struct Guest: Hashable, Sendable {
         /// It is migrating to another host, and counts as running here until `GuestEnd.Cause.migratedOut`.
         case leaving
     }
-    /// The VM's name.
     package var name: String
-    /// The current state.
     package var state: State
     /// The memory it takes, in MiB.
     package var memoryMiB: Int
@@ -72,7 +69,6 @@ package struct Guest: Hashable, Sendable {
 
 /// A guest that has ended and left nothing on this host.
 package struct GuestEnd: Hashable, Sendable {
-    /// Why it ended.
     package enum Cause: Hashable, Sendable {
         /// It was stopped on a request from this host.
         case stopped
@@ -87,11 +83,9 @@ package struct GuestEnd: Hashable, Sendable {
         /// It has migrated completely and can never resume on this host.
         case migratedOut
     }
-    /// The VM's name.
     package var name: String
     /// The order by which it had been started.
     package var orderID: String?
-    /// Why it ended.
     package var cause: Cause
     /// How long it ran.
     package var ran: TimeSpan

@@ -44,7 +44,6 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
         package func conflicts(with other: DiskUse) -> Bool { self == .write || other == .write }
     }
 
-    /// No needs.
     package init() {}
 }
 

@@ -1,3 +1,4 @@
+package import Health
 package import PoolModel
 
 /// What a driver offers in addition if other people and programs can start and change its guests.
@@ -16,7 +17,7 @@ package protocol GuestTracker: DefinitionStore {
     /// Why the hypervisor or this host's files rule out an operator's definition; nil if they do not.
     ///
     /// This call alone may wait, for at most 2 s in 10 s.
-    func objection(to definition: String) -> String?
+    func obstacle(to definition: String) -> String?
     /// An operator's definition in the form that suits every host, and sentences about what was changed.
     ///
     /// `aliases` are the `HypervisorVersions.aliases` of the oldest host.
@@ -53,7 +54,6 @@ package protocol GuestTracker: DefinitionStore {
 
 /// What the host that has a VM says, while that VM seems to migrate to this one.
 package enum SourceVerdict: Hashable, Sendable {
-    /// Ask again.
     case pending
     /// It migrates the VM, or does not run it.
     case mayBeSource
@@ -181,6 +181,8 @@ package struct Inspection: Codable, Hashable, Sendable {
     package var deadUplinks: [String]?
     /// By their names in `GuestNeeds.secrets`: a `KeyedDigest` of each value; empty if it is private.
     package var secrets: [String: String]?
+    /// By UUID: what the storage of a VM's disks is known for.
+    package var conditions: [String: [Condition]]?
     /// This host's IP address as Ceph sees it; nil until it has checked an RBD disk.
     package var cephIP: String?
 

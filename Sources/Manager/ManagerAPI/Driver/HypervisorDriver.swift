@@ -102,10 +102,8 @@ package protocol HypervisorDriver: AnyObject {
 
 /// Why the daemon does not permit a start at the moment.
 package struct StartRefusal: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The reason in words.
     package let description: String
 
-    /// The refusal for this reason.
     package init(_ reason: String) { description = reason }
 }
 

@@ -3,7 +3,6 @@
 /// Memory is in bytes. By default a host is enabled and live, and a VM is agile and unprotected. Unknown
 /// fields are ignored.
 package struct SavedPool: Codable, Equatable, Sendable {
-    /// One host.
     package struct Host: Equatable, Sendable {
         /// Its name, unique among the hosts.
         package var id: String
@@ -49,7 +48,6 @@ package struct SavedPool: Codable, Equatable, Sendable {
         }
     }
 
-    /// One VM.
     package struct VM: Equatable, Sendable {
         /// Its name, unique among the VMs.
         package var id: String
@@ -61,7 +59,6 @@ package struct SavedPool: Codable, Equatable, Sendable {
         package var residentOn: String?
         /// `restart`, `best-effort` or empty.
         package var haRestartPriority: String
-        /// It should run.
         package var haAlwaysRun: Bool
         /// It can run on any host; else it is bound to the one that it is on.
         package var agile: Bool
@@ -80,14 +77,13 @@ package struct SavedPool: Codable, Equatable, Sendable {
         /// The hosts to which it cannot migrate now, although it could start there.
         package var unreceiving: [String]?
         /// Why it cannot migrate at all now.
-        package var hindrance: String?
+        package var migrationObstacle: String?
         /// How many CPUs it needs.
         package var cpuCount: Int?
         /// The CPU model that it needs.
         package var cpuModel: String?
         /// The storages that its disks are on.
         package var storages: [String]
-        /// The networks that it is on.
         package var networks: [String]
 
         /// The memory that it takes where it runs.
@@ -136,14 +132,10 @@ package struct SavedPool: Codable, Equatable, Sendable {
         }
     }
 
-    /// The hosts.
     package var hosts: [Host]
-    /// The VMs.
     package var vms: [VM]
-    /// The placement rules.
     package var rules: [PlacementRule]?
 
-    /// A pool with these parts.
     package init(hosts: [Host], vms: [VM]) {
         self.hosts = hosts
         self.vms = vms
@@ -177,7 +169,8 @@ extension SavedPool.Host: Codable {
 
 extension SavedPool.VM: Codable {
     enum CodingKeys: String, CodingKey {
-        case id, agile, order, storages, networks, obstacles, avoided, unreceiving, hindrance
+        case id, agile, order, storages, networks, obstacles, avoided, unreceiving
+        case migrationObstacle = "hindrance"
         case memoryBytes = "memory_bytes"
         case overheadBytes = "overhead_bytes"
         case residentOn = "resident_on"
@@ -209,7 +202,7 @@ extension SavedPool.VM: Codable {
         obstacles = try fields.decodeIfPresent([String: String].self, forKey: .obstacles)
         avoided = try fields.decodeIfPresent([String].self, forKey: .avoided)
         unreceiving = try fields.decodeIfPresent([String].self, forKey: .unreceiving)
-        hindrance = try fields.decodeIfPresent(String.self, forKey: .hindrance)
+        migrationObstacle = try fields.decodeIfPresent(String.self, forKey: .migrationObstacle)
         cpuCount = try fields.wholeIfPresent(.cpuCount)
         cpuModel = try fields.decodeIfPresent(String.self, forKey: .cpuModel)
         storages = try fields.decodeIfPresent([String].self, forKey: .storages) ?? []

@@ -5,7 +5,7 @@ package struct SettingKind<Value: Equatable & Sendable>: Sendable {
     package let parse: @Sendable (String) -> Value?
     let text: @Sendable (Value) -> String
     /// Why a value is out of range, to follow "key = value"; nil if it is not.
-    var objection: @Sendable (Value) -> String? = { _ in nil }
+    var obstacle: @Sendable (Value) -> String? = { _ in nil }
 
     /// The same for a field that is nil while it has its default, or no value at all.
     func optional(default standard: Value? = nil) -> SettingKind<Value?> {
@@ -13,7 +13,7 @@ package struct SettingKind<Value: Equatable & Sendable>: Sendable {
             syntax: syntax,
             parse: { parse($0).map { $0 == standard ? nil : $0 } },
             text: { ($0 ?? standard).map(text) ?? "" },
-            objection: { $0.flatMap(objection) }
+            obstacle: { $0.flatMap(obstacle) }
         )
     }
 
@@ -23,7 +23,7 @@ package struct SettingKind<Value: Equatable & Sendable>: Sendable {
             syntax: "\(syntax), or \(word)",
             parse: { $0 == word ? special : parse($0) },
             text: { $0 == special ? word : text($0) },
-            objection: { $0 == special ? nil : objection($0) }
+            obstacle: { $0 == special ? nil : obstacle($0) }
         )
     }
 }
@@ -48,7 +48,7 @@ extension SettingKind where Value == Int {
             syntax: "a time above zero such as 60s",
             parse: { time.parse($0).flatMap { $0 > 0 ? $0 : nil } },
             text: time.text,
-            objection: time.objection
+            obstacle: time.obstacle
         ).or("wait", for: 0)
     }
 
@@ -64,7 +64,7 @@ extension SettingKind where Value == Int {
     private func within(_ range: ClosedRange<Int>) -> SettingKind {
         var kind = self
         let words = "is not in \(text(range.lowerBound)) ... \(text(range.upperBound))"
-        kind.objection = { range.contains($0) ? nil : words }
+        kind.obstacle = { range.contains($0) ? nil : words }
         return kind
     }
 

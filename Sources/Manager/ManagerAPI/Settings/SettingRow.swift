@@ -5,11 +5,9 @@
 package protocol SettingsTable: Sendable {
     /// Every setting, in the order of the help.
     static var table: [SettingRow<Self>] { get }
-    /// The defaults.
     init()
 }
 
-/// One row of a `SettingsTable`.
 package struct SettingRow<Values: SettingsTable>: Sendable {
     package let key: String
     package let help: String
@@ -19,7 +17,7 @@ package struct SettingRow<Values: SettingsTable>: Sendable {
     fileprivate let isDefault: @Sendable (Values) -> Bool
     /// Returns false if the text cannot be read.
     fileprivate let read: @Sendable (String, inout Values) -> Bool
-    fileprivate let objection: @Sendable (Values) -> String?
+    fileprivate let obstacle: @Sendable (Values) -> String?
 
     init<Value>(
         _ key: String,
@@ -33,7 +31,7 @@ package struct SettingRow<Values: SettingsTable>: Sendable {
         syntax = kind.syntax
         text = { kind.text($0[keyPath: field]) }
         isDefault = { $0[keyPath: field] == standard }
-        objection = { kind.objection($0[keyPath: field]) }
+        obstacle = { kind.obstacle($0[keyPath: field]) }
         read = { text, values in
             guard let value = text.isEmpty ? standard : kind.parse(text) else { return false }
             values[keyPath: field] = value
@@ -42,7 +40,7 @@ package struct SettingRow<Values: SettingsTable>: Sendable {
     }
 
     fileprivate func refusal(of values: Values) -> String? {
-        objection(values).map { "\(key) = \(text(values).prefix(80)) \($0)" }
+        obstacle(values).map { "\(key) = \(text(values).prefix(80)) \($0)" }
     }
 }
 
@@ -59,12 +57,6 @@ extension SettingsTable {
         var values = self
         for (key, text) in texts.sorted(by: { $0.key < $1.key }) {
             guard let setting = Self.table.first(where: { $0.key == key }) else {
-                if key.contains("affinity") {
-                    throw SettingError(
-                        description:
-                            "placement rules have replaced '\(key.prefix(80))'; see 'holdfast rule add --help'"
-                    )
-                }
                 let known = Self.keys.joined(separator: ", ")
                 throw SettingError(description: "there is no setting '\(key.prefix(80))'; known: \(known)")
             }
@@ -90,7 +82,7 @@ extension SettingsTable {
     /// One paragraph for each setting, for the help of a command.
     package static var help: String {
         table.map { setting in
-            let standard = setting.objection(Self()) == nil ? setting.text(Self()) : ""
+            let standard = setting.obstacle(Self()) == nil ? setting.text(Self()) : ""
             return "\(setting.key): \(setting.help) The value is \(setting.syntax)."
                 + (standard.isEmpty ? "" : " Default: \(standard).")
         }.joined(separator: "\n\n")

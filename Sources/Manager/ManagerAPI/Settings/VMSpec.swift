@@ -13,10 +13,6 @@ package struct VMSpec: Codable, Hashable, Sendable {
     package var startDelaySeconds = 0
     /// What happens when its guest shuts itself down; nil: it is started again.
     package var onGuestShutdown: GuestShutdownRule?
-    /// From an earlier version; the master turns it into a rule.
-    package var antiAffinityGroup: String?
-    /// The same for the row of the preferred host.
-    package var affinity: Int?
     /// The names of its passed-through devices, with commas between them; see `HostSpec.devices`.
     package var devices: String?
     /// The operator's reason why it cannot run on another host.
@@ -131,7 +127,6 @@ package enum RestartPriority: String, Codable, Sendable, CaseIterable {
 
 /// What happens when a protected VM's guest shuts itself down.
 package enum GuestShutdownRule: String, Codable, Sendable, CaseIterable {
-    /// It is started again.
     case restart
     /// It stays off until an operator starts it.
     case stayOff = "stay-off"

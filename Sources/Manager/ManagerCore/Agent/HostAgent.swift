@@ -28,7 +28,6 @@ package enum AgentAction: Hashable, Sendable {
 
 /// A guest as the driver lists it.
 package struct ListedGuest: Hashable, Sendable {
-    /// What is reported.
     package var guest: RunningGuest
     /// The host's incarnation under which it was started; nil when the driver does not know.
     package var number: UInt32?
@@ -47,7 +46,6 @@ package struct ListedGuest: Hashable, Sendable {
 package struct HostAgent: Sendable {
     /// The host's row.
     package let host: Int
-    /// The boot in which it runs.
     package let boot: String
     /// The admitted number of this life; 0 before it is admitted.
     package private(set) var number: UInt32 = 0
@@ -294,7 +292,6 @@ package struct HostAgent: Sendable {
         report.epoch = epoch
         report.seen = seen
         report.running = running.map(\.guest)
-        report.readsLogs = true
         report.results = results
         report.waiting = waiting
         report.totalMiB = totalMiB

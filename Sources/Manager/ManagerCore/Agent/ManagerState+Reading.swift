@@ -4,32 +4,24 @@ package import PoolModel
 /// What follows from the areas as they were last read.
 extension ManagerState {
     /// The newest payload of each host's area.
-    package var payloads: [Int: RecordPayload] { watch.payloads }
+    package var payloads: [Int: RecordPayload] { areaMonitor.payloads }
     /// Areas that could not be used at the last reading, with the reason.
-    package var damaged: [Int: String] { watch.damaged }
-    var newsCount: Int { watch.newsCount }
+    package var damaged: [Int: String] { areaMonitor.damaged }
+    var newsCount: Int { areaMonitor.newsCount }
 
     /// When a host's last sign of life was read; nil for never.
-    package func lastSign(of host: Int) -> MonotonicInstant? { watch.changedAt[host] }
+    package func lastSign(of host: Int) -> MonotonicInstant? { areaMonitor.changedAt[host] }
 
     /// Hosts that have given no sign of life for long, although this host has kept reading.
     package var silentHosts: Set<Int> {
-        watch.hosts(silentFor: ManagerState.silence).subtracting([agent.host])
+        areaMonitor.hosts(silentFor: ManagerState.silence).subtracting([agent.host])
     }
 
     /// Hosts that have missed one sign of life.
-    var lateHosts: Set<Int> { watch.hosts(silentFor: AreaMonitor.lateness).subtracting([agent.host]) }
+    var lateHosts: Set<Int> { areaMonitor.hosts(silentFor: AreaMonitor.lateness).subtracting([agent.host]) }
 
     /// When this host's slot last showed a new beat.
-    var beatShownAt: MonotonicInstant { watch.beats[agent.host]?.since ?? .distantPast }
-
-    /// Whether the pool may move to format 2; a manager can be older than its daemon for a while ([REC-5]).
-    var allReadLogs: Bool {
-        guard let liveset, liveset.featureLevel >= 2 else { return false }
-        return liveset.rows.allSatisfy {
-            payloads[$0].map { $0.report.readsLogs == true } ?? (damaged[$0] == nil)
-        }
-    }
+    var beatShownAt: MonotonicInstant { areaMonitor.beats[agent.host]?.since ?? .distantPast }
 
     /// The newest record in any area, as far as it was read.
     package var newestRecord: PoolRecord? {

@@ -12,7 +12,6 @@ package enum MasterRole: Hashable, Sendable {
     /// Its record is written, and it makes decisions.
     case acting(epoch: UInt64)
 
-    /// The epoch in which it is master.
     var epoch: UInt64? {
         switch self {
         case .none: nil
@@ -23,7 +22,6 @@ package enum MasterRole: Hashable, Sendable {
 
 /// One write of this host's area.
 package struct AreaWrite: Hashable, Sendable {
-    /// What to write.
     package var payload: RecordPayload
 
     package init(payload: RecordPayload) { self.payload = payload }
@@ -47,7 +45,7 @@ package struct ManagerState: Sendable {
     package private(set) var role = MasterRole.none
     /// The newest liveset that the daemon reported; nil before its first answer.
     package private(set) var liveset: LivesetSnapshot?
-    private(set) var watch = AreaMonitor()
+    private(set) var areaMonitor = AreaMonitor()
     /// What operators asked through this host and has no answer yet.
     package private(set) var requests: [HostRequest] = []
     /// The decisions made since they were last taken, for the log.
@@ -149,9 +147,9 @@ package struct ManagerState: Sendable {
 
     /// Records what the slots say of the managers.
     mutating func learn(_ beats: [ManagerBeat?], now: MonotonicInstant) {
-        watch.learn(beats, now: now)
+        areaMonitor.learn(beats, now: now)
         // At rest, the previous run has left its last beats only in the slot.
-        guard let own = watch.beats[agent.host]?.beat, own.count > beat else { return }
+        guard let own = areaMonitor.beats[agent.host]?.beat, own.count > beat else { return }
         beat = own.count
         formerBeatWallSeconds = own.wallSeconds
     }
@@ -168,7 +166,7 @@ package struct ManagerState: Sendable {
             hasRead = true
             lastReading = reading.number
         }
-        watch.learn(reading.areas, now: now)
+        areaMonitor.learn(reading.areas, now: now)
         if reading.areas.dropFirst(agent.host).first?.sequence ?? 0 < writtenSequence { acknowledged = nil }
         if let newest = newestRecord, newest.version != agent.record?.version || !agent.results.isEmpty {
             agent.learn(newest)
@@ -198,7 +196,7 @@ package struct ManagerState: Sendable {
         inFlight = nil
         acknowledged = nil
         writtenSequence = 0
-        watch.forgetAreas()
+        areaMonitor.forgetAreas()
         role = .none
     }
 
@@ -253,17 +251,13 @@ package struct ManagerState: Sendable {
         report.beatWallSeconds = beatWallSeconds
         report.facts = facts
         report.hypervisor = hypervisor
-        report.tasks = tasks.isEmpty ? nil : tasks
+        let others = tasks.filter { $0.addressee != .host(liveset?.name(agent.host) ?? "") }
+        report.tasks = others.isEmpty ? nil : others
         report.answers = answers.isEmpty ? nil : answers
         guard case .acting(let epoch) = role, let liveset, liveset.epoch == epoch, let part else { return }
         // Decide only after the previous change is acknowledged.
         guard inFlight == nil, acknowledged?.master?.version == part.version, lastReading >= readingAfterDeath
         else { return }
-        if part.isLogged == nil, allReadLogs {
-            self.part?.isLogged = true
-            self.part?.version = part.version.next
-            return
-        }
         var reports: [Int: AgentReport] = [:]
         for (row, payload) in payloads { reports[row] = payload.report }
         reports[agent.host] = report
@@ -280,7 +274,7 @@ package struct ManagerState: Sendable {
         input.budget = budget
         input.mutation = agent.mutation
         let decision = decider.decide(input)
-        hasDecided = decision.changes.isEmpty && !decider.failback.isWaiting
+        hasDecided = decision.changes.isEmpty && !decider.failback.isWaiting && part.sequence?.step == nil
         guard !decision.changes.isEmpty else { return }
         self.part = decision.record
         journal += decision.changes
@@ -306,7 +300,7 @@ package struct ManagerState: Sendable {
 
     /// What this host's slot is to say; it does not advance while the area is out of date.
     var slotBeat: ManagerBeat? {
-        guard let acknowledged, acknowledged.master?.isLogged == true else { return nil }
+        guard let acknowledged, acknowledged.master != nil else { return nil }
         let shown = acknowledged.saysTheSame(as: payload) ? report : acknowledged.report
         return ManagerBeat(
             sequence: writtenSequence,
@@ -378,7 +372,6 @@ package struct ManagerState: Sendable {
         taken.master = agent.host
         taken.masterNumber = liveset.masterNumber
         taken.recoveries = liveset.recoveries > 0 ? liveset.recoveries : nil
-        if allReadLogs { taken.isLogged = true }
         takenOver = taken.version
         part = taken
         decider = RestartDecider()

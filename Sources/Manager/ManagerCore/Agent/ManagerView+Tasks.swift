@@ -10,14 +10,21 @@ extension ManagerView {
         let others = core.payloads.compactMapValues { $0.report.tasks }.filter {
             $0.key != core.agent.host && !core.silentHosts.contains($0.key)
         }
-        return (core.tasks + others.values.joined()).sorted { $0.id < $1.id }
+        var all = core.tasks + others.values.joined()
+        if let sequence = core.newestRecord?.sequence, sequence.begunAt != nil, let step = sequence.step,
+            step.addressee != .master
+        {
+            all.append(step)
+        }
+        return all.sorted { $0.id < $1.id }
     }
 
     /// What hosts have answered to a request so far, by name.
     package func answers(to id: String) -> [String: HostAnswer] {
         var answers: [String: HostAnswer] = [:]
         for (row, name) in hosts.enumerated() where !name.isEmpty {
-            answers[name] = core?.payloads[row]?.report.answers?.first { $0.id == id }
+            let given = name == host ? core?.answers : core?.payloads[row]?.report.answers
+            answers[name] = given?.first { $0.id == id }
         }
         return answers
     }

@@ -20,8 +20,6 @@ struct StartTimer {
     private var starts: [StartOrderID: Start] = [:]
 
     private static let lockInterval = TimeSpan.seconds(2)
-    /// Linux nfsd held a lock for 104 s with its default lease, the longest that was measured for NFSv4.
-    private static let lockSeconds: Int64 = 105
 
     /// `hasBegun` means that the hypervisor works on it; a large VM needs minutes to get its memory.
     mutating func step(_ orderID: StartOrderID, hasBegun: Bool, now: MonotonicInstant) -> Step {
@@ -46,14 +44,7 @@ struct StartTimer {
     /// Returns false unless a dead host explains the lock.
     mutating func metLock(_ order: StartOrder, now: MonotonicInstant, wallSeconds: Int64) -> Bool {
         guard let owner = order.proofs.first?.host else { return false }
-        let end = order.wallSeconds + StartTimer.lockSeconds
-        let clock = [end / 3600 % 24, end / 60 % 60, end % 60].map { ($0 < 10 ? "0" : "") + "\($0)" }.joined(
-            separator: ":"
-        )
-        let outlook =
-            wallSeconds <= end
-            ? "an NFSv4 server lets go by \(clock) UTC"
-            : "the server has not let go by \(clock) UTC, and NFSv3 may keep the lock until \(owner) boots"
+        let outlook = DiskClient.lockOutlook(host: owner, diedAt: order.wallSeconds, now: wallSeconds)
         let text =
             "its disk is still locked for \(owner), which is certified dead; \(outlook); trying every 2 s"
         // The driver reports a try's failure at the next call, which starts nothing. So try again at once.

@@ -95,12 +95,6 @@ enum DefinitionRules {
         if let reason = memoryRefusal(memory, needs) ?? driverRefusal(spec, of: vm.name, vm.needs) {
             return reason
         }
-        if change.cancelsMove == true, vm.moveTo == nil,
-            vm.startOrders.allSatisfy({ $0.arrival?.stage != .preparing })
-        {
-            return
-                "'\(vm.name)' has no migration that can still be cancelled; 'holdfast vm list' shows where it is"
-        }
         if let home = vm.home, change.newName != nil || change.definition != nil {
             let command = change.newName == nil ? "edit" : "domrename"
             return
@@ -126,7 +120,6 @@ enum DefinitionRules {
     }
 
     static func acceptance(_ change: VMSettingsChange) -> String {
-        if change.cancelsMove == true { return "its migration is being cancelled" }
         if change.definition != nil { return "changed; the new definition applies from its next start" }
         if change.newName != nil { return "renamed" }
         return change.settings["memory"] == nil

@@ -4,7 +4,6 @@ import PoolModel
 
 /// Where the VMs of a host can go when it is taken into maintenance.
 package struct Evacuation: Codable, Hashable, Sendable {
-    /// One VM of the host.
     package struct Step: Codable, Hashable, Sendable {
         package var vm: String
         /// The host that takes it; nil when none can.
@@ -27,7 +26,7 @@ package struct Evacuation: Codable, Hashable, Sendable {
         let vms = transaction.record.vms(toLeave: host).sorted(by: Evacuation.isEarlier)
         var reasons: [String: String] = [:]
         for vm in vms {
-            reasons[vm.name] = transaction.hindrance(of: vm)
+            reasons[vm.name] = transaction.migrationObstacle(of: vm)
             if restarts, reasons[vm.name] == nil { reasons[vm.name] = vm.failedMoves?.text }
         }
         var plan = transaction.plan(
@@ -89,7 +88,7 @@ extension RecordTransaction {
     }
 
     /// Why a running VM cannot leave its host as things are; nil when it can.
-    func hindrance(of vm: VMEntry) -> String? {
+    func migrationObstacle(of vm: VMEntry) -> String? {
         if let blocker = migrationBlocker(of: vm) ?? migrationRefusal(of: vm) { return blocker }
         guard evidence.guest(of: vm)?.state == .paused else { return nil }
         return evidence.guest(of: vm)?.pause == .diskError

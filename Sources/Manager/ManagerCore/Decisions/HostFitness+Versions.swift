@@ -29,6 +29,4 @@ extension ManagerView {
         }
     }
 
-    /// A host whose manager works and could not read a request for a trial; nil if there is none.
-    package var hostWithoutTrials: String? { workingHost { $0.hypervisor?.inspection.versions == nil } }
 }

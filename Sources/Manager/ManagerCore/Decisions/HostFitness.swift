@@ -64,30 +64,30 @@ struct HostFitness {
     }
 
     /// Why a VM with these needs cannot run on `host`, ignoring memory; nil if it can.
-    func objection(_ needs: GuestNeeds?, on host: Int) -> String? {
+    func gap(_ needs: GuestNeeds?, on host: Int) -> String? {
         guard let needs, let facts = facts[host] else { return nil }
         if let has = facts.cpuCount, let count = needs.cpuCount, count > has {
             return HostFilter.fewCPUs(has, count)
         }
         let gaps = gaps[host]
-        if let lack = needs.storages.first(where: gaps.storages.contains) {
-            return HostFilter.noStorage(lack)
+        if let missing = needs.storages.first(where: gaps.storages.contains) {
+            return HostFilter.noStorage(missing)
         }
-        if let lack = needs.networks.first(where: gaps.networks.contains) {
-            return HostFilter.noNetwork(lack)
+        if let missing = needs.networks.first(where: gaps.networks.contains) {
+            return HostFilter.noNetwork(missing)
         }
         if let model = needs.cpuModel, gaps.cpuModels.contains(model) { return HostFilter.noModel(model) }
         return nil
     }
 
     /// Why `host` must not start the VM, ignoring memory; nil if it may.
-    func objection(to vm: VMEntry, on host: Int) -> String? {
-        restriction(of: vm, on: host) ?? firmwareObjection(vm, on: host)
+    func refusal(of vm: VMEntry, on host: Int) -> String? {
+        restriction(of: vm, on: host) ?? firmwareObstacle(vm, on: host)
     }
 
     /// Why the checks of `host` expect a start to fail.
     func warning(_ vm: VMEntry, on host: Int) -> String? {
-        objection(vm.needs, on: host) ?? vm.uuid.flatMap { inspections[host]?.obstacles[$0] }
+        gap(vm.needs, on: host) ?? vm.uuid.flatMap { inspections[host]?.obstacles[$0] }
             ?? secretWarning(vm, on: host)
     }
 
@@ -97,12 +97,12 @@ struct HostFitness {
         return vm.uuid.flatMap { inspections[host]?.unreceivable?[$0] } ?? versionWarning(vm, on: host)
     }
 
-    /// The objection, or else the warning.
+    /// The refusal, or else the warning.
     func obstacle(_ vm: VMEntry, on host: Int) -> String? {
-        objection(to: vm, on: host) ?? warning(vm, on: host)
+        refusal(of: vm, on: host) ?? warning(vm, on: host)
     }
 
-    func firmwareObjection(_ vm: VMEntry, on host: Int) -> String? {
+    func firmwareObstacle(_ vm: VMEntry, on host: Int) -> String? {
         guard vm.overrides?.acceptsStaleFirmware != true else { return nil }
         let stale = vm.needs?.firmware?.first {
             (inspections[host]?.firmware[$0] ?? 0) < (vm.firmwareSerials?[$0] ?? 0)

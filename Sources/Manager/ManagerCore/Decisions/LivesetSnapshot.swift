@@ -40,7 +40,6 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var isFencing: Bool
     /// The statefile's generation UUID; empty if the daemon does not report it.
     package var generation = ""
-    /// Where that statefile is.
     package var statefile = ""
     /// How often `pool recover` has given the pool a new statefile.
     package var recoveries = 0
@@ -52,7 +51,6 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var losses: [LossReport] = []
     /// The lives that a view removed as failed, and that are not certified dead yet.
     package var failed: [FailedLife] = []
-    package var featureLevel = 1
     /// By row: what the slots say of the managers; the loop takes them out, because they are no news.
     package var beats: [ManagerBeat?] = []
 
@@ -119,7 +117,6 @@ extension LivesetSnapshot {
         statefile = report.statefilePath
         certificates = report.certificates
         losses = report.losses ?? []
-        featureLevel = report.featureLevel ?? 1
         beats = report.beats ?? []
         failed = report.failed ?? []
         recoveries = report.recoveries ?? 0

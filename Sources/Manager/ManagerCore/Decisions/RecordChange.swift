@@ -37,8 +37,8 @@ package enum RecordChange: Hashable, Sendable {
     case rename(vm: String, to: String)
     /// A host's change about one of its VMs is carried out or dropped.
     case homeChange(host: Int, HomeChange, isAccepted: Bool)
-    /// The placement rules are these from now on.
-    case rules([PlacementRule])
+    /// The sequence of requests has advanced.
+    case sequence(RunningSequence)
     /// Other fields of a VM's entry change; `text` explains that in the ledger.
     case amend(VMEntry, text: String?)
 }
@@ -95,11 +95,16 @@ extension PoolRecord {
         case .restored:
             restoredIn = nil
             awaitedHosts = nil
-        case .rules(let rules): settings.rules = rules.isEmpty ? nil : rules
+        case .sequence(let next):
+            sequence = next
+            guard let outcome = next.outcome else { break }
+            let text =
+                "'\(next.request.title)' has \(outcome.state == .done ? "ended" : "failed: \(outcome.message)")"
+            ledger.add(.request, vm: "(pool)", host: nil, text: text, wallSeconds: wallSeconds)
         case .note(let vm, let text):
             update(vm) { $0.note = text }
         case .answer(let request, let answer):
-            if answer.isAccepted, !request.isTrial { carryOut(request, wallSeconds) }
+            if answer.isAccepted { carryOut(request, wallSeconds) }
             answers.append(answer)
         case .forgetAnswers(let ids):
             answers.removeAll { ids.contains($0.id) }

@@ -32,7 +32,7 @@ struct RecordTransaction {
         record.apply(change, wallSeconds: input.wallSeconds, name: input.liveset.name)
         changes.append(change)
         switch change {
-        case .answer, .rules, .redefine, .rename, .homeChange: fitness.follow(record)
+        case .answer, .redefine, .rename, .homeChange: fitness.follow(record)
         default: break
         }
     }
@@ -99,7 +99,7 @@ struct RecordTransaction {
     }
 
     /// Why no VM can go to a host at the moment; nil for a target.
-    func targetObjection(_ host: Int) -> String? {
+    func targetObstacle(_ host: Int) -> String? {
         let liveset = input.liveset
         guard liveset.members[host] != nil else {
             return liveset.liveset.contains(host)

@@ -21,8 +21,8 @@ extension RestartDecider {
         let now = transaction.input.now
         var ready: [VMEntry] = []
         for vm in requests {
-            if let hindrance = transaction.hindrance(of: vm) {
-                ordering.reasons[vm.name] = hindrance
+            if let migrationObstacle = transaction.migrationObstacle(of: vm) {
+                ordering.reasons[vm.name] = migrationObstacle
             } else if let failed = vm.failedMoves, transaction.hasGivenUp(vm) {
                 ordering.reasons[vm.name] = "\(failed.count) migrations have failed: \(failed.text)"
             } else if let job = transaction.job(of: vm) {

@@ -4,7 +4,6 @@ package import PoolModel
 
 /// Everything that one decision is made from.
 package struct DecisionInput: Sendable {
-    /// Who is alive.
     package var liveset: LivesetSnapshot
     /// The record in force: written by this master and acknowledged ([ACT-2]).
     package var record: PoolRecord
@@ -74,14 +73,14 @@ package struct RestartDecider: Sendable {
         transaction.record.nextOrderID = max(transaction.record.nextOrderID, highest + 1)
         transaction.takeHomeChanges()
         answerRequests(&transaction)
-        transaction.convertAffinities()
+        advanceSequence(&transaction)
         transaction.followDefinitions()
         for case .redefine(let name, _) in transaction.changes
         where transaction.record.vm(name)?.startOrders.isEmpty == true { pacing.forgive(name) }
         transaction.followFirmware()
         transaction.followMedia()
         transaction.followDiskHomes()
-        transaction.followCephClients()
+        transaction.followDiskClients()
         settleStartOrders(&transaction)
         followFacts(&transaction)
         transaction.followHomes()
@@ -117,20 +116,24 @@ package struct RestartDecider: Sendable {
             for request in report.requests where !answered.contains(request.id) {
                 guard isMember || request.endsMaintenance(of: host) else { continue }
                 guard transaction.record.answers.count < PoolRecord.answerLimit else { return }
-                let answer = RequestRules.answer(request, transaction)
-                transaction.add(.answer(request, answer))
-                guard answer.isAccepted else { continue }
-                switch request.kind {
-                case .start, .move: pacing.forgive(request.vm)
-                case .set(let change) where change.definition != nil: pacing.forgive(request.vm)
-                case .maintenance(let request):
-                    for vm in transaction.record.vms(toLeave: request.host) {
-                        pacing.forgetFailedMoves(vm.name)
-                    }
-                case .register, .set, .stop, .remove, .pool, .restore, .unknown, .task: break
-                }
+                _ = answer(request, &transaction)
             }
         }
+    }
+
+    /// Carries a request out, or returns why it is refused.
+    mutating func answer(_ request: HostRequest, _ transaction: inout RecordTransaction) -> String? {
+        let answer = RequestRules.answer(request, transaction)
+        transaction.add(.answer(request, answer))
+        guard answer.isAccepted else { return answer.text }
+        switch request.kind {
+        case is StartRequest, is MigrateRequest: pacing.forgive(request.vm)
+        case let change as VMSettingsChange where change.definition != nil: pacing.forgive(request.vm)
+        case let change as MaintenanceRequest:
+            for vm in transaction.record.vms(toLeave: change.host) { pacing.forgetFailedMoves(vm.name) }
+        default: break
+        }
+        return nil
     }
 
     /// A guest that runs without a start order gets one before anything else is decided about it.
@@ -233,7 +236,7 @@ package struct RestartDecider: Sendable {
 extension HostRequest {
     /// A host that left for maintenance may ask to return although it is not a member.
     func endsMaintenance(of host: Int) -> Bool {
-        guard case .maintenance(let request) = kind else { return false }
+        guard let request = kind as? MaintenanceRequest else { return false }
         return !request.isOn && request.host == host
     }
 }

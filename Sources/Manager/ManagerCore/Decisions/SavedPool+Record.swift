@@ -81,13 +81,12 @@ extension SavedPool.VM {
             networks: []
         )
         guard entry.isWantedOn else {
-            hindrance = startOrder.map { _ in "it is being stopped" }
+            migrationObstacle = startOrder.map { _ in "it is being stopped" }
             return
         }
         for row in liveset.rows {
             // The planner reads the rules itself.
-            if fitness.rules.objection(to: id, on: row) == nil, let reason = fitness.obstacle(entry, on: row)
-            {
+            if fitness.rules.obstacle(to: id, on: row) == nil, let reason = fitness.obstacle(entry, on: row) {
                 obstacles = (obstacles ?? [:]).merging([liveset.name(row): reason]) { $1 }
             }
             if fitness.deadUplink(of: entry, on: row) != nil {
@@ -97,6 +96,7 @@ extension SavedPool.VM {
                 unreceiving = (unreceiving ?? []) + [liveset.name(row)]
             }
         }
-        hindrance = transaction.hindrance(of: entry) ?? transaction.job(of: entry).map { "it has \($0)" }
+        migrationObstacle =
+            transaction.migrationObstacle(of: entry) ?? transaction.job(of: entry).map { "it has \($0)" }
     }
 }

@@ -50,7 +50,6 @@ final class GuestIndex {
 
 /// The evidence at one moment.
 struct Evidence {
-    /// Who is alive.
     let liveset: LivesetSnapshot
     /// The newest report of each host, read after this host became acting master.
     let reports: [Int: AgentReport]
@@ -73,7 +72,6 @@ struct Evidence {
         return report
     }
 
-    /// The status of `startOrder` for `vm`.
     func standing(of startOrder: StartOrder, on vm: VMEntry) -> StartOrderStatus {
         if let proof = deathProof(of: startOrder, on: vm) { return .hostDead(proof) }
         let name = liveset.name(startOrder.host)

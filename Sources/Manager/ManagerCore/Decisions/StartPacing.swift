@@ -82,7 +82,6 @@ struct StartPacing: Sendable {
         failedMoves[vm] = nil
     }
 
-    /// An order was given.
     mutating func ordered(_ orderID: StartOrderID, now: MonotonicInstant) { orderedAt[orderID] = now }
 
     /// A VM that an operator wants started or moved is not held back by what failed before.

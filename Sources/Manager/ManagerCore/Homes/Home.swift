@@ -196,9 +196,10 @@ extension PoolRecord {
         }
         switch change.kind {
         case .protect(let registration):
-            carryOut(HostRequest(id: "", by: change.by, kind: .register(registration)), wallSeconds)
+            carryOut(HostRequest(id: "", by: change.by, kind: registration), wallSeconds)
             update(registration.name) { $0.home = change.home(host) }
-        case .release: carryOut(HostRequest(id: "", by: change.by, kind: .remove(name: name)), wallSeconds)
+        case .release:
+            carryOut(HostRequest(id: "", by: change.by, kind: RemoveRequest(name: name)), wallSeconds)
         case .power(let isOn):
             let version = version
             update(name) { vm in

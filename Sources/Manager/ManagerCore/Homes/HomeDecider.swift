@@ -41,9 +41,9 @@ struct HomeDecider {
         case change(uuid: String, HomeChange.Kind, by: String)
     }
 
-    var book = HomeStore()
+    var store = HomeStore()
     /// This run began without the book of the one before.
-    var hasLostBook = false
+    var hasLostStore = false
     var mutation = Mutation()
     /// The VMs that somebody has undefined on this host, their home.
     var undefined: Set<String> = []
@@ -65,21 +65,21 @@ struct HomeDecider {
 
     /// Whether this host's stored definition of the VM is the current one.
     func isSettled(_ vm: VMEntry, on own: Int, guest: RunningGuest?) -> Bool {
-        HomeDecider.token(of: vm, on: own, guest: guest).map { book.tokens[vm.id] == $0 } ?? false
+        HomeDecider.token(of: vm, on: own, guest: guest).map { store.tokens[vm.id] == $0 } ?? false
     }
 
     /// `isRecorded` says whether the pool has a change of this host for certain.
     mutating func step(_ seen: Scene, isRecorded: (HomeChange) -> Bool) -> [Chore] {
         var chores: [Chore] = []
         let guests = Dictionary(seen.guests.map { ($0.id, $0) }) { first, _ in first }
-        for uuid in seen.ownVMs.union(seen.domains.keys).union(book.tokens.keys).sorted() {
+        for uuid in seen.ownVMs.union(seen.domains.keys).union(store.tokens.keys).sorted() {
             guard let vm = seen.vms[uuid] else {
-                if book.changes.allSatisfy({ $0.uuid != uuid || isRecorded($0) }) {
+                if store.changes.allSatisfy({ $0.uuid != uuid || isRecorded($0) }) {
                     chores += departed(uuid, seen)
                 }
                 continue
             }
-            let due = book.claims[uuid]?.isArriving == true ? [] : tend(vm, guests[uuid], seen)
+            let due = store.claims[uuid]?.isArriving == true ? [] : tend(vm, guests[uuid], seen)
             chores += due
             if due.isEmpty, seen.domains[uuid]?.autostarts == true {
                 let isNoted = vm.autostarts == true
@@ -103,25 +103,26 @@ struct HomeDecider {
         }
         // Without its book, a host still knows that it removes an old copy before it runs a VM.
         let ranHere =
-            hasLostBook && book.tokens[uuid] == nil && vm.home?.host == seen.own
+            hasLostStore && store.tokens[uuid] == nil && vm.home?.host == seen.own
             && vm.startOrders.contains { $0.host == seen.own && $0.isRunning }
             && !hasLooked
         let isKept =
-            token == Home.found && book.tokens[uuid] != HomeStore.spoiled || ranHere || mutation.staleCopyKept
-        if isKept, domain?.isDefined == true { book.tokens[uuid] = token }
+            token == Home.found && store.tokens[uuid] != HomeStore.spoiled || ranHere
+            || mutation.staleCopyKept
+        if isKept, domain?.isDefined == true { store.tokens[uuid] = token }
         let isLeaving =
             isElsewhere && vm.startOrders.contains { $0.arrival != nil && $0.arrival?.of == guest?.orderID }
         let isSteady =
             guest.map { !isLeaving && ($0.state == .running || $0.state == .paused) } ?? !isElsewhere
-        if book.tokens[uuid] == token, domain?.isDefined == true {
+        if store.tokens[uuid] == token, domain?.isDefined == true {
             if seen.isOff, guest?.state == .running, guest?.orderID == nil, !vm.isWantedOn {
                 return [.change(uuid: uuid, .power(isOn: true), by: "")]
             }
-            return book.lacksHistory.contains(uuid) && isSteady ? [.restoreHistory(uuid: uuid)] : []
+            return store.lacksHistory.contains(uuid) && isSteady ? [.restoreHistory(uuid: uuid)] : []
         }
-        if book.tokens[uuid] == token {
+        if store.tokens[uuid] == token {
             if domain == nil, let chores = missing(vm, seen) { return chores }
-            book.tokens[uuid] = HomeStore.spoiled
+            store.tokens[uuid] = HomeStore.spoiled
         }
         // A start takes the recorded definition, and must not inherit from an old one.
         if guest == nil, isStarting { return domain == nil ? [] : [.undefine(uuid: uuid)] }
@@ -132,7 +133,7 @@ struct HomeDecider {
     private mutating func missing(_ vm: VMEntry, _ seen: Scene) -> [Chore]? {
         let since = missingSince[vm.id] ?? seen.now
         missingSince[vm.id] = since
-        guard seen.now - since >= HomeDecider.grace, !vm.hasLeft, book.claims[vm.id] == nil,
+        guard seen.now - since >= HomeDecider.grace, !vm.hasLeft, store.claims[vm.id] == nil,
             seen.ownership(vm)?.isUnused(besides: seen.own) == true
         else { return [] }
         guard undefined.contains(vm.id), seen.isOff || !vm.isWantedOn else { return nil }
@@ -146,17 +147,17 @@ struct HomeDecider {
     /// Deals with what the hypervisor has of a VM whose home is another host.
     private mutating func stray(_ vm: VMEntry, _ seen: Scene, isStarting: Bool) -> [Chore] {
         guard let domain = seen.domains[vm.id] else {
-            book.forget(vm.id)
+            store.forget(vm.id)
             return []
         }
         // Whoever has put the VM into the pool has chosen among the copies that there were.
-        if book.known?.contains(vm.id) == true {
+        if store.known?.contains(vm.id) == true {
             // After an import the master has yet to choose, and may take this one.
-            book.tokens[vm.id] = book.tokens[vm.id] ?? (vm.home == nil ? Home.found : HomeStore.spoiled)
-            book.recorded[vm.id] = domain.digest
+            store.tokens[vm.id] = store.tokens[vm.id] ?? (vm.home == nil ? Home.found : HomeStore.spoiled)
+            store.recorded[vm.id] = domain.digest
         }
         guard !domain.isRunning, !mutation.staleCopyKept else { return [] }
-        book.strays[vm.id] = domain.digest
+        store.strays[vm.id] = domain.digest
         // The VM needs the place, and the copy is saved first.
         if isStarting { return [.undefine(uuid: vm.id)] }
         // Until the VM has a home, this copy may be the one that the master chooses.
@@ -164,8 +165,8 @@ struct HomeDecider {
             var copy = isRecorded(domain) ? .recorded : seen.comparison(vm)
         else { return [] }
         if copy == .recorded {
-            book.recorded[vm.id] = domain.digest
-            if book.tokens[vm.id] != nil { copy = .leftBehind }
+            store.recorded[vm.id] = domain.digest
+            if store.tokens[vm.id] != nil { copy = .leftBehind }
         }
         // A forced start asks for the recorded definition; the home's may have left with the guest.
         let isForced = vm.isWantedOn && vm.overrides?.trustsRecord == true
@@ -179,14 +180,14 @@ struct HomeDecider {
         }
     }
 
-    private func isRecorded(_ domain: KnownDomain) -> Bool { book.recorded[domain.uuid] == domain.digest }
+    private func isRecorded(_ domain: KnownDomain) -> Bool { store.recorded[domain.uuid] == domain.digest }
 
     /// Deals with a definition that is not, or no longer, one of the pool's.
     private mutating func departed(_ uuid: String, _ seen: Scene) -> [Chore] {
-        guard book.tokens[uuid] != nil else { return [] }
+        guard store.tokens[uuid] != nil else { return [] }
         guard let domain = seen.domains[uuid] else { return [.letGo(uuid: uuid)] }
         guard let release = seen.record.released?.first(where: { $0.uuid == uuid }) else {
-            if book.tokens[uuid] != HomeStore.spoiled { book.tokens[uuid] = HomeStore.orphaned }
+            if store.tokens[uuid] != HomeStore.spoiled { store.tokens[uuid] = HomeStore.orphaned }
             return []
         }
         if release.host != seen.own, !domain.isRunning, isRecorded(domain) { return [.undefine(uuid: uuid)] }

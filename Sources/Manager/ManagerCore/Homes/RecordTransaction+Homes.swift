@@ -171,7 +171,7 @@ extension RecordTransaction {
         let preferred = [vm.homeHost, vm.release?.host].compactMap(\.self)
         guard
             let host = (preferred + rows).first(where: {
-                input.reports[$0]?.homes != nil && targetObjection($0) == nil
+                input.reports[$0]?.homes != nil && targetObstacle($0) == nil
                     && fitness.binding(of: vm, on: $0) == nil
             })
         else { return }
@@ -190,8 +190,8 @@ extension RecordTransaction {
                 "'\(vm.name)' has a managed save image on \(name(saver)), which cannot move; resume it first"
         }
         return
-            (targetObjection(host) ?? fitness.objection(to: vm, on: host)
-            ?? fitness.objection(vm.needs, on: host)).map { "\(name(host)) \($0)" }
+            (targetObstacle(host) ?? fitness.refusal(of: vm, on: host)
+            ?? fitness.gap(vm.needs, on: host)).map { "\(name(host)) \($0)" }
     }
 }
 

@@ -34,7 +34,6 @@ extension PoolRecord {
         return changes.items
     }
 
-    /// `old` after `changes`.
     package init(_ old: PoolRecord?, after changes: ItemChanges) throws(RecordError) {
         guard let rest = try changes.value("record", was: old),
             let settings = try changes.value("settings", was: old?.settings)

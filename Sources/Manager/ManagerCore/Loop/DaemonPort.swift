@@ -24,7 +24,6 @@ package protocol DaemonPort: AnyObject {
 
 /// The daemon did not answer.
 package struct DaemonFailure: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The message for the operator.
     package let description: String
 
     package init(_ description: String) { self.description = description }

@@ -1,9 +1,9 @@
 import DaemonAPI
 import ManagerAPI
 
-extension ManagerLoop {
+extension LoopPart {
     /// Logs one decision of this host as master, with the figures behind it.
-    func log(_ change: RecordChange) {
+    func note(_ change: RecordChange) {
         switch change {
         case .order(let vm, let startOrder):
             var fields: LoopLog.Fields = [
@@ -33,7 +33,10 @@ extension ManagerLoop {
         case .move(let vm, let step):
             log.notice("'\(vm)': \(words(step))", metadata: ["vm": vm, "reason": "move"])
         case .returned(let host): log.notice("\(name(host)) is back from its maintenance")
-        case .rules: log.notice("affinities of an earlier version have become placement rules")
+        case .sequence(let sequence):
+            if let outcome = sequence.outcome {
+                log.notice("'\(sequence.request.title)': \(outcome.message)")
+            }
         case .shutdown(let entry):
             let deed =
                 entry.poolShutdown?.isOverdue == true
@@ -84,7 +87,7 @@ extension ManagerLoop {
     }
 
     /// Logs what this host now does about the record.
-    func log(_ role: MasterRole) {
+    func note(_ role: MasterRole) {
         switch role {
         case .none: log.notice("this host does not act as master")
         case .surveying(let epoch, _):

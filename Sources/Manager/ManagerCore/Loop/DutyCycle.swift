@@ -12,4 +12,9 @@ package struct DutyCycle: Sendable {
     package mutating func ran(from begin: MonotonicInstant, to end: MonotonicInstant) {
         next = end + min((end - begin) * 9, longestPause)
     }
+
+    /// The same, unless the work ran during a pause, and so for another reason.
+    mutating func mayHaveRun(from begin: MonotonicInstant, to end: MonotonicInstant) {
+        if begin >= next { ran(from: begin, to: end) }
+    }
 }

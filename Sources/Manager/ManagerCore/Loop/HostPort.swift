@@ -19,11 +19,3 @@ package protocol HostPort {
     /// It may wait for two seconds.
     func powerOff() -> String?
 }
-
-package struct MissingStorages: Hashable, Sendable {
-    package var all: Set<String> = []
-    /// Those that exist, but hang or give errors.
-    package var failing: Set<String> = []
-
-    package init() {}
-}

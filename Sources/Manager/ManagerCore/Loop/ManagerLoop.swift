@@ -5,12 +5,10 @@ package import PoolModel
 /// The manager's loop: asks the daemon, reads and writes the record, drives the guests, decides as master.
 ///
 /// One ordinary thread owns the loop, the driver and the core, so a start and a report never overlap.
-package final class ManagerLoop {
-    /// The loop's settings.
+package final class ManagerLoop: LoopPart {
     package struct Settings: Sendable {
         /// This host's name in the host table.
         package var host: String
-        /// The present boot.
         package var boot: String
         /// How often the record areas are read: half a statefile round.
         package var readInterval: TimeSpan
@@ -23,62 +21,33 @@ package final class ManagerLoop {
         }
     }
 
-    let settings: Settings
-    let daemon: any DaemonPort
-    let driver: any HypervisorDriver
-    let operators: any OperatorPort
-    var log: LoopLog
-    var core: ManagerState?
-    /// The current problem of each component; it is logged when it begins and when it ends.
-    var errors: [String: String] = [:]
-    let store: any RecordPort
-    let host: any HostPort
+    let shared: LoopState
+    private let store: any RecordPort
+    private let reader: RecordReader
+    private let reporter: GuestReporter
+    private let homes: HomeKeeper
+    private let protector: Protector
+    private let gate: StartGate
+    private let follower: DefinitionFollower
+    private let keeper: GuestKeeper
+    private let trials: TrialDirector
+    private let desk: RequestDesk
     /// The generation of the statefile whose areas are open; nil before.
     private var generation: PoolGeneration?
-    let tracker: (any GuestTracker)?
-    let definitions: (any DefinitionStore)?
-    var homes = HomeState()
-    var trials = TrialState()
-    /// By request: what this host has changed in its definition, for the answer.
-    var remarks: [String: [String]] = [:]
-    let copies: (any LocalCopyPort)?
-    /// The orders of whose runs this host would have kept every change.
-    var watchedOrders: Set<StartOrderID> = []
-    /// What the previous run has seen of the guests of hosts that could not report.
-    var inheritedStandIns: [HypervisorReport.Drift] = []
-    var digest = RecordDigest()
-    var supervisor = GuestSupervisor()
-    var starts = StartTimer()
-    var hypervisor = HypervisorReport()
-    /// The `checkedFrom` that this host works on, and since when.
-    var checking: (version: RecordVersion, since: MonotonicInstant)?
-    /// The `newsCount` at which the driver was last told the processors of other hosts' guests.
-    var processorsNews: Int?
     /// Since when the master's manager is silent, or when this host last asked to replace it.
-    var masterSilentSince: MonotonicInstant?
+    private var masterSilentSince: MonotonicInstant?
     private var rest = IdleMonitor()
-    var view: ManagerView
-    var earlyEnds: [GuestEnd] = []
-    private(set) var polledAt = MonotonicInstant.distantPast
-    var reading = ReadingState()
-    /// A driver may need an action repeated although nothing has changed.
-    var hadActions = false
     private var beats: [ManagerBeat?] = []
     private var writeFailedAt = MonotonicInstant.distantPast
     /// The areas are being opened on another statefile.
     private var isMoving = false
-    var nextLeaving = MonotonicInstant.distantPast
-    var reportedRunning: Bool?
-    private var reportedRunningAt = MonotonicInstant.distantPast
 
     /// How often the daemon is asked.
     package static let pollInterval = TimeSpan.milliseconds(200)
     /// How often an idle manager asks the daemon and reads the record areas.
     package static let idleInterval = TimeSpan.seconds(1)
-    /// How often an unchanged guest report is repeated to the daemon.
-    private static let retellInterval = TimeSpan.seconds(2)
-    /// How long a request waits for a master while high availability is off, when no host acts as one.
-    static let disabledTimeout = TimeSpan.seconds(5)
+    /// How long a host that has just become master has to show a sign of life.
+    private static let masterTimeout = TimeSpan.seconds(5)
 
     package init(
         settings: Settings,
@@ -90,20 +59,28 @@ package final class ManagerLoop {
         copies: (any LocalCopyPort)? = nil,
         log: LoopLog
     ) {
-        self.settings = settings
-        self.daemon = daemon
-        self.driver = driver
-        tracker = driver as? any GuestTracker
-        definitions = driver as? any DefinitionStore
-        homes.decider.mutation = settings.mutation
+        shared = LoopState(
+            settings: settings,
+            daemon: daemon,
+            driver: driver,
+            host: host,
+            operators: operators,
+            log: log
+        )
         self.store = store
-        self.copies = copies
-        self.host = host
-        self.operators = operators
-        self.log = log
-        view = ManagerView(host: settings.host)
-        errors["record-opening"] = "the daemon has not begun to join the pool; 'holdfast status' says why"
-        recall()
+        reader = RecordReader(shared, store: store)
+        reporter = GuestReporter(shared, reader: reader)
+        homes = HomeKeeper(shared, reader: reader)
+        protector = Protector(shared, homes: homes)
+        gate = StartGate(shared, homes: homes, reporter: reporter)
+        follower = DefinitionFollower(shared, homes: homes, copies: copies)
+        keeper = GuestKeeper(shared, homes: homes, gate: gate, follower: follower, reporter: reporter)
+        trials = TrialDirector(shared, gate: gate, follower: follower, reporter: reporter)
+        desk = RequestDesk(shared, gate: gate)
+        homes.decider.mutation = settings.mutation
+        shared.errors["record-opening"] =
+            "the daemon has not begun to join the pool; 'holdfast status' says why"
+        follower.recall()
     }
 
     /// Finds the guests that run already.
@@ -121,66 +98,102 @@ package final class ManagerLoop {
         let now = host.now()
         let wakeUp = operators.takeWakeUp()
         if let wakeUp {
-            reading.announced?.formUnion(wakeUp)
-            reading.begunAt = .distantPast
+            reader.announced?.formUnion(wakeUp)
+            reader.begunAt = .distantPast
         }
-        if now >= nextPoll || wakeUp != nil {
+        if now >= reader.nextPoll || wakeUp != nil {
             pollDaemon(now)
-            polledAt = now
+            reader.polledAt = now
         }
-        takeRequests(now)
-        takeEnds()
-        keepHomes(now)
-        followHypervisor(now)
-        answerHandStarts(now)
-        runTrials(now)
-        keepCopy()
+        let answers = desk.takeRequests(now)
+        // The operator's next question must see what the request has changed.
+        if !answers.isEmpty { publish() }
+        answers.forEach(operators.settle)
+        keeper.takeEnds()
+        homes.keepHomes(now)
+        protector.work(now)
+        follower.followHypervisor(now)
+        keeper.forgetEndedOrders()
+        gate.answerHandStarts(now)
+        trials.runTrials(now)
+        follower.keepCopy()
         let missing = digest.needs.missing(places: tracker?.volumes ?? [:], probe: host.missingStorages)
         let guests = driver.guests()
-        supervise(guests, missing, now)
-        watchWrites(guests, now)
+        keeper.supervise(guests, missing, now)
+        keeper.watchWrites(guests, now)
         watchMaster(now)
         let services = operators.services
         let inputs = IdleMonitor.Inputs(
             liveset: view.liveset,
-            guests: listed(guests),
+            guests: keeper.listed(guests),
             newsCount: core?.newsCount,
             silent: core?.silentHosts,
             facts: facts(services.facts, missing),
-            answers: services.answers + ownAnswers,
+            answers: services.answers + (protector.answers + trials.answers).sorted { $0.id < $1.id },
             hypervisor: hypervisor,
             errors: errors
         )
         let isSettled =
-            digest.isSettled && !hadActions && homes.handStarts.isEmpty && homes.moves.isEmpty
-            && homes.listsAfter.isEmpty && homes.tasks.isEmpty
-            && core?.hasDecided == true
-            && core?.requests.isEmpty == true && trials.tasks.isEmpty && trials.current == nil
+            digest.isSettled && !keeper.hadActions && gate.handStarts.isEmpty && homes.moves.isEmpty
+            && homes.listsAfter.isEmpty && protector.isIdle && trials.isIdle && core?.hasDecided == true
+            && core?.requests.isEmpty == true
         view.isIdle = rest.isIdle(
             inputs,
             isSettled: isSettled,
-            isWoken: core?.agent.record?.isLogged == true,
+            isWoken: core?.agent.record != nil,
             now: now
         )
         if !rest.hasWork {
             core?.keepBeating(now: now, wallSeconds: host.wallSeconds)
         } else {
             view.changeCount = rest.changeCount
-            dealWithGuests()
+            keeper.dealWithGuests()
             decide(inputs, now)
         }
-        reportGuests(now)
+        let mayRun = rest.hasWork ? keeper.mayRunGuests : reporter.reported ?? keeper.mayRunGuests
+        reporter.reportIfDue(running: mayRun, now)
         exchange(now)
         publish()
-        return core == nil || reading.current != nil || isMoving ? nextPoll : min(nextPoll, nextReading)
+        guard core != nil, reader.current == nil, !isMoving else { return reader.nextPoll }
+        return min(reader.nextPoll, reader.nextReading(isAwaited: gate.awaitsReading))
     }
 
-    var nextPoll: MonotonicInstant {
-        polledAt + (view.isIdle ? ManagerLoop.idleInterval : ManagerLoop.pollInterval)
+    /// This host's facts, including what it lacks for the pool's VMs.
+    private func facts(_ surveyed: HostFacts?, _ missing: MissingStorages) -> HostFacts? {
+        guard var facts = surveyed else { return nil }
+        guard digest.version != nil else { return facts }
+        let capabilities = driver.capabilities
+        facts.cpuCount = capabilities.cpuCount
+        facts.gaps = digest.needs.gaps(capabilities, missing: missing.all)
+        return facts
     }
+
+    /// Replaces a master whose manager is silent.
+    ///
+    /// The working member in the lowest row does that.
+    private func watchMaster(_ now: MonotonicInstant) {
+        guard let liveset = view.liveset, let master = liveset.master, let silent = core?.silentHosts,
+            silent.contains(master),
+            liveset.poolState == .active, liveset.phase == "member", let writtenAt = view.writtenAt,
+            now - writtenAt < ManagerState.silence,
+            liveset.members.keys.filter({ !silent.contains($0) && liveset.canReport($0) }).min()
+                == liveset.own
+        else { return masterSilentSince = nil }
+        guard let since = masterSilentSince else { return masterSilentSince = now }
+        guard now - since > ManagerLoop.masterTimeout else { return }
+        masterSilentSince = now
+        let why = "the manager of \(name(master)), the master, is silent"
+        log.warning("\(why): this host asks to become master")
+        try? daemon.takeMastership(host: settings.host, why: why)
+    }
+
+    /// Notes that nobody watches this host's guests from now on; call it when the manager is stopped.
+    package func stopWatching() { follower.stopWatching() }
 
     /// What the daemon said last.
     package var liveset: LivesetSnapshot? { view.liveset }
+
+    package var publishedView: ManagerView { view }
 
     /// How many guests run here, or may.
     package var guestCount: Int { driver.guests().count }
@@ -199,14 +212,14 @@ package final class ManagerLoop {
         case .opened(let opened):
             open(opened)
         case .reading(let result):
-            let isComplete = reading.end(now: host.now())
+            let isComplete = reader.end(now: host.now())
             view.readAt = host.now()
             settle("record-reading", nil)
             core?.learn(result, isComplete: isComplete, now: host.now())
-            noteDamage()
+            reader.noteDamage()
         case .readingFailed(let reason):
-            reading.current = nil
-            reading.announced = nil
+            reader.current = nil
+            reader.announced = nil
             settle("record-reading", reason)
         case .written(let sequence, let budget):
             view.writtenAt = host.now()
@@ -214,10 +227,10 @@ package final class ManagerLoop {
             core?.writeEnded(succeeded: true, sequence: sequence)
             core?.budget = budget
             if core?.slotBeat != nil, errors["daemon"] == nil {
-                reportToDaemon(running: mayRunGuests, hasWritten: true)
+                reporter.report(running: keeper.mayRunGuests, hasWritten: true)
             }
             // Read at once, so that this host also acts on the write without delay.
-            if !view.isIdle || core?.slotBeat != nil { reading.begunAt = .distantPast }
+            if !view.isIdle || core?.slotBeat != nil { reader.begunAt = .distantPast }
         case .writingFailed(let reason):
             settle("record-writing", reason)
             core?.writeEnded(succeeded: false)
@@ -243,17 +256,19 @@ package final class ManagerLoop {
             core = nil
             digest = RecordDigest()
             hypervisor = HypervisorReport()
-            checking = nil
+            follower.checking = nil
             view.copy = nil
             view.claimed = nil
             homes.followed = nil
             homes.basis = nil
-            homes.decider.book.changes = []
+            homes.decider.store.changes = []
         }
-        if core == nil, case .payload(_, let former) = opened.areas[opened.own] { recall(former.report) }
+        if core == nil, case .payload(_, let former) = opened.areas[opened.own] {
+            follower.recall(former.report)
+        }
         generation = opened.generation
         view.hosts = opened.hostNames
-        reading = ReadingState(checkedAt: host.now())
+        reader.restart(now: host.now())
         isMoving = false
         settle("record-place", nil)
         let budget = opened.budget
@@ -298,7 +313,7 @@ package final class ManagerLoop {
         if ownsRecordArea, now - writeFailedAt >= ManagerLoop.pollInterval, let write = core?.nextWrite() {
             store.write(write.payload)
         }
-        beginReading(now)
+        reader.beginReading(isAwaited: gate.awaitsReading, now)
     }
 
     // MARK: Daemon
@@ -314,7 +329,7 @@ package final class ManagerLoop {
                 || liveset.isActingMaster != view.liveset?.isActingMaster
                 || liveset.certificates != view.liveset?.certificates
             {
-                reading.wantAll()
+                reader.wantAll()
             }
             // The areas may still be sought on a statefile that the pool has left.
             if generation == nil, liveset.statefile != view.liveset?.statefile {
@@ -328,7 +343,7 @@ package final class ManagerLoop {
             if let shownAt = core?.beatShownAt { view.writtenAt = view.writtenAt.map { max($0, shownAt) } }
         } catch {
             settle("daemon", error.description)
-            reportedRunning = nil
+            reporter.reported = nil
         }
     }
 
@@ -342,38 +357,16 @@ package final class ManagerLoop {
         )
     }
 
-    private func reportGuests(_ now: MonotonicInstant) {
-        let running = rest.hasWork ? mayRunGuests : reportedRunning ?? mayRunGuests
-        guard running != reportedRunning || now - reportedRunningAt > ManagerLoop.retellInterval else {
-            return
-        }
-        reportToDaemon(running: running)
-    }
-
-    func reportToDaemon(running: Bool, hasWritten: Bool? = nil) {
-        do throws(DaemonFailure) {
-            var command = GuestsCommand(running: running)
-            if canRead(host.now()) { command.beat = core?.slotBeat }
-            command.hasWritten = hasWritten
-            command.routes = supervisor.routes
-            try daemon.report(command)
-            reportedRunning = running
-            reportedRunningAt = host.now()
-        } catch {
-            reportedRunning = nil
-        }
-    }
-
     // MARK: Deciding
 
     private func decide(_ inputs: IdleMonitor.Inputs, _ now: MonotonicInstant) {
         core?.answers = inputs.answers
         core?.hypervisor = hypervisor
-        let running = listed(driver.guests())
+        let running = keeper.listed(driver.guests())
         core?.facts = inputs.facts
         core?.turn(running, totalMiB: driver.totalMiB, now: now, wallSeconds: host.wallSeconds)
-        for change in core?.takeJournal() ?? [] { log(change) }
-        if let role = core?.role, role != view.core?.role ?? .none { log(role) }
+        for change in core?.takeJournal() ?? [] { note(change) }
+        if let role = core?.role, role != view.core?.role ?? .none { note(role) }
     }
 
     /// Hands the present view to the other threads.
@@ -381,22 +374,8 @@ package final class ManagerLoop {
         view.core = core
         view.errors = errors
         view.turnedAt = host.now()
-        view.hasStandIn = trials.current != nil
         view.totalMiB = driver.totalMiB
         if rest.hasWork { view.guests = driver.guests().map { RunningGuest($0) } }
         operators.publish(view)
     }
-
-    /// Records and logs the beginning or end of a problem.
-    func settle(_ part: String, _ error: String?) {
-        guard errors[part] != error else { return }
-        if let error {
-            log.warning("\(error)", metadata: ["reason": part])
-        } else {
-            log.info("\(part) works again", metadata: ["reason": part])
-        }
-        errors[part] = error
-    }
-
-    func name(_ row: Int) -> String { view.hosts.indices.contains(row) ? view.hosts[row] : "host #\(row)" }
 }

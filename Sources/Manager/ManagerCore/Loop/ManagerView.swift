@@ -3,7 +3,6 @@ package import PoolModel
 
 /// What the manager's loop knows at one moment, as a value for the control socket's thread.
 package struct ManagerView: Sendable {
-    /// This host's name.
     package var host: String
     /// Everything that was decided and read; nil before the record areas are open.
     package var core: ManagerState?
@@ -15,11 +14,9 @@ package struct ManagerView: Sendable {
     package var hosts: [String] = []
     /// The newest liveset; nil before the daemon's first answer.
     package var liveset: LivesetSnapshot?
-    /// What runs here.
     package var guests: [RunningGuest] = []
     /// A trial is under way.
     package var hasStandIn = false
-    /// Memory for guests.
     package var totalMiB = 0
     /// When the daemon last answered.
     package var daemonAnsweredAt: MonotonicInstant?
@@ -27,7 +24,6 @@ package struct ManagerView: Sendable {
     package var readAt: MonotonicInstant?
     /// When this host's area was last written.
     package var writtenAt: MonotonicInstant?
-    /// What is wrong, by part.
     package var errors: [String: String] = [:]
     /// Nothing has changed lately, and nothing is due.
     package var isIdle = false

@@ -26,7 +26,6 @@ package enum RecordEvent: Sendable {
     case opened(OpenedAreas)
     /// A reading that was asked for.
     case reading(AreaReading)
-    /// A reading failed.
     case readingFailed(String)
     /// The write that was asked for is on the medium.
     case written(sequence: UInt64, RecordBudget)
@@ -42,11 +41,9 @@ package struct OpenedAreas: Sendable {
     package var hostNames: [String]
     /// This host's row.
     package var own: Int
-    /// The content of the areas.
     package var areas: [AreaContent]
     /// The room in this host's area.
     package var budget: RecordBudget
-    /// The generation of the statefile.
     package var generation: PoolGeneration
 
     package init(

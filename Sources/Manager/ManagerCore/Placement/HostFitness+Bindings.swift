@@ -5,7 +5,7 @@ import ManagerAPI
 extension HostFitness {
     /// Why the VM may never start on `host`, as a sentence about the host; nil if it may.
     func restriction(of vm: VMEntry, on host: Int) -> String? {
-        if let reason = binding(of: vm, on: host) ?? rules.objection(to: vm.name, on: host) { return reason }
+        if let reason = binding(of: vm, on: host) ?? rules.obstacle(to: vm.name, on: host) { return reason }
         guard !boundMates.isEmpty else { return nil }
         let mate = rules.group(of: vm.name).first { name in
             name != vm.name

@@ -35,7 +35,7 @@ extension RecordTransaction {
         let triesAnyway =
             vm.needsStart && !input.isForecast
             && !input.liveset.hosts.indices.contains {
-                targetObjection($0) == nil && obstacle(to: vm, on: $0) == nil
+                targetObstacle($0) == nil && obstacle(to: vm, on: $0) == nil
             }
         var need = PlannerVM(
             name: vm.name,
@@ -44,8 +44,8 @@ extension RecordTransaction {
             preferred: preferred.map { HostIndex($0) }
         )
         for host in input.liveset.hosts.indices {
-            let verdict = triesAnyway ? fitness.objection(to: vm, on: host) : fitness.obstacle(vm, on: host)
-            need.barred[HostIndex(host)] = targetObjection(host) ?? verdict ?? own[host]
+            let verdict = triesAnyway ? fitness.refusal(of: vm, on: host) : fitness.obstacle(vm, on: host)
+            need.barred[HostIndex(host)] = targetObstacle(host) ?? verdict ?? own[host]
             // The operator may name such a host.
             if fitness.deadUplink(of: vm, on: host) != nil, preferred != host || vm.homeHost != host {
                 need.avoided.insert(HostIndex(host))

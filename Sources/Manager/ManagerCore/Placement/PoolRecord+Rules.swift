@@ -60,34 +60,6 @@ extension RecordTransaction {
         return fitness.rules.broken(usable: usable) { places(of: $0).last }
     }
 
-    /// Turns the settings `affinity` and `anti-affinity-group` of earlier versions into preferred rules.
-    mutating func convertAffinities() {
-        for vm in record.vms where vm.spec.affinity != nil || vm.spec.antiAffinityGroup != nil {
-            var rules = record.settings.rules ?? []
-            func join(_ rule: PlacementRule) {
-                var rule = rule
-                while rules.contains(where: {
-                    $0.name == rule.name && ($0.kind, $0.hosts) != (rule.kind, rule.hosts)
-                }) {
-                    rule.name += "_"
-                }
-                guard let index = rules.firstIndex(where: { $0.name == rule.name }) else {
-                    return rules.append(rule)
-                }
-                if !rules[index].vms.contains(vm.name) { rules[index].vms.append(vm.name) }
-            }
-            if let row = vm.spec.affinity, input.liveset.hasHost(row) {
-                join(PlacementRule("on-\(name(row))", .hosts, vms: [vm.name], hosts: [name(row): 0]))
-            }
-            if let group = vm.spec.antiAffinityGroup { join(PlacementRule(group, .apart, vms: [vm.name])) }
-            add(.rules(rules))
-            amend(vm.name, "its affinity is a rule now; see 'holdfast rule list'") {
-                $0.spec.affinity = nil
-                $0.spec.antiAffinityGroup = nil
-            }
-        }
-    }
-
     /// Why the rules and hosts of `goal` are refused; nil if they are not.
     func refusal(ofPlacement change: PoolSettingsChange, _ goal: RecordSettings) -> String? {
         guard change.rules != nil || change.removedRules != nil || change.hosts != nil else { return nil }

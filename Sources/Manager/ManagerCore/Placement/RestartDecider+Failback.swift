@@ -42,7 +42,9 @@ extension RestartDecider {
         failback.isWaiting = false
         for (index, vm) in record.vms.enumerated() where vm.failedMoves != nil {
             let waits = !pacing.barredHosts(vm.name, now: now).isEmpty
-            if waits || transaction.hasGivenUp(vm) { pool.vms[index].hindrance = vm.failedMoves?.text }
+            if waits || transaction.hasGivenUp(vm) {
+                pool.vms[index].migrationObstacle = vm.failedMoves?.text
+            }
             if waits { failback.isWaiting = true }
         }
         guard

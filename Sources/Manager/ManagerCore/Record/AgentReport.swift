@@ -2,7 +2,6 @@ package import ManagerAPI
 
 /// The outcome of an order on the host that it was for; once reported, the order is never carried out again.
 package struct StartOrderResult: Codable, Hashable, Sendable {
-    /// How it went.
     package enum Outcome: String, Codable, Sendable {
         /// It could not be started.
         case failed
@@ -21,11 +20,9 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
     }
     package var orderID: StartOrderID
     package var vm: String
-    /// How it went.
     package var outcome: Outcome
     /// How long it ran, in seconds; 0 for a start that failed.
     package var ranSeconds: Int64
-    /// A description for operators.
     package var text: String
     package var mark: Mark?
     /// What `Mark.doubted` is about; nil from version 1.0.0.
@@ -74,7 +71,7 @@ package struct AgentReport: Codable, Hashable, Sendable {
     package var totalMiB = 0
     /// What operators asked through this host and the master has not answered yet.
     package var requests: [HostRequest] = []
-    /// The same for requests to hosts; they have their own key, which an older manager skips.
+    /// The same for requests to hosts.
     package var tasks: [HostRequest]?
     /// This host's answers to the `tasks` of all hosts.
     package var answers: [HostAnswer]?
@@ -84,10 +81,12 @@ package struct AgentReport: Codable, Hashable, Sendable {
     package var beatWallSeconds: Int64?
     /// Facts about the host; nil if its manager does not report them.
     package var facts: HostFacts?
-    /// Nil from a manager of an earlier version.
+    /// Nil until its manager has asked the hypervisor.
     package var hypervisor: HypervisorReport?
-    /// Its manager reads format 2 of the record areas.
-    package var readsLogs: Bool?
+    /// A master of version 1.0.0 needs this from every host, to store the record as items ([REC-5]).
+    private var readsLogs: Bool? = true
+    /// Nil from version 1.0.0, which counts an area with an unknown request as damaged.
+    var skipsUnknownRequests: Bool? = true
 
     package init(host: Int, boot: String) {
         self.host = host
@@ -102,7 +101,6 @@ package struct AgentReport: Codable, Hashable, Sendable {
     /// The newest record after which the host has asked its hypervisor what runs.
     var checked: RecordVersion { hypervisor?.checked ?? seen }
 
-    /// The outcome of an order.
     package func result(of orderID: StartOrderID) -> StartOrderResult? {
         results.first { $0.orderID == orderID }
     }

@@ -19,7 +19,6 @@ package struct Ledger: Codable, Hashable, Sendable {
 
     package init() {}
 
-    /// Adds a line.
     mutating func add(
         _ kind: LedgerKind,
         vm: String,

@@ -15,7 +15,6 @@ package struct Arrival: Codable, Hashable, Sendable {
     package var of: StartOrderID
     /// The latest epoch in which the master authorized the migration ([ACT-1]).
     package var epoch: UInt64
-    /// The current state.
     package var stage = Stage.preparing
     /// Why the source must abort it.
     ///
@@ -49,7 +48,6 @@ package struct MoveRequest: Codable, Hashable, Sendable {
 package struct Maintenance: Codable, Hashable, Sendable {
     /// The host's row.
     package var host: Int
-    /// Who asked.
     package var by: String
     /// When, in seconds since 1970.
     package var wallSeconds: Int64
@@ -69,11 +67,16 @@ package struct Maintenance: Codable, Hashable, Sendable {
 
     /// As in `MaintenanceRequest`.
     package var restarts: Bool?
-    package var ignoresCeph: Bool?
+    package var ignoresDuty: Bool?
     /// The shutdown is part of that of the whole pool.
     package var poolShutdown: PoolShutdown?
 
-    /// The maintenance of `host`.
+    private enum CodingKeys: String, CodingKey {
+        case host, by, wallSeconds, isOver, endingBoot, outlastsBoot, isConfirmedOff, staysMember, restarts
+        case poolShutdown
+        case ignoresDuty = "ignoresCeph"
+    }
+
     package init(host: Int, by: String, wallSeconds: Int64) {
         self.host = host
         self.by = by

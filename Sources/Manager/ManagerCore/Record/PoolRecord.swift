@@ -21,7 +21,6 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     package var nextOrderID: UInt64 = 1
     /// The answers to operators' requests, newest last; a host drops its request when it sees the answer.
     package var answers: [HostAnswer] = []
-    /// Hosts in maintenance.
     package var maintenance: [Maintenance]?
     /// The first record version with VMs imported from a backup.
     ///
@@ -35,8 +34,10 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     package var takenChanges: [Int: UInt64]?
     /// The last VMs that have left the pool, oldest first.
     package var released: [ReleasedVM]?
-    /// It is stored in format 2, which every host can read; a pool never goes back ([REC-5]).
-    package var isLogged: Bool?
+    /// The last sequence of requests; it stays after its end, with its outcome.
+    package var sequence: RunningSequence?
+    /// Without this, version 1.0.0 would store its copy in a form that this version cannot read ([REC-5]).
+    private var isLogged: Bool? = true
 
     /// The record of a pool that has no VM yet.
     package init(version: RecordVersion, master: Int, masterNumber: UInt32) {
@@ -45,7 +46,6 @@ package struct PoolRecord: Codable, Hashable, Sendable {
         self.masterNumber = masterNumber
     }
 
-    /// The VM of that name.
     package func vm(_ name: String) -> VMEntry? { index(of: name).map { vms[$0] } }
 
     /// The VM that `guest` is a run of; nil for an unmanaged guest.

@@ -4,8 +4,6 @@ package import ManagerAPI
 package struct RecordBudget: Sendable {
     /// Changes of VMs may fill all of it, and new VMs `newVMBytes`.
     let bytes: Int
-    /// What one VM takes besides its definition.
-    package var entryBytes = RecordRoom.stateBytes
     /// Definitions need at least this many times their size, so that there is room to replace them.
     package var definitionFactor = 1
     /// The definitions that the area holds, by hash, and the bytes that they take there.
@@ -24,7 +22,10 @@ package struct RecordBudget: Sendable {
     func usedBytes(_ record: PoolRecord, adding vmCount: Int = 0, _ texts: [String] = []) -> Int {
         let unstored = record.definitions.lazy.filter { stored.definitions[$0.key] == nil }.map(\.value)
         let definitions = stored.bytes + size(of: Array(unstored) + texts)
-        return max((record.vms.count + vmCount) * entryBytes + definitions, definitions * definitionFactor)
+        return max(
+            (record.vms.count + vmCount) * RecordRoom.stateBytes + definitions,
+            definitions * definitionFactor
+        )
     }
 
     /// Definitions are much alike, and compressed together.
@@ -37,7 +38,7 @@ package struct RecordBudget: Sendable {
             vmCount: record.vms.count,
             usedBytes: usedBytes(record),
             areaBytes: bytes,
-            usualBytes: entryBytes + RecordRoom.usualDefinitionBytes
+            usualBytes: RecordRoom.stateBytes + RecordRoom.usualDefinitionBytes
         )
     }
 }

@@ -6,8 +6,6 @@ package enum RecordError: Error, Hashable, Sendable, CustomStringConvertible {
     case tooLarge(bytes: Int, limitBytes: Int)
     /// It is not what this program writes.
     case malformed(String)
-    /// A newer program wrote it.
-    case newerFormat(Int)
     /// The area of this row changed whenever it was read.
     case restless(row: Int)
     /// Every place that could be written has a write in flight that may still land.
@@ -15,15 +13,12 @@ package enum RecordError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The statefile cannot be used, for this reason.
     case device(String)
 
-    /// The message for the operator.
     package var description: String {
         switch self {
         case .tooLarge(let bytes, let limit):
             "the pool record was not written: it needs \(bytes) bytes and a record area holds \(limit);"
                 + " \(RecordRoom.remedy)"
         case .malformed(let reason): "the pool record cannot be read: \(reason)"
-        case .newerFormat(let format):
-            "the pool record has format \(format), which this manager cannot read; update Holdfast on this host"
         case .restless(let row):
             "the record area of row \(row) changed each time it was read; it is read again"
         case .unsettled:

@@ -1,13 +1,7 @@
 import ManagerAPI
 
 /// The content of a host's record area: its report, and the newest pool record that it wrote.
-///
-/// Format 1 stores it as one JSON text, and format 2 as items (docs/FORMATS.md).
-package struct RecordPayload: Codable, Hashable, Sendable {
-    /// The version of that JSON text; a reader refuses a higher one.
-    package static let currentFormat = 1
-    /// The format it was written in.
-    package var format = RecordPayload.currentFormat
+package struct RecordPayload: Hashable, Sendable {
     /// The host's own report.
     package var report: AgentReport
     /// The newest record that the host has written or adopted; a reader may skip one that is out of date.
@@ -40,8 +34,8 @@ package struct RecordPayload: Codable, Hashable, Sendable {
             report.hypervisor?.checked = .zero
         } else if report.hypervisor?.inspection.obstacles.isEmpty == false {
             report.hypervisor?.inspection.obstacles = [:]
-            // Without its obstacles the host would seem to reach every RBD disk.
-            report.hypervisor?.inspection.cephIP = nil
+            // Without its obstacles the host would seem to reach every disk.
+            report.hypervisor?.inspection.clientIP = nil
         } else if report.hypervisor?.homes?.others != nil {
             report.hypervisor?.homes?.others = nil
         } else if report.hypervisor?.inspection.homes != nil {
@@ -52,7 +46,6 @@ package struct RecordPayload: Codable, Hashable, Sendable {
         return true
     }
 
-    /// The payload of these parts.
     package init(report: AgentReport, master: PoolRecord?) {
         self.report = report
         self.master = master

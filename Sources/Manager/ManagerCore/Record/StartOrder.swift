@@ -85,7 +85,6 @@ package struct OrderRelease: Codable, Hashable, Sendable {
     package var host: Int?
     /// The proof that the host's life is over, where that is the reason.
     package var proofs: [CertificateReport]
-    /// What happened, as text.
     package var text: String
 
     package init(cause: StartCause, host: Int?, proofs: [CertificateReport] = [], text: String) {
@@ -114,6 +113,6 @@ extension GuestSpec {
         isProtected = vm.spec.priority != .unprotected
         overrides = vm.overrides ?? StartOverrides()
         // Every earlier order is released, which takes the proof that its guest is gone.
-        if vm.startOrders.count == 1, !order.isRunning { formerClients.ended = vm.cephClients ?? [] }
+        if vm.startOrders.count == 1, !order.isRunning { formerClients.ended = vm.diskClients ?? [] }
     }
 }

@@ -7,7 +7,8 @@ extension VMEntry: Codable {
         case startOrders, release, failures, note, needs, moveTo
         case movedFrom, holds, diskTrail, overrides, search, checkedFrom, firmwareSerials
         case heartbeatRestarts, diskHistory, diskHomes, unreportedOrder, home, autostarts, failedMoves
-        case handovers, missingMedia, cephClients
+        case handovers, missingMedia
+        case diskClients = "cephClients"
     }
 
     package init(from decoder: any Decoder) throws {
@@ -38,7 +39,7 @@ extension VMEntry: Codable {
         diskHistory = try fields.decodeIfPresent(DiskHistory.self, forKey: .diskHistory)
         diskHomes = try fields.decodeIfPresent(DiskHomes.self, forKey: .diskHomes)
         missingMedia = try fields.decodeIfPresent(String.self, forKey: .missingMedia)
-        cephClients = try fields.decodeIfPresent([String].self, forKey: .cephClients)
+        diskClients = try fields.decodeIfPresent([String].self, forKey: .diskClients)
         handovers = try fields.decodeIfPresent(Handovers.self, forKey: .handovers)
         home = try fields.decodeIfPresent(Home.self, forKey: .home)
         autostarts = try fields.decodeIfPresent(Bool.self, forKey: .autostarts)
@@ -72,7 +73,7 @@ extension VMEntry: Codable {
         try fields.encodeIfPresent(diskHistory, forKey: .diskHistory)
         try fields.encodeIfPresent(diskHomes, forKey: .diskHomes)
         try fields.encodeIfPresent(missingMedia, forKey: .missingMedia)
-        try fields.encodeIfPresent(cephClients, forKey: .cephClients)
+        try fields.encodeIfPresent(diskClients, forKey: .diskClients)
         try fields.encodeIfPresent(handovers, forKey: .handovers)
         try fields.encodeIfPresent(home, forKey: .home)
         try fields.encodeIfPresent(autostarts, forKey: .autostarts)

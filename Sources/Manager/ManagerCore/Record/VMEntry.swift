@@ -53,8 +53,8 @@ package struct VMEntry: Hashable, Sendable {
     package var heartbeatRestarts: [Int64]?
     package var diskHistory: DiskHistory?
     package var diskHomes: DiskHomes?
-    /// The Ceph clients of its newest run that has reported any; they outlast that host's report.
-    package var cephClients: [String]?
+    /// The `clientAddresses` of its newest run that has reported any; they outlast that host's report.
+    package var diskClients: [String]?
     /// Nil for a driver whose hypervisor stores no definitions, and until the master has chosen one.
     package var home: Home?
     package var handovers: Handovers?

@@ -68,7 +68,6 @@ package struct AgentCall: Hashable, Sendable {
 
 /// The result of an `AgentCall`.
 package enum AgentAnswer: Hashable, Sendable {
-    /// The action succeeded.
     case done
     /// The answer to `status`.
     case power(isOn: Bool)

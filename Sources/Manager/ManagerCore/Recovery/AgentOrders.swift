@@ -70,8 +70,8 @@ struct AgentSequence: Sendable {
         self.actions = actions[...]
     }
 
-    mutating func advance(_ book: inout AgentCalls, now: MonotonicInstant) -> Outcome {
-        guard let results = book.take(calls) else { return .running }
+    mutating func advance(_ allCalls: inout AgentCalls, now: MonotonicInstant) -> Outcome {
+        guard let results = allCalls.take(calls) else { return .running }
         let answered = zip(calls, results.map(\.answer))
         let failures = answered.compactMap { call, answer in
             if case .failed(let why) = answer {
@@ -86,7 +86,7 @@ struct AgentSequence: Sendable {
             let stillOn = answered.filter { $0.1 != .power(isOn: false) }.map(\.0.agent)
             return .done(stillOn: stillOn, took: results.map(\.took).max() ?? .zero)
         }
-        calls = agents.map { book.start(action, $0, now: now) }
+        calls = agents.map { allCalls.start(action, $0, now: now) }
         return .running
     }
 }

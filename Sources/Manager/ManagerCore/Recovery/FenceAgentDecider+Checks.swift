@@ -71,7 +71,7 @@ extension FenceAgentDecider {
         found.power = nil
         found.answerTime = nil
         found.error = nil
-        switch running.sequence.advance(&book, now: now) {
+        switch running.sequence.advance(&calls, now: now) {
         case .running:
             check = running
             return
@@ -109,7 +109,7 @@ extension FenceAgentDecider {
         guard let found = health[level.id] else { return }
         if let error = found.error, found.failures > 1, !found.isAlerted {
             health[level.id]?.isAlerted = true
-            book.log(
+            calls.log(
                 .fenceAgentFailed,
                 level.host,
                 "\(level.words) does not work: \(error). If \(level.host) fails, its VMs may restart later."
@@ -117,7 +117,7 @@ extension FenceAgentDecider {
             )
         } else if found.error == nil, found.isAlerted, !found.awaitsVerdict, trust.trusts(level.id) {
             health[level.id]?.isAlerted = false
-            book.log(.fenceAgentBack, level.host, "\(level.words) works again")
+            calls.log(.fenceAgentBack, level.host, "\(level.words) works again")
         }
     }
 }

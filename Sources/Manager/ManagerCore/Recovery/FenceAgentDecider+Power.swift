@@ -77,19 +77,19 @@ extension FenceAgentDecider {
             } else if case .waiting(let until) = job.stage, mayAct, now >= until {
                 tryNextLevel(&job, of: name, now: now)
             } else if let host {
-                watch(&job, host, lives, now: now)
+                areaMonitor(&job, host, lives, now: now)
             }
         case .switchingOff(let level, let sequence):
             // After a certificate, an *off* could only hit the host's next boot. It may still finish if an
             // *on* follows, which must not overtake it.
             guard mayAct || host?.isCertified == true && level.agents.contains(where: \.powersOn) else {
-                book.cancel(sequence.calls)
+                calls.cancel(sequence.calls)
                 job.stage = .waiting(until: now)
                 return
             }
             follow(sequence, of: level, &job, now: now)
         case .switchingOn(let sequence) where lives.host(named: name)?.isMember == true:
-            book.cancel(sequence.calls)
+            calls.cancel(sequence.calls)
             job.stage = .over
         case .switchingOn(let sequence): followSwitchingOn(sequence, &job, of: name, now: now)
         case .over: break
@@ -116,7 +116,7 @@ extension FenceAgentDecider {
     ) {
         var sequence = sequence
         let error: String
-        switch sequence.advance(&book, now: now) {
+        switch sequence.advance(&calls, now: now) {
         case .running:
             job.stage = .switchingOff(level, sequence)
             return
@@ -131,14 +131,14 @@ extension FenceAgentDecider {
                 job.stage = own.contains { trust.isVerified($0.proofID) } ? .waiting(until: now) : .idle
                 sentence += "; that is no proof, because 'holdfast fence verify \(level.host)' has not passed"
             }
-            return book.log(.powerSwitched, level.host, sentence)
+            return calls.log(.powerSwitched, level.host, sentence)
         case .done(let stillOn, _): error = "\(stillOn[0].name) says that the power is still on"
         case .failed(let why): error = why
         }
         let count = levels.count { $0.host == level.host }
         job.stage = .waiting(until: job.tries.isMultiple(of: count) ? now + PowerOff.pause : now)
         guard job.tries <= count else { return }
-        book.log(
+        calls.log(
             .fenceAgentFailed,
             level.host,
             "\(level.words) did not switch \(level.host) off: \(error). Unless another try succeeds, its VMs"
@@ -147,7 +147,7 @@ extension FenceAgentDecider {
     }
 
     /// Gives the proof when a round after the agents' word shows that the host has been silent for Tn.
-    private mutating func watch(
+    private mutating func areaMonitor(
         _ job: inout PowerOff,
         _ host: IncarnationsReport.Host,
         _ lives: IncarnationsReport,
@@ -164,7 +164,7 @@ extension FenceAgentDecider {
         job.provedBy = level.id
         job.stage = .watching(level, saidAt: saidAt, nextProof: now + PowerOff.pause)
         let proof = ConfirmRemovedOffCommand(host: host.name, removedIn: job.removedIn, by: level.words)
-        book.orders.append(.confirm(proof))
+        calls.orders.append(.confirm(proof))
     }
 
     /// Includes the agents that failed, because their *off* may have taken effect all the same.
@@ -183,11 +183,11 @@ extension FenceAgentDecider {
     ) {
         var sequence = sequence
         job.stage = .over
-        switch sequence.advance(&book, now: now) {
+        switch sequence.advance(&calls, now: now) {
         case .running: job.stage = .switchingOn(sequence)
-        case .done: book.log(.powerSwitched, name, "\(name) was switched on again")
+        case .done: calls.log(.powerSwitched, name, "\(name) was switched on again")
         case .failed(let why):
-            book.log(.fenceAgentFailed, name, "\(name) may still be off: \(why). Switch it on by hand")
+            calls.log(.fenceAgentFailed, name, "\(name) may still be off: \(why). Switch it on by hand")
         }
     }
 }

@@ -46,7 +46,7 @@ extension FenceAgentDecider {
         case .asked:
             run.stage = .checking(AgentSequence([.metadata, .status], by: run.level.agents))
         case .checking(var sequence):
-            switch sequence.advance(&book, now: now) {
+            switch sequence.advance(&calls, now: now) {
             case .running: run.stage = .checking(sequence)
             case .failed(let why): return end(run, why)
             case .done(let stillOn, _):
@@ -61,7 +61,7 @@ extension FenceAgentDecider {
                 run.stage = .switchingOff(AgentSequence([.off, .status], by: run.level.agents))
             }
         case .switchingOff(var sequence):
-            switch sequence.advance(&book, now: now) {
+            switch sequence.advance(&calls, now: now) {
             case .running: run.stage = .switchingOff(sequence)
             case .failed(let why): switchOn(&run, after: why)
             case .done(let stillOn, _) where stillOn.isEmpty: run.stage = .stayingOff(saidAt: now)
@@ -70,7 +70,7 @@ extension FenceAgentDecider {
             }
         case .stayingOff(let saidAt): watchSilence(&run, host, lives, saidAt: saidAt, now: now)
         case .switchingOn(var sequence):
-            switch sequence.advance(&book, now: now) {
+            switch sequence.advance(&calls, now: now) {
             case .running: run.stage = .switchingOn(sequence)
             case .failed(let why): return end(run, run.failure ?? "\(why); switch it on by hand")
             case .done where run.failure != nil: return end(run, run.failure)
@@ -133,6 +133,6 @@ extension FenceAgentDecider {
         if run.before != nil { trust.set(level.proofID, isVerified: failure == nil) }
         if failure == nil { trust.set(level.id, isTrusted: true) }
         let outcome = failure.map { "is not verified: \($0)" } ?? "is verified: it switches \(level.host) off"
-        book.log(.fenceAgentVerified, level.host, "\(level.words) \(outcome)")
+        calls.log(.fenceAgentVerified, level.host, "\(level.words) \(outcome)")
     }
 }

@@ -15,8 +15,7 @@ package struct FenceAgentDecider: Sendable {
         case trustSeen(AgentTrust)
         /// The operator asked for a check.
         case testAsked(host: String, trustsAgain: Bool)
-        /// The operator asked for a verification.
-        case verificationAsked(FenceVerifyCommand)
+        case verificationAsked(host: String, level: Int)
         /// The hosts that are emptied for a verification, by any host; the master leaves their power alone.
         case sparing(Set<String>)
     }
@@ -26,7 +25,7 @@ package struct FenceAgentDecider: Sendable {
     let mutation: Mutation
     /// The shell keeps it on disk and reports it to the other hosts.
     package internal(set) var trust = AgentTrust()
-    var book = AgentCalls()
+    var calls = AgentCalls()
     /// By host.
     var powerOffs: [String: PowerOff] = [:]
     /// By the level's id.
@@ -54,11 +53,11 @@ package struct FenceAgentDecider: Sendable {
             switchPower(lives, now: now)
             checkAgents(lives, now: now)
             verify(lives, now: now)
-        case .callEnded(let id, let answer): book.ended(id, answer, now: now)
+        case .callEnded(let id, let answer): calls.ended(id, answer, now: now)
         case .trustSeen(let other): trust.merge(other, about: levels.flatMap { [$0.id, $0.proofID] })
-        case .verificationAsked(let asked):
+        case .verificationAsked(let host, let number):
             guard verification == nil,
-                let level = levels.first(where: { $0.host == asked.host && $0.number == asked.level })
+                let level = levels.first(where: { $0.host == host && $0.number == number })
             else { break }
             verification = Verification(level)
             health[level.id, default: LevelHealth()].verificationError = nil
@@ -68,8 +67,8 @@ package struct FenceAgentDecider: Sendable {
                 health[level.id, default: LevelHealth()].request = trustsAgain ? .checkAndTrust : .check
             }
         }
-        orders += book.orders
-        book.orders = []
+        orders += calls.orders
+        calls.orders = []
     }
 
     /// Whether it waits for the daemon's next answers, so that the shell should ask often.
@@ -116,7 +115,7 @@ package struct FenceAgentDecider: Sendable {
                 powerOffs[level.host]?.provedBy == level.id
                 ? "The pool believed it, so the VMs of \(level.host) may have run twice: check their disks. "
                 : ""
-            book.log(
+            calls.log(
                 .fenceAgentLied,
                 level.host,
                 "\(level.words) said that \(level.host) is off, but its heartbeats or its slot went on. \(harm)"

@@ -6,34 +6,11 @@ package import PoolModel
 ///
 /// A take-over of a living host's client would take the disks away from its guests. No order waits for it.
 package struct LockReleaseDecider: Sendable {
-    package struct NFSClient: Hashable, Sendable {
-        package let server: String
-        package let port: UInt16
-        package let name: String
-        package let minorVersion: UInt32
-        /// NFSv3: the address that the dead host used; nil for NFSv4.
-        package let source: String?
-    }
-
-    /// Who holds the locks.
-    package enum Holder: Hashable, Sendable {
-        case nfs(NFSClient)
-        /// They are blocklisted.
-        case ceph(CephClients)
-
-        fileprivate var sortKey: String {
-            switch self {
-            case .nfs(let client): "\(client.server) \(client.name)"
-            case .ceph(let clients): clients.addresses.first ?? ""
-            }
-        }
-    }
-
     /// The clients of one dead life at one server or cluster.
     package struct Target: Hashable, Sendable {
         package let host: String
         package let removedIn: UInt64
-        package let holder: Holder
+        package let client: DiskClient
         /// Another host that reports the same client name; the take-over is then refused.
         let twin: String?
 
@@ -71,28 +48,14 @@ package struct LockReleaseDecider: Sendable {
         var targets: Set<Target> = []
         for host in lives.hosts where host.isDeadWithLocks && now - (host.lastSign ?? .distantPast) < window {
             guard let report = reports[host.row], report.number == host.number else { continue }
-            func add(_ holder: Holder, isTwin: (AgentReport) -> Bool) {
-                let twin = lives.hosts.first { $0.row != host.row && reports[$0.row].map(isTwin) == true }
-                targets.insert(
-                    Target(host: host.name, removedIn: host.removedIn, holder: holder, twin: twin?.name)
-                )
-            }
-            for mount in report.facts?.nfsMounts ?? [] {
-                guard let name = mount.client ?? (mount.ownAddress == nil ? nil : mount.lockName) else {
-                    continue
+            for client in report.diskClients {
+                let twin = lives.hosts.first { other in
+                    other.row != host.row
+                        && reports[other.row].map { client.isShared(with: $0.facts, $0.running) } == true
                 }
-                let client = NFSClient(
-                    server: mount.server,
-                    port: mount.port,
-                    name: name,
-                    minorVersion: mount.version == "4.2" ? 2 : 1,
-                    source: mount.ownAddress
+                targets.insert(
+                    Target(host: host.name, removedIn: host.removedIn, client: client, twin: twin?.name)
                 )
-                add(.nfs(client)) { ($0.facts?.nfsMounts ?? []).contains { $0.sharesClient(with: mount) } }
-            }
-            for clients in CephClients.merged(report.cephClients) {
-                let own = Set(clients.addresses)
-                add(.ceph(clients)) { $0.cephClients.contains { !own.isDisjoint(with: $0.addresses) } }
             }
         }
         return targets
@@ -122,7 +85,7 @@ package struct LockReleaseDecider: Sendable {
             }
         }
         running.formUnion(due)
-        return due.sorted { ($0.host, $0.holder.sortKey) < ($1.host, $1.holder.sortKey) }
+        return due.sorted { ($0.host, $0.client.sortKey) < ($1.host, $1.client.sortKey) }
     }
 
     /// Records the result of a take-over; `error` is nil after a success.
@@ -131,35 +94,19 @@ package struct LockReleaseDecider: Sendable {
         let count = (tries[target]?.count ?? 0) + 1
         tries[target] = (count, error == nil ? .distantFuture : now + LockReleaseDecider.pause)
         if let error { return count < LockReleaseDecider.attempts ? nil : giveUp(target, error) }
-        let deed =
-            switch target.holder {
-            case .nfs(let client):
-                "the NFS server \(client.server) \(client.source == nil ? "has dropped" : "was told to drop")"
-                    + " any locks of '\(client.name)', the client name"
-            case .ceph(let clients): "Ceph has blocklisted the RBD clients (\(clients.addresses.count))"
-            }
+        let deed = target.client.evictionText
         return PoolAlert(.locksReleased, target.host, "\(deed) of \(target.host), which is certified dead")
     }
 
     private mutating func giveUp(_ target: Target, _ why: String) -> PoolAlert {
         tries[target] = (LockReleaseDecider.attempts, .distantFuture)
-        let text =
-            switch target.holder {
-            case .nfs(let client):
-                "the NFS server \(client.server) keeps the locks of \(target.host): \(why). VMs with disks there"
-                    + " start when "
-                    + (client.source == nil
-                        ? "the lease runs out, which can take 105 s" : "\(target.host) has booted")
-            case .ceph:
-                "the RBD clients of \(target.host) are not blocklisted: \(why). Each start of its VMs tries again;"
-                    + " if that fails too, the guest's first write can take 30 s"
-            }
+        let text = target.client.failureText(host: target.host, reason: why)
         return PoolAlert(.locksKept, target.host, text)
     }
 }
 
 extension AgentReport {
-    var cephClients: [CephClients] { running.flatMap { $0.cephClients ?? [] } }
+    var diskClients: [DiskClient] { DiskClient.all(facts, running) }
 }
 
 extension IncarnationsReport.Host {

@@ -25,8 +25,8 @@ extension ReportBuilder {
                 || reports[$0]?.homes?.checkedChange ?? .max < pending
                 || transaction.input.silent.contains($0)
         }.map(self.name)
-        var mounts: [String: [NFSMount]] = [:]
-        for row in hosts { mounts[self.name(row)] = transaction.input.reports[row]?.facts?.nfsMounts }
+        var facts: [String: HostFacts] = [:]
+        for row in hosts { facts[self.name(row)] = reports[row]?.facts }
         let users = DiskUsers(transaction, vms: transaction.record.vms)
         var owners: [String: [String]] = [:]
         for vm in transaction.record.vms {
@@ -61,21 +61,9 @@ extension ReportBuilder {
             if let parts = transaction.uncheckedParts(of: vm, on: hosts) {
                 add(.notChecked, "not checked: \(parts)")
             }
-            for monitor in (vm.needs?.storages ?? []).compactMap(Self.soleMonitor) {
-                let risk = "no host can start the VM while that one is down; name all with 'virsh edit'"
-                add(.obstacle, "a disk names only the Ceph monitor \(monitor), so \(risk)")
-            }
-            for text in NFSFindings.about(disks: vm.needs?.storages ?? [], mounts: mounts) { add(.nfs, text) }
+            report.findings += StorageFindings.about(vm.name, disks: vm.needs?.storages ?? [], facts: facts)
         }
         return report
-    }
-
-    /// The address in an entry of `GuestNeeds.storages` that has one Ceph monitor only.
-    static func soleMonitor(_ storage: String) -> String? {
-        let servers = storage.split(separator: " ").filter { $0.hasPrefix("tcp:") }
-        let addresses = Set(servers.map { String($0.dropFirst(4).dropLast(5)) })
-        let isCeph = servers.allSatisfy { $0.hasSuffix(":3300") || $0.hasSuffix(":6789") }
-        return isCeph && addresses.count == 1 ? addresses.first : nil
     }
 
     /// What the verdicts on the hosts mean for one VM.
@@ -105,18 +93,6 @@ extension ReportBuilder {
         report.findings += transaction.deadUplinks(of: vm, on: hosts).map {
             PoolCheckReport.Finding(vm: vm.name, text: $0, kind: .uplink)
         }
-    }
-
-    /// What a shutdown of its host would do to a VM that finds `target`, or none.
-    func atShutdown(_ vm: VMEntry, from row: Int, target: Int?, _ transaction: RecordTransaction) -> String {
-        if vm.migratesAtShutdown, let target { return "migrates to \(name(target))" }
-        let plan = transaction.plan([transaction.need(of: vm, barred: [row: "shuts down"])])
-        guard vm.spec.policy?.onHostShutdown != .wait,
-            let host = plan.placements[vm.name]
-        else {
-            return "is shut down, and starts again when \(name(row)) is back"
-        }
-        return "is shut down, and restarted on \(name(host.row))"
     }
 }
 

@@ -92,6 +92,10 @@ extension ReportBuilder {
         if vm.isWantedOn, vm.spec.priority != .unprotected, let outage = outage(of: vm, transaction) {
             found.append(outage)
         }
+        for row in liveset.rows where vm.spec.priority != .unprotected {
+            let own = reports[row]?.hypervisor?.inspection.conditions?[vm.id] ?? []
+            found += own.map { vm.condition($0.code, $0.details) }.filter { !found.contains($0) }
+        }
         guard vm.spec.priority == .restart else { return found }
         if let order = vm.startOrders.first, order.isRunning,
             let reason = users.rival(of: vm) ?? transaction.risk(of: vm, on: order.host)
@@ -108,6 +112,7 @@ extension ReportBuilder {
 
     /// Nil if a current report shows that the VM runs.
     private func outage(of vm: VMEntry, _ transaction: RecordTransaction) -> Condition? {
+        if view.core?.agent.mutation.outageNotShown == true { return nil }
         if vm.spec.priority == .restart {
             if let error = transaction.evidence.guest(of: vm)?.error {
                 return vm.condition(.vmHalted, ["state": error])

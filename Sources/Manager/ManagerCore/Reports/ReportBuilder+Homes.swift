@@ -90,17 +90,3 @@ extension ReportBuilder {
         return armed
     }
 }
-
-extension ManagerView {
-    /// A host whose manager works and could not read a request about homes; nil if there is none.
-    package var hostWithoutHomes: String? { workingHost { $0.homes == nil } }
-
-    func workingHost(where matches: (AgentReport) -> Bool) -> String? {
-        guard let core else { return nil }
-        let silent = core.silentHosts
-        return hosts.indices.first { row in
-            !hosts[row].isEmpty && !silent.contains(row)
-                && core.payloads[row].map { matches($0.report) } == true
-        }.map { hosts[$0] }
-    }
-}

@@ -33,22 +33,33 @@ extension ReportBuilder {
         return report
     }
 
-    /// Where the VMs of a host go, or would.
     package func evacuation(of row: Int, restarts: Bool = false) -> EvacuationReport? {
-        guard let record else { return nil }
-        let transaction = transaction(record)
+        record.map { transaction($0).evacuation(of: row, restarts: restarts) }
+    }
+
+    /// Nil until this host has read the pool record.
+    package func progress(of request: any Request) -> RequestProgress? {
+        guard view.hasReadAreas, let record else { return nil }
+        return (request as? any MasterRequest)?.progress(transaction(record))
+    }
+}
+
+extension RecordTransaction {
+    /// Where the VMs of a host go, or would.
+    func evacuation(of row: Int, restarts: Bool = false) -> EvacuationReport {
+        let liveset = input.liveset
         var report = EvacuationReport()
         report.host = name(row)
         report.shutdownSeconds =
             record.settings.shutdownMigrationLimit + record.settings.stopGraceSeconds + 30
         report.heldVMs = record.vms.filter { $0.startOrders.contains { $0.host == row } }.map(\.name)
-        report.isShuttingDown = transaction.isShuttingDown(row)
+        report.isShuttingDown = isShuttingDown(row)
         report.isInMaintenance = record.isInMaintenance(row)
         // A host that has left can still be a member of the last view that it knows.
         report.isMember = liveset.members[row] != nil && !(row == liveset.own && liveset.phase == "left")
-        report.outcomes = outcomes(on: row, record)
+        report.outcomes = outcomes(on: row)
         let restarts = restarts || record.maintenance(of: row)?.restarts == true
-        report.steps = Evacuation(of: row, transaction, restarts: restarts).steps.map { step in
+        report.steps = Evacuation(of: row, self, restarts: restarts).steps.map { step in
             let next = record.vm(step.vm)?.startOrders.first { $0.arrival != nil }
             var line = EvacuationReport.Step(
                 vm: step.vm,
@@ -60,20 +71,20 @@ extension ReportBuilder {
                 line.isRestart = step.isRestart ? true : nil
                 line.failure = vm.failedMoves?.text
                 if next == nil, !step.isRestart {
-                    line.waitsFor = transaction.job(of: vm)
-                    line.isGivenUp = transaction.hasGivenUp(vm) ? true : nil
+                    line.waitsFor = job(of: vm)
+                    line.isGivenUp = hasGivenUp(vm) ? true : nil
                 }
-                line.atShutdown = atShutdown(vm, from: row, target: next?.host ?? step.target, transaction)
+                line.atShutdown = atShutdown(vm, from: row, target: next?.host ?? step.target)
             }
             return line
         }
-        report.cephObjection = transaction.cephObjection(toStopping: row)
-        report.cephNotChecked = reports[row]?.facts?.cephDuty?.notChecked
-        report.refusal = refusal(ofMaintenance: row, record, restarts: restarts)
+        report.dutyObstacle = dutyObstacle(toStopping: row)
+        report.dutyNotChecked = input.reports[row]?.facts?.storageDuty?.notChecked
+        report.refusal = refusal(ofMaintenance: row, restarts: restarts)
         return report
     }
 
-    private func outcomes(on row: Int, _ record: PoolRecord) -> [String: String]? {
+    private func outcomes(on row: Int) -> [String: String]? {
         guard let since = record.maintenance(of: row)?.wallSeconds else { return nil }
         var outcomes: [String: String] = [:]
         for line in record.ledger.entries where line.host == row && line.wallSeconds >= since {
@@ -86,15 +97,27 @@ extension ReportBuilder {
     }
 
     /// Why the master's rules would refuse the maintenance; nil if they would not.
-    private func refusal(ofMaintenance row: Int, _ record: PoolRecord, restarts: Bool) -> String? {
+    private func refusal(ofMaintenance row: Int, restarts: Bool) -> String? {
         guard !record.isInMaintenance(row) else { return nil }
-        guard liveset.poolState != .disabled else { return RequestRules.whileDisabled }
+        guard input.liveset.poolState != .disabled else { return RequestRules.whileDisabled }
         var request = MaintenanceRequest(host: row, isOn: true)
         request.restarts = restarts
         let answer = RequestRules.answer(
-            HostRequest(id: "", by: "", kind: .maintenance(request)),
-            transaction(record)
+            HostRequest(id: "", by: "", kind: request),
+            self
         )
         return answer.isAccepted ? nil : answer.text
+    }
+
+    /// What a shutdown of its host would do to a VM that finds `target`, or none.
+    private func atShutdown(_ vm: VMEntry, from row: Int, target: Int?) -> String {
+        if vm.migratesAtShutdown, let target { return "migrates to \(name(target))" }
+        let plan = plan([need(of: vm, barred: [row: "shuts down"])])
+        guard vm.spec.policy?.onHostShutdown != .wait,
+            let host = plan.placements[vm.name]
+        else {
+            return "is shut down, and starts again when \(name(row)) is back"
+        }
+        return "is shut down, and restarted on \(name(host.row))"
     }
 }

@@ -40,15 +40,13 @@ package struct ReportBuilder {
         report.doubt = entry.holds.reason
         if let media = entry.missingMedia { report.note += "; its drive lacks \(media)" }
         report.home = entry.home.map { name($0.host) }
-        if let own = entry.home.flatMap({ reports[$0.host] }),
-            own.seen < record?.version ?? .zero || own.homes?.unsettled.contains(entry.id) == true
+        if let own = entry.home.flatMap({ reports[$0.host] }), let record,
+            entry.awaitsHome(own, record.version)
         {
             report.awaitsHome = true
         }
         report.settings = entry.spec.changedTexts
-        if entry.moveTo != nil || entry.startOrders.contains(where: { $0.arrival != nil }) {
-            report.isMoving = true
-        }
+        if entry.isMoving { report.isMoving = true }
 
         guard let startOrder = entry.startOrders.first else {
             report.state = !view.hasReadAreas ? "unknown" : entry.isWantedOn ? "waiting" : "off"
@@ -189,10 +187,10 @@ package struct ReportBuilder {
             return startOrder.isRunning ? "runs it" : "is to start it"
         }
         let transaction = transaction(record)
-        if let objection = transaction.targetObjection(row)
+        if let obstacle = transaction.targetObstacle(row)
             ?? transaction.obstacle(to: entry, on: row)
         {
-            return objection
+            return obstacle
         }
         let free = transaction.plannerHosts().first { $0.index.row == row }?.freeMiB ?? 0
         return free >= entry.spec.memoryMiB
@@ -235,8 +233,8 @@ package struct ReportBuilder {
             "its last report: \(report.totalMiB) MiB for VMs, \(report.running.count) running"
         ]
         if let versions = view.hypervisorVersions[name(row)] { sentences.append("it has \(versions)") }
-        if let objection = record.flatMap({ transaction($0).targetObjection(row) }) {
-            sentences.append("it takes no further VMs: it \(objection)")
+        if let obstacle = record.flatMap({ transaction($0).targetObstacle(row) }) {
+            sentences.append("it takes no further VMs: it \(obstacle)")
         }
         for (vm, reason) in report.waiting.sorted(by: { $0.key < $1.key }) {
             sentences.append("the start of \(vm) waits there: \(reason)")

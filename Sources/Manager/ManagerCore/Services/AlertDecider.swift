@@ -3,7 +3,7 @@ import Health
 import ManagerAPI
 import PoolModel
 
-/// Turns what this host sees into alerts, the pool's problems and incidents.
+/// Turns what this host sees into alerts, the pool's problems and log.
 struct AlertDecider {
     private var events = PoolEvents()
     private var failover = FailoverMonitor()
@@ -16,7 +16,7 @@ struct AlertDecider {
     private(set) var ownConditions: [Condition] = []
     /// All conditions at the last step; nil while the daemon does not answer.
     private(set) var conditions: [Condition]?
-    private(set) var book: IncidentLog
+    private(set) var log: IncidentLog
     /// Nil while this host cannot judge the pool.
     private(set) var problems: [Problem]?
     /// Whether this host publishes alerts: it is the acting master, or the master without its storage.
@@ -24,7 +24,7 @@ struct AlertDecider {
     private var ledgerCount: UInt64?
 
     /// `inherited` is the mark that the previous manager of this host left.
-    init(host: String, inherited: IncidentMark?) { book = IncidentLog(host: host, inherited: inherited) }
+    init(host: String, inherited: IncidentMark?) { log = IncidentLog(host: host, inherited: inherited) }
 
     /// Returns the alerts that are new; `surveyed` are the conditions that this host has found on itself.
     mutating func step(_ seen: ServiceSnapshot, agents: FenceListReport, surveyed: [Condition]) -> [PoolAlert]
@@ -39,14 +39,14 @@ struct AlertDecider {
         let happened = seen.status.map { events.update(seen.view, seen.outlook, $0, now: seen.now) } ?? []
         let news = happened + changes(seen)
         findProblems(seen)
-        guard seen.hasReceivers || book.mark != nil else {
+        guard seen.hasReceivers || log.mark != nil else {
             ledgerCount = nil
             return news
         }
         let notes = news.filter { !$0.kind.isProblem }.map {
             IncidentNote(wallSeconds: seen.wallSeconds, text: $0.sentence)
         }
-        book.look(
+        log.look(
             role(seen.view),
             notes: notes + restarts(seen.view),
             resolveAfter: seen.resolveAfter,

@@ -5,14 +5,14 @@ import PoolModel
 
 /// What a worker has found out about this host.
 package struct HostFindings: Sendable {
-    package var nfsMounts: [NFSMount]?
+    package var storage: HostStorage
     /// What keeps the daemon from its watchdog; nil if that was not asked.
     package var watchdogObstacles: [String]?
     /// What libvirt's files show; nil with another driver.
     package var libvirt: HostAudit.Libvirt?
 
-    package init(nfsMounts: [NFSMount]?, watchdogObstacles: [String]?) {
-        self.nfsMounts = nfsMounts
+    package init(storage: HostStorage, watchdogObstacles: [String]?) {
+        self.storage = storage
         self.watchdogObstacles = watchdogObstacles
     }
 }
@@ -43,11 +43,12 @@ struct HostSurvey {
             orders.append(.begin(.survey(withWatchdog: isUnarmed)))
         }
         guard isKnown else { return }
-        facts =
+        var facts =
             seen.status.map { HostFacts($0, watchdogObstacles: found?.watchdogObstacles ?? []) }
             ?? HostFacts(daemonError: seen.statusError)
         // A host often dies just after its daemon. Its last report must still name its mounts.
-        facts?.nfsMounts = found?.nfsMounts
+        found?.storage.add(to: &facts)
+        self.facts = facts
     }
 
     /// Takes the worker's result, and returns whether the facts have waited for it.

@@ -2,9 +2,7 @@ package import DaemonAPI
 
 /// When a host switches the pool's high availability on again, as `pool ha-disable --for` asked.
 package struct RearmingPlan: Hashable, Sendable {
-    /// What is to be done.
     package enum Step: Hashable, Sendable {
-        /// Nothing yet.
         case wait
         /// Note that the pool has been off: once it is on again, the plan is over.
         case noteOff
@@ -15,7 +13,6 @@ package struct RearmingPlan: Hashable, Sendable {
     }
     /// When, in seconds since 1970.
     package var wallSeconds: Int64
-    /// Who asked for it.
     package var by: String
     /// The pool was seen switched off since.
     package var hasBeenOff: Bool

@@ -5,12 +5,12 @@ package import ManagerAPI
 package enum ServiceJob: Sendable {
     /// Runs a fence agent, for at most its timeout.
     case agent(AgentCall)
-    /// Makes storage drop a dead host's locks. For NFS the worker checks `isDue` before its last step.
+    /// Makes storage drop a dead host's locks. The worker checks `isDue` before its last step.
     case takeOver(LockReleaseDecider.Target)
     /// Reads the mount table and, if asked, looks for what keeps the daemon from its watchdog.
     case survey(withWatchdog: Bool)
-    /// Asks Ceph whether it can do without this host; nil stands for the statefile's account.
-    case cephDuty(CephAccount?, statefile: String)
+    /// Asks the storage whether it can do without this host.
+    case duty(StorageDuty.Source)
     /// Measures this host for `pool check`; `migrationURIs` are those of the other hosts, by name.
     case audit(StatusReport, migrationURIs: [String: String])
     case trial(id: String, StatefileTrial)
@@ -21,7 +21,7 @@ package enum ServiceJob: Sendable {
         case agent(id: Int, AgentAnswer)
         case takeOver(LockReleaseDecider.Target, error: String?)
         case survey(HostFindings?)
-        case cephDuty(CephDuty?, error: String?)
+        case duty(StorageDuty?, error: String?)
         case audit(HostAudit?)
         case trial(id: String, error: String?)
         case save(ServiceFile, error: String?)
@@ -33,7 +33,7 @@ package enum ServiceJob: Sendable {
         case .agent(let call): .agent(id: call.id, .failed(why))
         case .takeOver(let target): .takeOver(target, error: why)
         case .survey: .survey(nil)
-        case .cephDuty: .cephDuty(nil, error: why)
+        case .duty: .duty(nil, error: why)
         case .audit: .audit(nil)
         case .trial(let id, _): .trial(id: id, error: why)
         case .save(let file): .save(file, error: why)
@@ -60,6 +60,9 @@ package enum ServiceFile: Hashable, Sendable {
 enum ServiceOrder {
     case begin(ServiceJob)
     case enable(by: String)
+    /// Gives the daemon the order of the request `id`.
+    case pass(id: String, any DaemonOrder)
+    case agents(FenceAgentDecider.Event)
     /// An event that this host reports itself, also if it is not master.
     case announce(PoolAlert)
 }

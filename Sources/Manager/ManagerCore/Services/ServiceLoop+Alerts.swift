@@ -11,7 +11,7 @@ extension ServiceLoop {
         found.forEach(alertPort.show)
         owed.add(found, now: seen.now)
         if alerts.speaks { owed.takeAll().forEach(send) }
-        alertPort.take(alerts.book.incidents, isSender: alerts.speaks && alerts.problems != nil)
+        alertPort.take(alerts.log.incidents, isSender: alerts.speaks && alerts.problems != nil)
     }
 
     func announce(_ alert: PoolAlert) {

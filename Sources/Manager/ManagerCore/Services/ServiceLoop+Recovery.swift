@@ -8,8 +8,7 @@ extension ServiceLoop {
     func recover() -> Bool {
         let reports = seen.view.reports
         let isAnyOut = reports.contains { row, report in
-            seen.view.liveset?.members[row] == nil
-                && (report.facts?.nfsMounts != nil || !report.cephClients.isEmpty)
+            seen.view.liveset?.members[row] == nil && !report.diskClients.isEmpty
         }
         let awaitsLocks = locks.hasRetries || isAnyOut && !seen.view.isIdle
         guard !settings.agents.isEmpty || isAnyOut || locks.hasRetries else { return awaitsLocks }
@@ -17,11 +16,11 @@ extension ServiceLoop {
         step(.sparing(Set(seen.view.hostsUnderTest)))
         let lives: IncarnationsReport
         do throws(DaemonFailure) { lives = try daemon.lives() } catch {
-            livesError = error.description
+            seen.livesError = error.description
             return agents.isBusy || awaitsLocks
         }
         seen.now = work.now()
-        livesError = nil
+        seen.livesError = nil
         step(.livesSeen(lives))
         var alerts: [PoolAlert] = []
         orders += locks.due(lives, reports, now: seen.now, into: &alerts).map { .begin(.takeOver($0)) }

@@ -8,7 +8,6 @@ package import PoolModel
 /// `ManagerLoop` owns the driver, and waits up to 3 s for each VM that libvirt does not resume. So this loop
 /// has its own thread. It waits only for the daemon, and gives everything else that can block to workers.
 package final class ServiceLoop {
-    /// The loop's settings.
     package struct Settings: Sendable {
         /// This host's name in the host table.
         package var host: String
@@ -49,14 +48,13 @@ package final class ServiceLoop {
     var seen: ServiceSnapshot
     var agents: FenceAgentDecider
     var locks = LockReleaseDecider()
-    var livesError: String?
     var alerts: AlertDecider
     var owed = OwedEvents()
     /// The number of the daemon's next event; nil before its first answer.
     var nextEvent: UInt64?
     var orders: [ServiceOrder] = []
     private var survey = HostSurvey()
-    private var ceph = CephSurvey()
+    private var duty = DutySurvey()
     private var tasks = TaskDecider()
     private var rearming = RearmingDecider(nil)
     /// What each file holds, or is being given, by name.
@@ -65,6 +63,8 @@ package final class ServiceLoop {
     private var lookedAt = MonotonicInstant.distantPast
     private var judging = DutyCycle(longestPause: .seconds(15))
     private var busyAt: MonotonicInstant
+    /// A decider waits for the daemon's next answer.
+    private var isUrgent = false
 
     /// How often the daemon is asked while a host is in doubt.
     private static let urgentInterval = TimeSpan.milliseconds(100)
@@ -101,24 +101,18 @@ package final class ServiceLoop {
     /// One turn; returns when the next is due unless the waker is called before.
     package func turn() -> MonotonicInstant {
         for result in work.takeResults() { take(result) }
-        for command in shared.takeCommands() {
-            switch command {
-            case .testAgents(let host, let trustsAgain):
-                step(.testAsked(host: host, trustsAgain: trustsAgain))
-            case .verifyAgents(let asked): step(.verificationAsked(asked))
-            case .rearm(let plan):
-                rearming.plan = plan
-                lookedAt = .distantPast
-                // The control socket writes that file too.
-                saved[ServiceFile.rearming(plan).name] = nil
-            }
+        for plan in shared.takeRearmingPlans() {
+            rearming.plan = plan
+            lookedAt = .distantPast
+            // The control socket writes that file too.
+            saved[ServiceFile.rearming(plan).name] = nil
         }
         readView()
         // A lost host comes first, before the daemon is asked anything else.
-        let isUrgent = recover()
+        isUrgent = recover()
         carryOutOrders()
         if seen.now >= nextLook { look() }
-        tasks.step(seen, into: &orders)
+        tasks.step(seen, agents: agents, into: &orders)
         save()
         carryOutOrders()
         publish()
@@ -162,12 +156,12 @@ package final class ServiceLoop {
         seen.wallSeconds = work.wallMilliseconds / 1000
         seen.outlook = shared.outlook
         lookedAt = seen.now
-        let mark = alerts.book.mark
+        let mark = alerts.log.mark
         raiseAlerts(surveyed: surveyed)
         judging.ran(from: seen.now, to: work.now())
-        if alerts.book.mark != mark { busyAt = seen.now }
+        if alerts.log.mark != mark { busyAt = seen.now }
         survey.step(seen, into: &orders)
-        ceph.step(seen, into: &orders)
+        duty.step(seen, into: &orders)
         rearming.step(seen, into: &orders)
         if seen.status != nil { followDaemonEvents() }
     }
@@ -187,7 +181,7 @@ package final class ServiceLoop {
                 orders.append(.announce(alert))
             }
         case .survey(let findings): if survey.ended(findings) { lookedAt = .distantPast }
-        case .cephDuty(let duty, let error): ceph.ended(duty, error: error, now: work.now())
+        case .duty(let found, let error): duty.ended(found, error: error, now: work.now())
         case .audit(let audit):
             tasks.ended(audit, on: settings.host, now: work.now())
             lookedAt = .distantPast
@@ -206,6 +200,15 @@ package final class ServiceLoop {
                 do throws(DaemonFailure) { try daemon.enable(by: by) } catch {
                     log.info("high availability is not switched on yet: \(error)")
                 }
+            case .pass(let id, let command):
+                do throws(DaemonFailure) {
+                    tasks.ended(id, error: nil, text: try daemon.order(command))
+                } catch {
+                    tasks.ended(id, error: error.description)
+                }
+            case .agents(let event):
+                step(event)
+                isUrgent = true
             case .announce(let alert):
                 announce(alert)
                 // An agent that has lied is a problem of the pool.
@@ -215,7 +218,7 @@ package final class ServiceLoop {
     }
 
     private var files: [ServiceFile] {
-        [.trust(agents.trust), .incident(alerts.book.mark), .rearming(rearming.plan)]
+        [.trust(agents.trust), .incident(alerts.log.mark), .rearming(rearming.plan)]
     }
 
     /// Writes the files that have changed; each has at most one write in flight.
@@ -232,15 +235,15 @@ package final class ServiceLoop {
         view.facts = survey.facts
         let surveyed = surveyed
         view.facts?.conditions = surveyed.isEmpty ? nil : surveyed
-        view.facts?.cephDuty = ceph.duty
+        view.facts?.storageDuty = duty.duty
         view.facts?.migrationURI = settings.migrationURI
         view.facts?.sshKeys = settings.sshKeys
         view.facts?.agentTrust = agents.trust.counters.isEmpty ? nil : agents.trust
-        view.facts?.incident = alerts.book.mark
+        view.facts?.taskProgress = agents.verification.map { "level \($0.level.number): \($0.words)" }
+        view.facts?.incident = alerts.log.mark
         view.answers = tasks.answers
         view.problems = alerts.problems
         view.agents = agents
-        view.livesError = livesError
         view.ownConditions = alerts.ownConditions
         view.conditions = alerts.conditions
         shared.publish(view)

@@ -16,6 +16,8 @@ package protocol ServiceDaemonPort: AnyObject {
     func confirm(_ proof: ConfirmRemovedOffCommand) throws(DaemonFailure)
     /// Asks for high availability to be switched on.
     func enable(by: String) throws(DaemonFailure)
+    /// Returns the daemon's sentence.
+    func order(_ command: some DaemonOrder) throws(DaemonFailure) -> String
 }
 
 /// The clocks of the host, and its worker threads.
@@ -57,16 +59,9 @@ package protocol ServiceSharedPort: AnyObject {
     var view: ManagerView { get }
     /// What the planner said of the pool last; nil before its first answer.
     var outlook: PoolOutlook? { get }
-    func takeCommands() -> [ServiceCommand]
+    /// What operators have planned since the last call; nil cancels a plan.
+    func takeRearmingPlans() -> [RearmingPlan?]
     func publish(_ view: ServiceView)
-}
-
-/// What an operator asks of this host's services.
-package enum ServiceCommand: Sendable {
-    case testAgents(host: String, trustsAgain: Bool)
-    case verifyAgents(FenceVerifyCommand)
-    /// Nil cancels the plan.
-    case rearm(RearmingPlan?)
 }
 
 /// What the service loop knows at one moment, as a value for other threads.
@@ -76,8 +71,6 @@ package struct ServiceView: Sendable {
     /// For this host's report: its answers to the requests that stand.
     package var answers: [HostAnswer] = []
     package var agents = FenceAgentDecider(agents: [], checkInterval: .forever)
-    /// Why the daemon did not report the pool's hosts when it was last asked.
-    package var livesError: String?
     /// The pool's problems; nil while this host cannot judge it.
     package var problems: [Problem]?
     /// The conditions that only the service loop can find.

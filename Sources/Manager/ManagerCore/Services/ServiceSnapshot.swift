@@ -13,6 +13,8 @@ struct ServiceSnapshot {
     var status: StatusReport?
     /// Why `status` is nil.
     var statusError = "it was not asked yet"
+    /// Why the daemon did not report the pool's hosts when it was last asked.
+    var livesError: String?
     var hasReceivers = false
     var resolveAfter = TimeSpan.zero
     var now = MonotonicInstant.distantPast

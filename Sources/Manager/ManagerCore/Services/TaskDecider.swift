@@ -3,7 +3,7 @@ import Health
 import ManagerAPI
 import PoolModel
 
-/// Carries out the requests that ask this host for an audit or a trial, and keeps its answers.
+/// Carries out the requests to this host that need no driver, and keeps its answers.
 ///
 /// Each request is begun once. Its answer stays for as long as the request does.
 struct TaskDecider {
@@ -17,26 +17,35 @@ struct TaskDecider {
     private var repeatAt = MonotonicInstant.distantFuture
 
     private static let repeatInterval = TimeSpan.seconds(20)
+    /// An order for the daemon that is older is not carried out; its sender waits for 60 s.
+    private static let orderSeconds: Int64 = 60
 
     var answers: [HostAnswer] { results.values.sorted { $0.id < $1.id } }
 
-    mutating func step(_ seen: ServiceSnapshot, into orders: inout [ServiceOrder]) {
+    mutating func step(_ seen: ServiceSnapshot, agents: FenceAgentDecider, into orders: inout [ServiceOrder])
+    {
         let own = seen.tasks.filter { $0.isMeant(for: seen.view.host) }
         begun.formIntersection(own.map(\.id))
         results = results.filter { begun.contains($0.key) }
         var audits: [String] = []
         for request in own where results[request.id] == nil {
-            guard case .task(let task) = request.kind else { continue }
             let id = request.id
-            switch task {
-            case .audit: if !begun.contains(id) { audits.append(id) }
-            case .trial(let trial):
+            switch request.kind {
+            case is AuditRequest: if !begun.contains(id) { audits.append(id) }
+            case let trial as StatefileTrial:
                 if begun.insert(id).inserted { orders.append(.begin(.trial(id: id, trial))) }
-            case .unknown(let name):
+            case let asked as HostOrderRequest:
+                guard begun.insert(id).inserted else { break }
+                let isFresh = abs(seen.wallSeconds - asked.givenAt) < TaskDecider.orderSeconds
+                guard isFresh else { ended(id, error: "the order has come too late; repeat it"); break }
+                orders.append(.pass(id: id, asked.order.command(by: request.by)))
+            case let asked as TestAgentsRequest: test(asked, id: id, seen, agents, &orders)
+            case let asked as VerifyAgentsRequest: verify(asked, id: id, seen, agents, &orders)
+            case let unknown as UnknownRequest:
                 begun.insert(id)
-                ended(id, error: HostRequest.refusal(ofUnknown: name, by: seen.view.host))
-            // The loop that owns the driver answers these.
-            case .protection, .standIn, .handStart: break
+                ended(id, error: unknown.refusal(by: seen.view.host))
+            // The loop that owns the driver answers the others.
+            default: break
             }
         }
         guard !audits.isEmpty || seen.now >= repeatAt, audited == nil else { return }
@@ -52,10 +61,59 @@ struct TaskDecider {
         orders.append(.begin(.audit(status, migrationURIs: uris)))
     }
 
+    private mutating func test(
+        _ asked: TestAgentsRequest,
+        id: String,
+        _ seen: ServiceSnapshot,
+        _ agents: FenceAgentDecider,
+        _ orders: inout [ServiceOrder]
+    ) {
+        guard !begun.insert(id).inserted else {
+            if let refusal = seen.refusal(toRunAgentsOf: asked.host, agents) {
+                return ended(id, error: refusal)
+            }
+            return orders.append(.agents(.testAsked(host: asked.host, trustsAgain: asked.trustsAgain)))
+        }
+        let levels = agents.report(now: seen.now).levels.filter { $0.host == asked.host }
+        guard !levels.contains(where: \.isBeingChecked) else { return }
+        ended(id, error: nil)
+        results[id]?.levels = levels
+    }
+
+    private mutating func verify(
+        _ asked: VerifyAgentsRequest,
+        id: String,
+        _ seen: ServiceSnapshot,
+        _ agents: FenceAgentDecider,
+        _ orders: inout [ServiceOrder]
+    ) {
+        guard agents.verification == nil else { return }
+        let words = "level \(asked.level) of \(asked.host)"
+        let level = agents.report(now: seen.now).levels.first {
+            $0.host == asked.host && $0.level == asked.level
+        }
+        guard !begun.contains(id) else {
+            let failure =
+                level?.verificationError ?? (level?.isVerified == true ? nil : "it has no such agent")
+            let error = failure.map { "\(words) is not verified: \($0). Check that every host has power" }
+            return ended(id, error: error, text: "\(words) is verified")
+        }
+        let row = seen.view.hosts.firstIndex(of: asked.host)
+        let isEmptied = row.flatMap { seen.view.core?.newestRecord?.isInMaintenance($0) } == true
+        let refusal =
+            seen.refusal(toRunAgentsOf: asked.host, agents)
+            ?? (isEmptied ? nil : "somebody has ended the maintenance of \(asked.host)")
+        // This host may not have read the report of the emptied one yet.
+        guard refusal != nil || seen.view.hostsUnderTest.contains(asked.host) else { return }
+        begun.insert(id)
+        guard refusal == nil else { return ended(id, error: refusal) }
+        orders.append(.agents(.verificationAsked(host: asked.host, level: asked.level)))
+    }
+
     /// Answers a request, unless it was withdrawn; `error` is nil after a success.
-    mutating func ended(_ id: String, error: String?) {
+    mutating func ended(_ id: String, error: String?, text: String = "done") {
         guard begun.contains(id) else { return }
-        results[id] = HostAnswer(id: id, isAccepted: error == nil, text: error ?? "done")
+        results[id] = HostAnswer(id: id, isAccepted: error == nil, text: error ?? text)
     }
 
     /// `audit` is nil if the host could not be measured.
@@ -66,5 +124,15 @@ struct TaskDecider {
             ended(id, error: audit == nil ? "its manager cannot start a thread" : nil)
             results[id]?.audit = audit
         }
+    }
+}
+
+extension ServiceSnapshot {
+    fileprivate func refusal(toRunAgentsOf host: String, _ agents: FenceAgentDecider) -> String? {
+        guard agents.levels.contains(where: { $0.host == host }) else {
+            return "no [[fencing.agent]] has host = \"\(host)\"; 'holdfast fence list' shows the agents"
+        }
+        guard host != view.host else { return "a host never runs its own fence agents" }
+        return livesError.map { "no agent runs unless the daemon reports the pool's hosts: \($0)" }
     }
 }

@@ -18,22 +18,18 @@ package final class DaemonClient: DaemonPort, ServiceDaemonPort {
         client = AdminClient(path: path, timeout: timeout)
     }
 
-    /// `liveset`.
     package func liveset() throws(DaemonFailure) -> LivesetSnapshot {
         LivesetSnapshot(try call(LivesetCommand()))
     }
 
-    /// `guests`.
     package func report(_ guests: GuestsCommand) throws(DaemonFailure) {
         _ = try call(guests)
     }
 
-    /// `leave`.
     package func leave(by: String) throws(DaemonFailure) {
         _ = try call(LeaveCommand(by: by))
     }
 
-    /// `rejoin`.
     package func rejoin() throws(DaemonFailure) {
         _ = try call(RejoinCommand())
     }
@@ -53,6 +49,9 @@ package final class DaemonClient: DaemonPort, ServiceDaemonPort {
     }
     package func confirm(_ proof: ConfirmRemovedOffCommand) throws(DaemonFailure) { _ = try call(proof) }
     package func enable(by: String) throws(DaemonFailure) { _ = try call(EnableCommand(by: by)) }
+    package func order(_ command: some DaemonOrder) throws(DaemonFailure) -> String {
+        try call(command).message
+    }
 
     private func call<Command: AdminCommand>(_ command: Command) throws(DaemonFailure) -> Command.Reply {
         do throws(AdminClientError) { return try client.call(command) } catch {
@@ -60,7 +59,6 @@ package final class DaemonClient: DaemonPort, ServiceDaemonPort {
         }
     }
 
-    /// `permit-start`.
     package func permit(epoch: UInt64, masterNumber: UInt32) throws(StartRefusal) -> MonotonicInstant {
         do throws(AdminClientError) {
             let permit = try client.call(PermitStartCommand(epoch: epoch, masterIncarnation: masterNumber))

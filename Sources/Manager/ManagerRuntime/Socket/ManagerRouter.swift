@@ -20,7 +20,6 @@ package enum ManagerRouter {
         var router = AdminRouter()
         addRequests(&router, shared)
         addPool(&router, shared)
-        addHomes(&router, shared)
         addSettings(&router, shared, formerAlerts: formerAlerts)
         router.on(WakeCommand.self) { command, _ throws(AdminFailure) in
             shared.wake(for: command.rows)
@@ -82,30 +81,30 @@ package enum ManagerRouter {
     }
 
     private static func addRequests(_ router: inout AdminRouter, _ shared: ManagerSharedState) {
-        router.on(VMRequestCommand.self) { command, _ throws(AdminFailure) in
-            try status(of: command.id, shared)
+        router.on(SubmitCommand.self) { command, peer throws(AdminFailure) in
+            try ask(command.request.body, command.by, peer, shared)
         }
-        router.on(VMRegisterCommand.self) { command, peer throws(AdminFailure) in
-            try ask(.register(try registration(command, shared.view)), command.by, peer, shared)
+        router.on(PoolAuditCommand.self) { _, peer throws(AdminFailure) in
+            try ask(AuditRequest(), nil, peer, shared)
         }
-        router.on(VMSetCommand.self) { command, peer throws(AdminFailure) in
-            try ask(.set(command.change), command.by, peer, shared)
+        router.on(VMAdmitCommand.self) { command, peer throws(AdminFailure) in
+            guard command.uuid != StartHook.probeUUID else {
+                throw AdminFailure(.refusedByMaster, StartHook.probeRefusal)
+            }
+            return try ask(command.attempt, nil, peer, shared)
         }
-        router.on(VMStartCommand.self) { command, peer throws(AdminFailure) in
-            var host: Int?
-            if let name = command.host { host = try row(name, shared.view) }
-            return try ask(
-                .start(name: command.vm, host: host, overrides: command.overrides),
-                command.by,
-                peer,
-                shared
-            )
+        router.on(RequestStatusCommand.self) { command, _ throws(AdminFailure) in
+            try status(of: command.request, shared)
         }
-        router.on(VMStopCommand.self) { command, peer throws(AdminFailure) in
-            try ask(.stop(name: command.vm, isForced: command.force ?? false), command.by, peer, shared)
+        router.on(ProgressCommand.self) { command, _ throws(AdminFailure) in
+            guard let progress = try reports(shared).progress(of: command.request.body) else {
+                throw notOpen(shared.view)
+            }
+            return progress
         }
-        router.on(VMRemoveCommand.self) { command, peer throws(AdminFailure) in
-            try ask(.remove(name: command.vm), command.by, peer, shared)
+        router.on(HostRowCommand.self) { command, _ throws(AdminFailure) in
+            let name = command.host ?? shared.view.host
+            return HostRowCommand.Reply(name: name, row: try row(name, shared.view))
         }
     }
 
@@ -116,58 +115,21 @@ package enum ManagerRouter {
         throw AdminFailure(.notReady, "the pool's VMs are not known on this host: \(why)")
     }
 
-    private static func addHomes(_ router: inout AdminRouter, _ shared: ManagerSharedState) {
-        router.on(VMProtectionCommand.self) { command, peer throws(AdminFailure) in
-            let view = shared.view
-            let change = command.change
-            _ = try row(change.host, view)
-
-            if let host = view.hostWithoutHomes {
-                throw AdminFailure(
-                    .notReady,
-                    "the manager of \(host) is from an earlier version, or has no libvirt; upgrade it first"
-                )
-            }
-            return try ask(.task(.protection(change)), command.by, peer, shared)
-        }
-        router.on(VMTestFailoverCommand.self) { command, peer throws(AdminFailure) in
-            let view = shared.view
-            guard let vm = try reports(shared).followedRecord?.vm(command.vm) else {
-                throw unknown(command.vm)
-            }
-            if let host = command.host { _ = try row(host, view) }
-            if let host = view.hostWithoutTrials {
-                throw AdminFailure(
-                    .notReady,
-                    "the manager of \(host) is from an earlier version, or has no libvirt; upgrade it first"
-                )
-            }
-            return try ask(.task(.standIn(uuid: vm.id, host: command.host)), nil, peer, shared)
-        }
-        router.on(VMAdmitCommand.self) { command, peer throws(AdminFailure) in
-            guard command.uuid != StartHook.probeUUID else {
-                throw AdminFailure(.refusedByMaster, StartHook.probeRefusal)
-            }
-            return try ask(.task(.handStart(command.attempt)), nil, peer, shared)
-        }
-    }
-
     private static func timeText(_ wallSeconds: Int64) -> String {
         Date(timeIntervalSince1970: Double(wallSeconds)).ISO8601Format()
     }
 
     // MARK: Requests
 
-    static func ask(
-        _ kind: HostRequest.Kind,
+    private static func ask(
+        _ kind: any Request,
         _ by: String?,
         _ peer: AdminPeer,
         _ shared: ManagerSharedState
     ) throws(AdminFailure) -> RequestStatus {
         let view = shared.view
         guard view.core != nil else { throw notOpen(view) }
-        let isForMaster = if case .task = kind { false } else { true }
-        guard !isForMaster || view.liveset?.poolState != .disabled else {
+        guard kind.addressee != .master || view.liveset?.poolState != .disabled else {
             throw AdminFailure(.wrongPhase, RequestRules.whileDisabled)
         }
         return try status(of: shared.ask(kind, by: by ?? "user \(peer.userID)"), shared)
@@ -206,28 +168,6 @@ package enum ManagerRouter {
                 "there is no request '\(id)' on this host; ask on the host that took it"
             )
         }
-    }
-
-    private static func registration(
-        _ command: VMRegisterCommand,
-        _ view: ManagerView
-    ) throws(AdminFailure) -> Registration {
-        let definition: String
-        switch (command.command, command.definition) {
-        case (let words?, nil):
-            guard let data = try? JSONEncoder().encode(["command": words]) else {
-                throw AdminFailure(.failed, "the command could not be encoded; this is a bug")
-            }
-            definition = String(decoding: data, as: UTF8.self)
-        case (nil, let text?): definition = text
-        case (nil, nil), (_?, _?):
-            throw AdminFailure(.malformedRequest, "vm-register needs either 'program' or 'definition'")
-        }
-        var request = Registration(name: command.vm, spec: command.spec, definition: definition)
-        request.isStarted = command.start ?? true
-
-        if let name = command.host { request.host = try row(name, view) }
-        return request
     }
 
     static func row(_ name: String, _ view: ManagerView) throws(AdminFailure) -> Int {

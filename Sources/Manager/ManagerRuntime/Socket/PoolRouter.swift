@@ -46,42 +46,7 @@ extension ManagerRouter {
         router.on(RuleListCommand.self) { _, _ throws(AdminFailure) in
             try reports(shared).assumingArmed.rules()
         }
-        router.on(PoolAuditCommand.self) { _, peer throws(AdminFailure) in
-            try ask(.task(.audit), nil, peer, shared)
-        }
-        router.on(StatefileTrialCommand.self) { command, peer throws(AdminFailure) in
-            try ask(.task(.trial(command.trial)), nil, peer, shared)
-        }
         addForecasts(&router, shared)
-        router.on(PoolSetCommand.self) { command, peer throws(AdminFailure) in
-            try ask(.pool(command.request), command.by, peer, shared)
-        }
-        router.on(PoolImportCommand.self) { command, peer throws(AdminFailure) in
-            try ask(.restore(command.backup.matched(to: shared.view.hosts)), command.by, peer, shared)
-        }
-        router.on(VMMoveCommand.self) { command, peer throws(AdminFailure) in
-            let host: Int?
-            if let name = command.host { host = try row(name, shared.view) } else { host = nil }
-            return try ask(.move(name: command.vm, host: host), command.by, peer, shared)
-        }
-        router.on(HostMaintenanceCommand.self) { command, peer throws(AdminFailure) in
-            var request = MaintenanceRequest(host: try row(command.host, shared.view), isOn: command.isOn)
-            request.movesBack = command.movesBack ?? false
-            request.ignoresCeph = command.ignoresCeph
-            request.confirmsOff = command.confirmsOff
-            request.staysMember = command.staysMember
-            request.restarts = command.restarts
-            request.poolShutdown = command.poolShutdown
-            if command.poolShutdown != nil { request.boots = shared.view.runningBoots }
-            if command.isShutdown == true {
-                guard command.host == shared.view.host else {
-                    throw AdminFailure(.malformedRequest, "a host announces only its own shutdown")
-                }
-                // The loop fills it in.
-                request.endingBoot = ""
-            }
-            return try ask(.maintenance(request), command.by, peer, shared)
-        }
     }
 
     private static func addForecasts(_ router: inout AdminRouter, _ shared: ManagerSharedState) {

@@ -41,18 +41,6 @@ struct LibraryCoding: RecordCoding {
 
     func digest(of bytes: [UInt8]) -> UInt128 { HMACAuthenticator.digest(of: bytes.span) }
 
-    func whole(_ payload: RecordPayload, limitBytes: Int) throws(RecordError) -> [UInt8] {
-        try converting { try payload.encoded(limitBytes: limitBytes) }
-    }
-
-    func payload(ofWhole bytes: [UInt8], row: Int, hostCount: Int) throws(RecordError)
-        -> RecordPayload
-    {
-        try converting { try RecordPayload(decoding: bytes, of: row, hostCount: hostCount) }
-    }
-
-    func wholeSize(of bytes: [UInt8]) -> Int { LZ4Block.compress(bytes).count }
-
     private func converting<Result>(_ body: () throws -> Result) throws(RecordError) -> Result {
         do { return try body() } catch { throw error as? RecordError ?? .malformed("\(error)") }
     }

@@ -53,13 +53,12 @@ package final class RecordMedium {
     @discardableResult
     package func write(_ payload: RecordPayload) throws(RecordError) -> UInt64 {
         _ = keys.refresh()
-        if keys.live.news(since: &seenKeys) != nil { areas.hasNewKey = true }
+        _ = keys.live.news(since: &seenKeys)
         try session.reopenIfNeeded()
         let sequence = try areas.write(payload)
         _ = keys.refresh()
         guard keys.live.news(since: &seenKeys) != nil else { return sequence }
         // The write may have been too late for its key ([CONF-4]).
-        areas.hasNewKey = true
         return try write(payload)
     }
 }

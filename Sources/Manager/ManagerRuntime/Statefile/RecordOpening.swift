@@ -8,7 +8,6 @@ import Statefile
 /// It takes the host's lock, opens the statefile, and waits until no earlier write can land ([VIEW-3]). The
 /// resulting medium keeps the lock.
 struct RecordOpening: ~Copyable {
-    /// The result of one attempt.
     enum Outcome {
         case opened(RecordMedium, [AreaContent])
         case waiting(String)

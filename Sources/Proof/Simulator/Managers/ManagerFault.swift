@@ -62,7 +62,7 @@ extension World {
         case .completeWrites: completeGuestWrites(on: host)
         case .cycleVMs:
             requests.stopped.formUnion(names)
-            requests.requests += names.map { .stop(name: $0, isForced: managerRandom.oneIn(2)) }
+            requests.requests += names.map { StopRequest(name: $0, isForced: managerRandom.oneIn(2)) }
         case .cycleByHand:
             requests.stopped.formUnion(names)
             for name in names where !truth[name].isReleased {
@@ -71,7 +71,11 @@ extension World {
             }
             requests.handStarts.insert(host.index)
         case .startByHand: requests.handStarts.insert(host.index)
-        case .migrateVMs: requests.requests += names.map { .move(name: $0, host: nil) }
+        case .migrateVMs:
+            let moves: [any Request] = names.map { MigrateRequest(name: $0, source: hostNames[row]) }
+            // Like `pool rebalance`.
+            let sequence = SequenceRequest("moves", token: "\(time)", steps: Array(moves.prefix(2)))
+            requests.requests += managerRandom.oneIn(3) ? [sequence] + moves.dropFirst(2) : moves
         case .addRules: addRules(for: names)
         case .removeRules: requests.hasRules = false
         case .beginMaintenance: requests.maintenance.insert(host.index)

@@ -25,14 +25,4 @@ final class SimulatedCoding: RecordCoding {
     func compress(_ bytes: [UInt8]) -> [UInt8] { bytes }
     func decompress(_ bytes: [UInt8]) -> [UInt8] { bytes }
     func digest(of bytes: [UInt8]) -> UInt128 { UInt128(Fingerprint.of(bytes.span)) }
-    func wholeSize(of bytes: [UInt8]) -> Int { bytes.count }
-
-    /// It takes several pages, like a real one.
-    func whole(_ payload: RecordPayload, limitBytes: Int) -> [UInt8] {
-        Array(text(of: payload).utf8) + repeatElement(0x20, count: 9000)
-    }
-
-    func payload(ofWhole bytes: [UInt8], row: Int, hostCount: Int) throws(RecordError) -> RecordPayload {
-        try value(of: String(decoding: bytes, as: UTF8.self))
-    }
 }

@@ -52,4 +52,7 @@ extension SimulatedDaemonSocket: ServiceDaemonPort {
     }
 
     func enable(by: String) { preconditionFailure("the simulated operator sets no timer") }
+    func order(_ command: some DaemonOrder) -> String {
+        preconditionFailure("scenarios ask each daemon itself")
+    }
 }

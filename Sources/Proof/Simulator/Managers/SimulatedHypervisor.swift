@@ -42,6 +42,8 @@ final class SimulatedHypervisor: HypervisorDriver {
     var isDown = false
     var failsNextStart = false
     var hung = HungGuestWrites()
+    /// The VMs whose disk servers do not answer this host.
+    var hungServers: Set<String> = []
 
     let summary = "simulated hypervisor"
     /// Enough for all VMs of any world.

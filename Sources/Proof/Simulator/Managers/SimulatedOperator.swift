@@ -10,7 +10,7 @@ import PoolModel
 /// It outlives every manager.
 struct OperatorIntents {
     /// Requests that are made once.
-    var requests: [HostRequest.Kind] = []
+    var requests: [any Request] = []
     var maintenance = HostSet()
     /// VMs that the operator has ever stopped.
     ///
@@ -66,7 +66,7 @@ final class SimulatedOperator: OperatorPort {
         }
     }
 
-    private func request(_ kind: HostRequest.Kind) -> HostRequest {
+    private func request(_ kind: any Request) -> HostRequest {
         world.requests.requestCount += 1
         return HostRequest(
             id: "\(world.requests.requestCount)",
@@ -89,11 +89,7 @@ final class SimulatedOperator: OperatorPort {
             else { return nil }
             let isIncoming = call.kind != .start && call.kind != .clone
             let asked = request(
-                .task(
-                    .handStart(
-                        StartAttempt(definition: definition.text, isIncoming: isIncoming, isAllowed: false)
-                    )
-                )
+                StartAttempt(definition: definition.text, isIncoming: isIncoming, isAllowed: false)
             )
             hooked[asked.id] = (call, definition)
             return asked
@@ -127,7 +123,7 @@ final class SimulatedOperator: OperatorPort {
             }
         }
         guard !change.uuids.isEmpty else { return [] }
-        let asked = request(.task(.protection(change)))
+        let asked = request(change)
         protections.insert(asked.id)
         return [asked]
     }
@@ -159,31 +155,29 @@ final class SimulatedOperator: OperatorPort {
         return kinds.prefix(count).map(request)
     }
 
-    private func corrections(_ record: PoolRecord) -> [HostRequest.Kind] {
-        var kinds: [HostRequest.Kind] = []
+    private func corrections(_ record: PoolRecord) -> [any Request] {
+        var kinds: [any Request] = []
         // A record that loses VMs later is a bug, which a second registration would hide.
         if record.vms.count == world.vmNames.count { world.requests.isRegistered = true }
         for name in world.vmNames where !world.requests.isRegistered && record.vm(name) == nil {
             var vm = Registration(name: name, memoryMiB: SimulatedOperator.memoryMiB, definition: "")
             vm.spec.priority = .restart
-            kinds.append(.register(vm))
+            kinds.append(vm)
         }
         for vm in record.vms where !vm.isWantedOn && world.requests.stopped.contains(vm.name) {
-            kinds.append(.start(name: vm.name, host: nil))
+            kinds.append(StartRequest(name: vm.name))
         }
         for vm in record.vms where world.attend(to: vm, in: record) {
             var overrides = StartOverrides(trustsRecord: true)
             if world.truth[vm.name].isTouched { overrides.oldDisks = vm.needs?.storages }
-            kinds.append(.start(name: vm.name, host: nil, overrides: overrides))
+            kinds.append(StartRequest(name: vm.name, overrides: overrides))
         }
         if !world.requests.hasRules { kinds += world.removals(from: record) }
-        for host in world.poolHosts {
-            let isVerified = world.recovery.verifying.contains(host)
-            let isWanted = world.requests.maintenance.contains(host) || isVerified
+        // A sequence ends the maintenance that it has begun.
+        for host in world.poolHosts where !world.recovery.verifying.contains(host) {
+            let isWanted = world.requests.maintenance.contains(host)
             guard isWanted != record.isInMaintenance(host.row) else { continue }
-            var request = MaintenanceRequest(host: host.row, isOn: isWanted)
-            if isVerified { request.staysMember = true }
-            kinds.append(.maintenance(request))
+            kinds.append(MaintenanceRequest(host: host.row, isOn: isWanted))
         }
         return kinds
     }

@@ -11,7 +11,6 @@ final class SimulatedServices: WorkPort, AlertPort, ServiceSharedPort {
     /// The jobs that run, each with its last step and its end in nanoseconds of the world.
     private var jobs: [(callID: Int?, endsAt: Int64, end: () -> ServiceJob.Result)] = []
     var managerView: ManagerView
-    var commands: [ServiceCommand] = []
     private(set) var published = ServiceView()
 
     let outlook: PoolOutlook? = nil
@@ -44,18 +43,18 @@ final class SimulatedServices: WorkPort, AlertPort, ServiceSharedPort {
             }
         case .survey(let withWatchdog):
             let found = HostFindings(
-                nfsMounts: world.mounts(of: host),
+                storage: HostStorage(nfsMounts: world.mounts(of: host)),
                 watchdogObstacles: withWatchdog ? [] : nil
             )
             add(after: .milliseconds(1)) { .survey(found) }
         // The simulated Ceph runs on other machines.
-        case .cephDuty: add(after: .milliseconds(1)) { .cephDuty(nil, error: nil) }
+        case .duty: add(after: .milliseconds(1)) { .duty(nil, error: nil) }
         case .save(let file):
             add(after: .milliseconds(10)) { [unowned host] in
                 host.serviceFiles[file.name] = file
                 return .save(file, error: nil)
             }
-        case .audit, .trial: preconditionFailure("the simulated operator asks hosts for no task")
+        case .audit, .trial: preconditionFailure("the simulated operator asks for no audit and no trial")
         }
     }
 
@@ -88,10 +87,10 @@ final class SimulatedServices: WorkPort, AlertPort, ServiceSharedPort {
         return view
     }
 
-    func takeCommands() -> [ServiceCommand] { exchange(&commands, with: []) }
+    func takeRearmingPlans() -> [RearmingPlan?] { [] }
 
     func publish(_ view: ServiceView) {
-        if view.facts != published.facts { world.wakeManagers() }
+        if view.facts != published.facts || view.answers != published.answers { world.wakeManagers() }
         published = view
     }
 }

@@ -68,20 +68,26 @@ extension World {
         setAgents(of: row, manner)
     }
 
-    /// A model of `holdfast fence verify` for the first level, on `asker`; returns whether it passed.
+    /// Runs `holdfast fence verify` for the first level, with `asker` as the tester; returns whether it passed.
     package func verifyAgent(of row: Int, on asker: Int) -> Bool {
         recovery.verifying.insert(HostIndex(row))
         defer { recovery.verifying.remove(HostIndex(row)) }
+        let token = "\(time)"
+        requests.requests.append(
+            SequenceRequest(
+                verifying: hostNames[row],
+                row: row,
+                levels: [1],
+                tester: hostNames[asker],
+                token: token
+            )
+        )
         wakeManagers()
-        guard let services = hosts[asker].manager?.services?.ports else { return false }
-        func level() -> FenceListReport.Level? {
-            services.published.agents.report(now: .distantPast).levels.first { $0.host == hostNames[row] }
+        var outcome: RequestProgress? {
+            newestRecord?.sequence.flatMap { $0.request.token == token ? $0.outcome : nil }
         }
-        run(atMost: .seconds(60)) { _ in services.view.hostsUnderTest.contains(hostNames[row]) }
-        services.commands.append(.verifyAgents(FenceVerifyCommand(host: hostNames[row], level: 1)))
-        run(for: .seconds(2))
-        run(atMost: convergenceBound * 2) { _ in level()?.verificationStep == nil }
-        return level()?.isVerified == true
+        run(atMost: .seconds(60) + convergenceBound * 2) { _ in outcome != nil }
+        return outcome?.state == .done
     }
 
     /// The hosts that an agent was told to switch off, with that agent's level.

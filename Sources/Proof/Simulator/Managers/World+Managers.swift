@@ -19,10 +19,13 @@ final class ManagerRun {
     private struct Clocks: HostPort {
         let clock: SimulatedBootClock
         let time: WorldTime
+        let probes: SimulatedProbes
 
         func now() -> MonotonicInstant { clock.now }
         var wallSeconds: Int64 { time.nanoseconds / 1_000_000_000 }
-        func missingStorages(of wanted: Set<String>) -> MissingStorages { MissingStorages() }
+        func missingStorages(of wanted: Set<String>) -> MissingStorages {
+            probes.missing(of: wanted, now: now())
+        }
         func isReady(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool { true }
         func showLife() {}
         func powerOff() -> String? { "only a scenario switches a simulated host off" }
@@ -44,7 +47,7 @@ final class ManagerRun {
             daemon: SimulatedDaemonSocket(of: host, in: world),
             driver: hypervisor,
             store: store,
-            host: Clocks(clock: host.bootClock, time: world.course),
+            host: Clocks(clock: host.bootClock, time: world.course, probes: SimulatedProbes(of: host)),
             operators: SimulatedOperator(of: host, in: world, services: services?.ports),
             copies: host.localCopy,
             log: log
@@ -125,6 +128,7 @@ extension World {
         guard !manager.isStopped else { return }
         guard host.asleepUntil <= time else { return scheduleManager(host, at: host.asleepUntil) }
         let next = host.clock.worldTime(of: manager.loop.turn())
+        checkHeadline(on: host)
         if manager.loop.ownsRecordArea { manager.store.start() }
         scheduleManager(
             host,

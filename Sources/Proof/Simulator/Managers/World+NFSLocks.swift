@@ -46,11 +46,11 @@ extension World {
         -> String?
     {
         guard !managerRandom.oneIn(5) else { return "the server is busy" }
-        if case .ceph(let clients) = target.holder {
+        if case .ceph(let clients) = target.client {
             blocklist(clients.addresses, by: host)
             return nil
         }
-        guard case .nfs(let client) = target.holder, let run = host.run,
+        guard case .nfs(let client) = target.client, let run = host.run,
             let row = hostNames.firstIndex(of: client.name),
             target.isDue(
                 IncarnationsReport(run.engineLoop.status(), hosts: hostNames),

@@ -25,8 +25,6 @@ extension World {
         return areas
     }
 
-    package var isRecordLogged: Bool { newestRecord?.isLogged == true }
-
     /// Nil for a write of segments.
     func sequence(of write: RecordWrite, _ host: SimulatedHost) -> UInt64? {
         let (codec, bytes) = (RecordPages.codec, write.bytes)

@@ -27,7 +27,7 @@ extension World {
         change.hosts = Dictionary(
             uniqueKeysWithValues: names.enumerated().map { ($1, ["rack": "r\($0 % rackCount)"]) }
         )
-        requests.requests.append(.pool(change))
+        requests.requests.append(change)
         for _ in 0..<3 {
             let kind = PlacementRule.Kind.allCases[managerRandom.below(4)]
             let any = (0..<1 + managerRandom.below(2)).map { _ in vmNames[managerRandom.below(vmNames.count)]
@@ -45,20 +45,20 @@ extension World {
             change = PoolSettingsChange()
             change.rules = [rule]
             let size = ["memory": "\(8 + managerRandom.below(32))GiB"]
-            requests.requests += [.pool(change), .set(VMSettingsChange(name: any[0], settings: size))]
+            requests.requests += [change, VMSettingsChange(name: any[0], settings: size)]
         }
     }
 
     /// The requests that leave room for every VM on every host again.
-    func removals(from record: PoolRecord) -> [HostRequest.Kind] {
-        var kinds: [HostRequest.Kind] = record.vms.filter { $0.spec.memoryMiB > SimulatedOperator.memoryMiB }
+    func removals(from record: PoolRecord) -> [any Request] {
+        var kinds: [any Request] = record.vms.filter { $0.spec.memoryMiB > SimulatedOperator.memoryMiB }
             .map {
-                .set(VMSettingsChange(name: $0.name, settings: ["memory": "\(SimulatedOperator.memoryMiB)"]))
+                VMSettingsChange(name: $0.name, settings: ["memory": "\(SimulatedOperator.memoryMiB)"])
             }
         guard record.settings.rules != nil || record.settings.failuresToTolerate != nil else { return kinds }
         var change = PoolSettingsChange(["ha-host-failures-to-tolerate": ""])
         change.removedRules = record.settings.rules?.map(\.name)
-        kinds.append(.pool(change))
+        kinds.append(change)
         return kinds
     }
 
@@ -106,7 +106,7 @@ extension World {
 
     private func checkPromise(_ view: ManagerView, _ record: PoolRecord, _ liveset: LivesetSnapshot) {
         let reports = ReportBuilder(view)
-        let unfit = reports.hosts(now: .distantPast, wallSeconds: 0).hosts.filter { $0.objection != nil }
+        let unfit = reports.hosts(now: .distantPast, wallSeconds: 0).hosts.filter { $0.obstacle != nil }
         if var promise = requests.promise.take() {
             // The promise is about host failures alone.
             let news = record.ledger.entries.filter { $0.number > promise.ledgerCount }
@@ -115,7 +115,7 @@ extension World {
                 && news.allSatisfy { [.hostLost, .ordered, .running].contains($0.kind) }
             promise.ledgerCount = record.ledger.count
             for (row, number) in promise.members {
-                let objection = unfit.first { $0.name == liveset.name(row) }?.objection
+                let objection = unfit.first { $0.name == liveset.name(row) }?.obstacle
                 let isSilent = view.core?.silentHosts.contains(row) == true
                 if liveset.members[row] != number || isSilent
                     || objection?.contains("has not reported") == false

@@ -110,6 +110,7 @@
             case .unknownCopyRemoved: .byHand(seed: 16)
             case .arrivalTakesRecorded: .template("cold-move", seed: 1)
             case .leftDiskBoots: .byHand(seed: 1)
+            case .outageNotShown: .template("vm-stays-down", seed: 1)
             case .anyDiskEndsHolds: .byHand(seed: 10)
             case .unverifiedAgentBelieved: .template("unverified-liar", seed: 1)
             case .livingHostVerifies: .template("verification", seed: 1)

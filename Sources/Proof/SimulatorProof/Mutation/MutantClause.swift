@@ -24,7 +24,7 @@
             case .unguardedReplaced: "DEAD-3"
             case .silenceUnwitnessed, .hearingForgotten: "INC-2"
             case .voidOrderKept, .resultsIgnored, .failedMigrationIgnored, .withdrawnGuestKept,
-                .migrationNotRenewed, .protectedLeftOff:
+                .migrationNotRenewed, .protectedLeftOff, .outageNotShown:
                 "LIVE-1"
             case .takeoverFromOwnCopy, .failedWriteNotRepeated, .areaOfAnotherLife: "REC-1"
             case .restartWithoutCertificate, .certificateOfEarlierLife: "SAFE-1"

@@ -5,6 +5,35 @@ import Simulator
 /// Situations for the manager's rules that random faults rarely reach.
 extension Template {
     static let managers: [Template] = [
+        Template(
+            "hung-disk-server",
+            "the server of one VM's disk hangs; no other VM and no other probe waits"
+        ) {
+            stage in
+            guard let world = stage.pool(hosts: 3, .fast, { $0.hosts.guests = 6 }) else { return }
+            world.run(for: .seconds(10))
+            stage.expect(world.saysProtected(on: 0), "a pool without faults is protected", in: world)
+            guard let home = world.places(ofVM: 0).first else { return }
+            let (sick, well) = ((home + 1) % 3, (home + 2) % 3)
+            world.setDiskServer(of: 0, on: sick, hangs: true)
+            world.run(for: .seconds(40))
+            stage.expect(world.missingDisks(on: sick).count == 1, "only that disk is missing", in: world)
+            world.powerOff(home)
+            world.run(for: .seconds(30))
+            stage.expect(world.places(ofVM: 0) == [well], "the VM starts where its disk is", in: world)
+            world.setDiskServer(of: 0, on: sick, hangs: false)
+            world.run(for: .seconds(20))
+            stage.expect(world.missingDisks(on: sick).isEmpty, "the disk is back", in: world)
+            stage.mend(world)
+        },
+        withVMs("vm-stays-down", "a VM fails again and again, and nothing else is wrong") { world in
+            for _ in 0..<120 {
+                for row in 0..<3 { world.strike(.failStart, on: row) }
+                for row in world.places(ofVM: 0) { world.strike(.crashVM, on: row) }
+                world.run(for: .milliseconds(500))
+            }
+            world.run(atMost: .seconds(600)) { !$0.places(ofVM: 0).isEmpty }
+        },
         withVMs("removed-and-running", "a removed host runs its VMs unguarded, until it is rebooted") {
             world in
             world.request(.emergencyDisable, of: 2)

@@ -28,29 +28,15 @@ extension Template {
         },
         Template(
             "late-record-writes",
-            "the record changes its format, and its writes fail, tear and land late"
+            "writes of the record fail, tear and land late"
         ) { stage in
-            guard
-                let world = stage.pool(
-                    hosts: 3,
-                    .standard,
-                    { $0.hosts.guests = 12 },
-                    configure: { $0.featureLevel = 1 }
-                )
-            else { return }
-            stage.expect(!world.isRecordLogged, "a pool of level 1 keeps format 1", in: world)
+            guard let world = stage.pool(hosts: 3, .standard, { $0.hosts.guests = 12 }) else { return }
             for step in 0..<12 {
-                if step < 3 {
-                    world.configure(step) { $0.featureLevel = 2 }
-                    world.restartDaemon(step)
-                    world.run(for: .seconds(3))
-                }
                 world.recordWritesFailOneIn = 3
                 world.strike(step % 4 == 3 ? .crashManager : .cycleVMs, on: step % 3)
                 world.run(for: stage.chance.span(.seconds(2), .seconds(8)))
             }
             world.recordWritesFailOneIn = 0
-            stage.expect(world.isRecordLogged, "the pool has moved to format 2", in: world)
             stage.mend(world)
         },
         Template("older-version", "a host comes back with a version that is too old for the pool") { stage in

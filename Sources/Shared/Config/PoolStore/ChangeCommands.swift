@@ -31,11 +31,12 @@ package struct ConfigurationReport: Codable, Sendable {
     package var openTickets: [String] = []
     /// Why requests were refused, by ticket.
     package var refusals: [String: String] = [:]
+    /// The tickets among those that are worth repeating.
+    package var temporaryRefusals: [String]?
     /// The members that do not have the configuration fully in force yet.
     package var waitingFor: [String] = []
     /// Whether this host can propose a change now.
     package var takesPart = false
-    /// Where the statefile is.
     package var statefile = ""
 
     package init(_ configuration: PoolConfiguration) {

@@ -9,7 +9,6 @@ package struct AnnouncementContext: Sendable {
     package var own: HostIndex
     /// When the announcement is formatted; never earlier than it was made.
     package var now: MonotonicInstant
-    /// The times in force.
     package var timing: Timing
     /// The newest published status, for the figures behind the announcement.
     package var status: EngineStatus?

@@ -4,7 +4,6 @@ import PoolModel
 package struct LogLine: Sendable, Equatable {
     /// The syslog priority.
     package var priority: Int
-    /// The level's name.
     package var level: String
     package var message: String
     /// Journal fields besides MESSAGE and PRIORITY, names in upper case.

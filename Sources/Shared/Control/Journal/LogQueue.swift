@@ -15,7 +15,6 @@ package final class LogQueue: Sendable {
 
     /// What the writer is to do next.
     enum Next: Equatable {
-        /// Write this line.
         case line(LogLine)
         /// This many lines were dropped before the next one.
         case lost(Int)

@@ -17,7 +17,6 @@ package enum AdminClientError: Error, Sendable, CustomStringConvertible {
     /// The server refused, with its reason.
     case refused(AdminFailure)
 
-    /// The message for the operator.
     package var description: String {
         switch self {
         case .cannotConnect(let path, let reason):

@@ -8,7 +8,6 @@ package struct AdminServerError: Error, Sendable, CustomStringConvertible {
     /// The call that failed and why.
     package let reason: String
 
-    /// The message for the operator.
     package var description: String { "cannot listen on control socket \(path): \(reason)" }
 }
 
@@ -22,7 +21,6 @@ package final class AdminServer: Sendable {
     /// The maximum number of callers at once.
     package static let connectionLimit = 32
 
-    /// Where it listens.
     package let path: String
     private let router: AdminRouter
     private let allowedUserIDs: Set<UInt32>

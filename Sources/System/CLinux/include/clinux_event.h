@@ -21,7 +21,6 @@ int hf_epoll_create(void);
 /* EPOLLIN, level-triggered; `token` comes back from hf_epoll_wait. */
 int hf_epoll_add(int epoll, int fd, uint64_t token, bool readable, bool writable);
 int hf_epoll_modify(int epoll, int fd, uint64_t token, bool readable, bool writable);
-int hf_epoll_remove(int epoll, int fd);
 /* Waits; returns the number of tokens stored. EINTR counts as 0 tokens, so that callers look at their
    clock. */
 int hf_epoll_wait(int epoll, uint64_t *tokens, int capacity, int timeout_milliseconds);
@@ -59,5 +58,3 @@ void hf_thread_set_name(const char *name);
 
 /* Locks all present and future pages. */
 int hf_lock_all_memory(void);
-/* Locked memory of this process in KiB, from /proc/self/status (VmLck); -errno. */
-long hf_locked_memory(void);

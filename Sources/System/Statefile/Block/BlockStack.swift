@@ -57,23 +57,36 @@ package struct BlockStack: Sendable {
     /// The cluster storage below the file or device at `path`; of several, the one with the longest stall.
     package func clusterStorage(below path: String) -> ClusterStorage? { storage(below: path, depth: 0) }
 
+    /// Whether the device at `path`, or the file system of the file there, has DRBD among its layers.
+    package func isOnDRBD(_ path: String) -> Bool {
+        numbers(of: path).map { isOnDRBD(major: $0.major, minor: $0.minor) } == true
+    }
+
+    /// The same for the device with these numbers; 147 is DRBD's major number (the kernel's devices.txt).
+    package func isOnDRBD(major: UInt32, minor: UInt32) -> Bool {
+        major == 147
+            || layers(of: (major, minor)).contains { layer in
+                words(in: layer + "/uevent", between: "\n").contains { $0.hasPrefix("DEVNAME=drbd") }
+            }
+    }
+
     /// The same for the device or the file system with these numbers.
     package func clusterStorage(major: UInt32, minor: UInt32) -> ClusterStorage? {
         storage(below: (major, minor), depth: 0)
     }
 
     /// Why `path`, which need not exist yet, is no place for a statefile: a lock of Ceph changes hands.
-    package func cephObjection(to path: String) -> String? {
+    package func cephObstacle(to path: String) -> String? {
         let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
         return (numbers(of: path) ?? numbers(of: folder)).flatMap {
-            cephObjection(major: $0.major, minor: $0.minor)
+            cephObstacle(major: $0.major, minor: $0.minor)
         }
         .map { "\(path) is on \($0)" }
     }
 
     /// The same for the device or the file system with these numbers.
-    package func cephObjection(major: UInt32, minor: UInt32) -> String? {
-        func objection(_ storage: String, _ pool: String = "POOL") -> String {
+    package func cephObstacle(major: UInt32, minor: UInt32) -> String? {
+        func obstacle(_ storage: String, _ pool: String = "POOL") -> String {
             "\(storage), where a dead host's lock stalls the statefile for all others; use rados://\(pool)/holdfast"
                 + " instead"
         }
@@ -85,15 +98,15 @@ package struct BlockStack: Sendable {
             // 4 is RBD_FEATURE_EXCLUSIVE_LOCK.
             if let features, features & 4 == 0 { continue }
             let pool = ["/pool", "/pool_ns"].flatMap { words(in: image + $0, between: "\n") }
-            return objection(
+            return obstacle(
                 "an RBD image with exclusive-lock",
                 pool.isEmpty ? "POOL" : pool.joined(separator: "/")
             )
         }
         let found = clusterStorage(major: major, minor: minor)
-        if found == .cephFS { return objection("CephFS") }
+        if found == .cephFS { return obstacle("CephFS") }
         // Only the kernel's client shows an image's features, and the lock is on by default.
-        return found == .rbd && images.isEmpty ? objection("an RBD image that may have exclusive-lock") : nil
+        return found == .rbd && images.isEmpty ? obstacle("an RBD image that may have exclusive-lock") : nil
     }
 
     /// The folder in which the kernel describes the RBD image of a layer.

@@ -39,13 +39,10 @@ package struct StatefileSource: Sendable, Equatable, CustomStringConvertible {
         guard case .iscsi(let target) = address, lateWriteWait == nil, target.portals.count > 1,
             let portal = target.portals.map({ "\($0)" }).first(where: down.contains)
         else { return nil }
-        return "the portal \(portal) \(StatefileSource.portalIsDown)"
+        return
+            "the portal \(portal) does not answer, and a restarted service could not use the statefile before it"
+            + " does; repair it, or see 'A portal that is gone for good' in OPERATING"
     }
-
-    /// The words of a `restartObstacle`, by which a command tells this refusal from those that last.
-    package static let portalIsDown =
-        "does not answer, and a restarted service could not use the statefile before it does; repair it, or see"
-        + " 'A portal that is gone for good' in OPERATING"
 
     /// What bounds the writes of this host's former lives on a device with these facts.
     package func formerWritesBound(_ facts: DeviceFacts) -> FormerWritesBound {

@@ -1,0 +1,25 @@
+/// The answer to a `HostRequest`, from the master or from any other addressee.
+package struct HostAnswer: Codable, Hashable, Sendable {
+    /// The request's id.
+    package var id: String
+    /// Whether it was carried out, or is being.
+    package var isAccepted: Bool
+    /// What happens now, or why not.
+    package var text: String
+    /// Refused because there is no VM of that name; nil for false.
+    package var isUnknownVM: Bool?
+    /// What the host has measured for an audit.
+    package var audit: HostAudit?
+    /// How its stand-in has fared.
+    package var trial: TrialOutcome?
+    /// The fence agents that it has tested.
+    package var levels: [FenceListReport.Level]?
+    /// For the operator who asked hosts: what each of them has answered, by name.
+    package var byHost: [String: HostAnswer]?
+
+    package init(id: String, isAccepted: Bool, text: String) {
+        self.id = id
+        self.isAccepted = isAccepted
+        self.text = text
+    }
+}

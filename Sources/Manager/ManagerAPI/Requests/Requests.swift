@@ -1,0 +1,263 @@
+package import DaemonAPI
+package import PoolModel
+
+extension AnyRequest {
+    /// Every type of request, by the nested keys below which it stands in JSON.
+    ///
+    /// The keys of a request to hosts begin with `task`, so that an older version knows who must refuse it.
+    static let types = typesOfVersion1.merging([
+        "cancelMigration": CancelMigrationRequest.self,
+        "confirmOff": ConfirmOffRequest.self,
+        "poolShutdown": PoolShutdownRequest.self,
+        "sequence": SequenceRequest.self,
+        "task/order": HostOrderRequest.self,
+        "task/testAgents": TestAgentsRequest.self,
+        "task/verifyAgents": VerifyAgentsRequest.self,
+    ]) { $1 }
+
+    static let typesOfVersion1: [String: any Request.Type] = [
+        "register/_0": Registration.self,
+        "set/_0": VMSettingsChange.self,
+        "start": StartRequest.self,
+        "stop": StopRequest.self,
+        "remove": RemoveRequest.self,
+        "move": MigrateRequest.self,
+        "pool/change": PoolSettingsChange.self,
+        "maintenance/_0": MaintenanceRequest.self,
+        "restore/_0": PoolBackup.self,
+        "task/_0/audit": AuditRequest.self,
+        "task/_0/trial/_0": StatefileTrial.self,
+        "task/_0/protection/_0": ProtectionRequest.self,
+        "task/_0/standIn": StandInRequest.self,
+    ]
+}
+
+// MARK: Requests to the master
+
+extension Registration: Request {}
+extension VMSettingsChange: Request {}
+extension PoolSettingsChange: Request {}
+extension PoolBackup: Request {}
+
+package struct StartRequest: Request {
+    package var name: String
+    /// A row; nil lets the master choose.
+    package var host: Int?
+    package var overrides: StartOverrides?
+
+    package init(name: String, host: Int? = nil, overrides: StartOverrides? = nil) {
+        self.name = name
+        self.host = host
+        self.overrides = overrides
+    }
+}
+
+/// Stops a VM, which then stays off.
+package struct StopRequest: Request {
+    package var name: String
+    /// The guest is not asked to shut down.
+    package var isForced: Bool
+
+    package init(name: String, isForced: Bool = false) {
+        self.name = name
+        self.isForced = isForced
+    }
+}
+
+/// Takes a VM that is off out of the pool.
+package struct RemoveRequest: Request {
+    package var name: String
+
+    package init(name: String) { self.name = name }
+}
+
+/// Migrates a running VM, or gives a stopped one another home.
+package struct MigrateRequest: Request {
+    package var name: String
+    /// A row; nil lets the master choose.
+    package var host: Int?
+    /// The name of the host that runs the VM now; only the progress depends on it.
+    package var source: String?
+
+    package init(name: String, host: Int? = nil, source: String? = nil) {
+        self.name = name
+        self.host = host
+        self.source = source
+    }
+}
+
+package struct CancelMigrationRequest: Request {
+    package var name: String
+
+    package init(name: String) { self.name = name }
+}
+
+/// Empties a host and takes it out of the liveset, or brings it back.
+package struct MaintenanceRequest: Request {
+    /// A row.
+    package var host: Int
+    package var isOn: Bool
+    /// When the maintenance ends, the evacuated VMs migrate back.
+    package var movesBack = false
+    /// Set for a shutdown, whose maintenance ends with the next boot; the manager fills in the present one.
+    package var endingBoot: String?
+    /// For a verification of the host's fence agents: the host is emptied, and stays a member.
+    package var staysMember: Bool?
+    /// The host may go although the storage that it serves cannot do without it.
+    package var ignoresDuty: Bool?
+    /// VMs that cannot migrate are shut down, and restarted on other hosts.
+    package var restarts: Bool?
+
+    private enum CodingKeys: String, CodingKey {
+        case host, isOn, movesBack, endingBoot, staysMember, restarts
+        case ignoresDuty = "ignoresCeph"
+    }
+
+    package init(host: Int, isOn: Bool) {
+        self.host = host
+        self.isOn = isOn
+    }
+}
+
+/// Says that a host is switched off, so that first starts of VMs no longer wait for it.
+package struct ConfirmOffRequest: Request {
+    /// The name of a host in maintenance, or of a host of an imported backup.
+    package var name: String
+    /// Its row, if the pool has it; the manager fills that in.
+    package var host: Int?
+
+    package init(name: String) { self.name = name }
+}
+
+package struct PoolShutdownRequest: Request {
+    /// Nil takes a shutdown back.
+    package var shutdown: PoolShutdown?
+    /// By row: the present boot of each host that runs; the manager fills that in.
+    package var boots: [Int: String] = [:]
+
+    package init(_ shutdown: PoolShutdown?) { self.shutdown = shutdown }
+}
+
+/// Requests that the master makes one after the other, each when the one before is done.
+///
+/// The sequence stands in the pool record, so it survives its terminal, its host and its master. It ends at
+/// the first failure. A pool runs one sequence at a time.
+package struct SequenceRequest: Request {
+    /// The command as the operator knows it, such as `pool rebalance`.
+    package var title: String
+    /// Tells this sequence from all earlier ones.
+    package var token: String
+    package var steps: [AnyRequest]
+    /// The last step is also taken after a failure, unless the first one was refused.
+    package var endsWithCleanup = false
+
+    package init(_ title: String, token: String, steps: [any Request]) {
+        self.title = title
+        self.token = token
+        self.steps = steps.map(AnyRequest.init)
+    }
+
+    /// Empties the host `name` in that row, has `tester` verify these levels of its agents, and brings it back.
+    package init(verifying name: String, row: Int, levels: [Int], tester: String, token: String) {
+        var emptying = MaintenanceRequest(host: row, isOn: true)
+        emptying.staysMember = true
+        let checks: [any Request] = levels.map { VerifyAgentsRequest(host: name, level: $0, tester: tester) }
+        let ending = MaintenanceRequest(host: row, isOn: false)
+        self.init("fence verify \(name)", token: token, steps: [emptying] + checks + [ending])
+        endsWithCleanup = true
+    }
+}
+
+// MARK: Requests to hosts
+
+/// Every host measures itself and its way to the others, and answers with a `HostAudit`.
+package struct AuditRequest: Request {
+    package var addressee: Addressee { .everyHost }
+
+    package init() {}
+}
+
+extension StatefileTrial: Request {
+    package var addressee: Addressee { .everyHost }
+}
+
+extension ProtectionRequest: Request {
+    package var addressee: Addressee { .host(host) }
+}
+
+extension StartAttempt: Request {
+    package var addressee: Addressee { .hook }
+}
+
+/// Hosts start a stand-in for a VM, and each answers with a `TrialOutcome`.
+package struct StandInRequest: Request {
+    package var uuid: String
+    /// A host's name; nil for all.
+    package var host: String?
+    package var addressee: Addressee { host.map { .host($0) } ?? .everyHost }
+
+    package init(uuid: String, host: String?) {
+        self.uuid = uuid
+        self.host = host
+    }
+}
+
+/// `tester` checks the fence agents of `host` without switching anything, and answers with their levels.
+package struct TestAgentsRequest: Request {
+    package var host: String
+    /// Agents that have lied are used again if they pass.
+    package var trustsAgain: Bool
+    package var tester: String
+    package var addressee: Addressee { .host(tester) }
+    package var timeout: TimeSpan { .seconds(600) }
+
+    package init(host: String, trustsAgain: Bool, tester: String) {
+        self.host = host
+        self.trustsAgain = trustsAgain
+        self.tester = tester
+    }
+}
+
+/// `tester` switches an emptied host off and on with one level of its fence agents, and watches it.
+package struct VerifyAgentsRequest: Request {
+    package var host: String
+    package var level: Int
+    package var tester: String
+    package var addressee: Addressee { .host(tester) }
+
+    package init(host: String, level: Int, tester: String) {
+        self.host = host
+        self.level = level
+        self.tester = tester
+    }
+}
+
+/// Passes an order to the daemon of another host.
+package struct HostOrderRequest: Request {
+    package var host: String
+    package var order: HostOrder
+    /// That host's clock when the order was given, in seconds since 1970; the manager fills it in.
+    ///
+    /// A dead host cannot withdraw its requests, so an old order must never be carried out.
+    package var givenAt: Int64 = 0
+    package var addressee: Addressee { .host(host) }
+
+    package init(host: String, order: HostOrder) {
+        self.host = host
+        self.order = order
+    }
+}
+
+/// What a daemon does only to its own host.
+package enum HostOrder: String, Codable, Sendable {
+    case leave, stay, clearHoldOut, emergencyDisable
+
+    package func command(by name: String?) -> any DaemonOrder {
+        switch self {
+        case .leave: LeaveCommand(by: name)
+        case .stay: StayCommand(by: name)
+        case .clearHoldOut: ClearHoldOutCommand(by: name)
+        case .emergencyDisable: EmergencyDisableCommand(isConfirmed: true, by: name ?? "")
+        }
+    }
+}

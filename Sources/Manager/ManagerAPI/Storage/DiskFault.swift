@@ -1,0 +1,31 @@
+package import PoolModel
+
+/// Why a host cannot use an entry of `GuestNeeds.storages`.
+package enum DiskFault: Sendable {
+    /// The path leads nowhere; a guest that has it open may still work.
+    case absent
+    /// The storage gives errors, or its servers refuse connections.
+    case failing
+
+    /// When the entry is probed again. The end of an outage must be seen before any host acts on it.
+    package static func pause(after fault: DiskFault?) -> TimeSpan { .seconds(fault == nil ? 10 : 2) }
+}
+
+/// The entries of `GuestNeeds.storages` that a host cannot use.
+package struct MissingStorages: Hashable, Sendable {
+    package var all: Set<String> = []
+    /// Those that exist, but hang or give errors.
+    package var failing: Set<String> = []
+
+    /// Storage that does not answer within this time counts as failing.
+    private static let timeout = TimeSpan.seconds(10)
+
+    package init() {}
+
+    /// An entry that was not probed yet counts as present, because no guest may be killed on a guess.
+    package init(_ schedule: ProbeSchedule<String, DiskFault>, now: MonotonicInstant) {
+        failing = Set(schedule.hung(for: MissingStorages.timeout, now: now))
+        failing.formUnion(schedule.findings.filter { $1 == .failing }.keys)
+        all = failing.union(schedule.findings.keys)
+    }
+}

@@ -1,0 +1,92 @@
+package import PoolModel
+
+/// Decides when each subject is probed, for every check of the manager that can hang.
+///
+/// Subjects that hang together share a *lane*, such as the files of one mount. A lane runs one batch at a
+/// time, so a dead server holds one thread and delays no other lane. The schedule keeps each subject's last
+/// finding. What a missing finding permits is for its user to say.
+package struct ProbeSchedule<Subject: Hashable & Sendable, Finding: Sendable>: Sendable {
+    private struct Lane {
+        var dueAt: [Subject: MonotonicInstant] = [:]
+        /// No subject is due before this.
+        var next = MonotonicInstant.distantFuture
+        /// The part of the present batch that has not ended.
+        var running: Set<Subject> = []
+        /// When the batch began, or its last probe ended.
+        var progressAt = MonotonicInstant.distantPast
+    }
+
+    package private(set) var findings: [Subject: Finding] = [:]
+    private var lanes: [String: Lane] = [:]
+    private var laneNames: [Subject: String] = [:]
+
+    package init() {}
+
+    /// Replaces the subjects and their lanes; a new subject is due at `now`.
+    package mutating func track(_ wanted: [Subject: String], now: MonotonicInstant) {
+        let former = exchange(&laneNames, with: wanted)
+        for (subject, lane) in former where wanted[subject] != lane {
+            lanes[lane]?.dueAt[subject] = nil
+            if wanted[subject] == nil { findings[subject] = nil }
+        }
+        for (subject, lane) in wanted where former[subject] != lane {
+            lanes[lane, default: Lane()].dueAt[subject] = .distantFuture
+            advance(subject, to: now)
+        }
+        lanes = lanes.filter { !$1.dueAt.isEmpty || !$1.running.isEmpty }
+    }
+
+    /// Makes a subject due no later than `instant`, also if it is being probed now.
+    package mutating func advance(_ subject: Subject, to instant: MonotonicInstant) {
+        guard let name = laneNames[subject], let lane = lanes.index(forKey: name) else { return }
+        lanes.values[lane].dueAt[subject] = min(lanes.values[lane].dueAt[subject] ?? instant, instant)
+        lanes.values[lane].next = min(lanes.values[lane].next, instant)
+    }
+
+    /// The lanes in which a batch can begin.
+    package func dueLanes(now: MonotonicInstant) -> [String] {
+        lanes.compactMap { $1.running.isEmpty && $1.next <= now ? $0 : nil }
+    }
+
+    package func nextDue(in lane: String) -> MonotonicInstant { lanes[lane]?.next ?? .distantFuture }
+
+    /// Begins a batch with the subjects that have waited longest; it is empty if the lane is busy or not due.
+    ///
+    /// Those that are due within `slack` join it. The caller must `end` each one.
+    package mutating func begin(in name: String, limit: Int = .max, slack: TimeSpan, now: MonotonicInstant)
+        -> [Subject]
+    {
+        guard var lane = lanes.removeValue(forKey: name) else { return [] }
+        defer { lanes[name] = lane }
+        guard lane.running.isEmpty, lane.next <= now else { return [] }
+        let due = lane.dueAt.filter { $1 <= now + slack }.sorted { $0.value < $1.value }
+        let batch = due.prefix(limit).map(\.key)
+        for subject in batch { lane.dueAt[subject] = .distantFuture }
+        lane.running = Set(batch)
+        lane.progressAt = now
+        lane.next = lane.dueAt.values.min() ?? .distantFuture
+        return batch
+    }
+
+    /// Takes the result of one probe; the subject is due again after `pause`, or never if that is nil.
+    package mutating func end(
+        _ subject: Subject,
+        in lane: String,
+        finding: Finding?,
+        pause: TimeSpan?,
+        now: MonotonicInstant
+    ) {
+        lanes[lane]?.running.remove(subject)
+        lanes[lane]?.progressAt = now
+        guard laneNames[subject] == lane else { return }
+        findings[subject] = finding
+        if let pause { advance(subject, to: now + pause) }
+    }
+
+    /// The subjects of each lane in which one probe has run for longer than `limit`.
+    package func hung(for limit: TimeSpan, now: MonotonicInstant) -> [Subject] {
+        lanes.values.flatMap {
+            !$0.running.isEmpty && now - $0.progressAt > limit ? Array($0.dueAt.keys) : []
+        }
+    }
+}

@@ -1,0 +1,62 @@
+/// What `pool check` says about the storage below a VM's disks.
+package enum StorageFindings {
+    private static let longestLeaseSeconds = 30
+
+    /// The weak spots of `disks`, the VM's `GuestNeeds.storages`; `facts` are those of each host, by name.
+    package static func about(_ vm: String, disks: [String], facts: [String: HostFacts]) -> [PoolCheckReport
+        .Finding]
+    {
+        let risk = "no host can start the VM while that one is down; name all with 'virsh edit'"
+        let monitors = disks.compactMap(soleMonitor).map {
+            "a disk names only the Ceph monitor \($0), so \(risk)"
+        }
+        let mounts = about(disks: disks, mounts: facts.compactMapValues(\.nfsMounts))
+        return monitors.map { PoolCheckReport.Finding(vm: vm, text: $0, kind: .obstacle) }
+            + mounts.map { PoolCheckReport.Finding(vm: vm, text: $0, kind: .nfs) }
+    }
+
+    /// The address in an entry of `GuestNeeds.storages` that has one Ceph monitor only.
+    package static func soleMonitor(_ storage: String) -> String? {
+        let servers = storage.split(separator: " ").filter { $0.hasPrefix("tcp:") }
+        let addresses = Set(servers.map { String($0.dropFirst(4).dropLast(5)) })
+        let isCeph = servers.allSatisfy { $0.hasSuffix(":3300") || $0.hasSuffix(":6789") }
+        return isCeph && addresses.count == 1 ? addresses.first : nil
+    }
+
+    /// One sentence for each weakness; `mounts` holds each host's NFS mounts, by its name.
+    package static func about(disks: [String], mounts: [String: [NFSMount]]) -> [String] {
+        var hostsByText: [String: Set<String>] = [:]
+        for (host, own) in mounts {
+            for disk in disks {
+                guard
+                    let mount = own.filter({ $0.holds(disk) }).max(by: { $0.folder.count < $1.folder.count })
+                else { continue }
+                let isShared = mounts.contains { $0 != host && $1.contains { $0.sharesClient(with: mount) } }
+                guard let text = weakness(of: mount, isShared: isShared) else { continue }
+                hostsByText[text, default: []].insert(host)
+            }
+        }
+        return hostsByText.map { "on \($1.sorted().joined(separator: ", ")), \($0)" }.sorted()
+    }
+
+    private static func weakness(of mount: NFSMount, isShared: Bool) -> String? {
+        if isShared, let client = mount.client {
+            return "the NFS client has the same name, '\(client)': these hosts take each other's locks away."
+                + " Give each its own host name, and mount \(mount.folder) again"
+        }
+        if !mount.version.hasPrefix("4") {
+            return
+                "\(mount.folder) is mounted with NFSv\(mount.version): Linux's server does not enforce QEMU's"
+                + " locks, and no server confirms that it has dropped a dead host's. Mount it with vers=4.2"
+        }
+        guard mount.client != nil else {
+            return
+                "\(mount.folder) is not mounted with NFSv4.1 or later, plain TCP and sec=sys: a dead host's locks"
+                + " stay until its lease runs out, which can take 105 s"
+        }
+        guard let lease = mount.leaseSeconds, lease > longestLeaseSeconds else { return nil }
+        return
+            "the server of \(mount.folder) has a lease of \(lease) s: if the master cannot free a dead host's locks,"
+            + " the VM waits that long. Set lease-time=20 (Linux) or Lease_Lifetime = 20 (nfs-ganesha)"
+    }
+}

@@ -1,0 +1,313 @@
+import DaemonAPI
+import FailoverPlanner
+import ManagerAPI
+import PoolModel
+
+/// Reports how guests and stored definitions differ from the pool record, and keeps the local copy.
+final class DefinitionFollower: LoopPart {
+    let shared: LoopState
+    private let homes: HomeKeeper
+    private let copies: (any LocalCopyPort)?
+    /// The orders of whose runs this host would have kept every change.
+    private var watchedOrders: Set<StartOrderID> = []
+    /// What the previous run has seen of the guests of hosts that could not report.
+    private var inheritedStandIns: [HypervisorReport.Drift] = []
+    /// The `checkedFrom` that this host works on, and since when.
+    var checking: (version: RecordVersion, since: MonotonicInstant)?
+    /// The `newsCount` at which the driver was last told the processors of other hosts' guests.
+    private var processorsNews: Int?
+
+    init(_ shared: LoopState, homes: HomeKeeper, copies: (any LocalCopyPort)?) {
+        self.shared = shared
+        self.homes = homes
+        self.copies = copies
+    }
+
+    /// How long a first start waits for this host's checks; a dead file server can hang them.
+    private static let inspectionLimit = TimeSpan.seconds(10)
+    /// Brings `digest` and `hypervisor` up to date.
+    func followHypervisor(_ now: MonotonicInstant) {
+        settle("hypervisor", driver.error)
+        hypervisor.isDown = errors["hypervisor"] != nil
+        // Guests change while the statefile is away, too.
+        guard let record = view.claimed ?? newestKnownRecord,
+            let own = core?.agent.host ?? view.copy?.own
+        else { return }
+        if digest.version != record.version { take(record, host: own) }
+        hypervisor.hasRecalled = true
+        if definitions != nil { followChanges(from: record) }
+        guard let tracker else { return hypervisor.checked = digest.checkedFrom }
+        core?.renewNeeds(driver.needs)
+        if checking == nil, hypervisor.checked < digest.checkedFrom { checking = (digest.checkedFrom, now) }
+        if let (version, since) = checking, tracker.hasListed(since: since),
+            tracker.hasInspectedAll || now - since > DefinitionFollower.inspectionLimit
+        {
+            hypervisor.checked = version
+            checking = nil
+        }
+        hypervisor.inspection = tracker.inspection
+        if tracker.hasInspectedAll { homes.report.checkedChange = homes.followed?.pending.last ?? 0 }
+        followProcessors(tracker)
+    }
+
+    /// Notes how this host's VMs differ from `record`.
+    private func followChanges(from record: PoolRecord) {
+        var edits = homes.edits(in: record)
+        var drifts = (digest.own + digest.unreported).compactMap { drift(of: $0, $1, in: record) }
+        if homes.followed == nil {
+            // The local copy can lack orders and arrivals that the previous run knew, so its findings stay.
+            for former in hypervisor.edits {
+                let fresh = edits.first { $0.needs?.uuid == former.needs?.uuid }
+                if fresh?.basedOn != former.basedOn { edits = edits.filter { $0 != fresh } + [former] }
+            }
+            for former in hypervisor.drifts where former.ownersBeat == nil {
+                let vm = (digest.own + digest.unreported).first { $0.order.orderID == former.orderID }?.vm
+                if let vm, former.definition?.basedOn ?? vm.definitionHash == vm.definitionHash { continue }
+                drifts = drifts.filter { $0.orderID != former.orderID } + [former]
+            }
+        }
+        hypervisor.edits = edits
+        hypervisor.drifts = drifts + (tracker.map { withInherited(standIn($0), record) } ?? [])
+    }
+
+    /// How the VM of one of this host's orders differs from its entry.
+    private func drift(of vm: VMEntry, _ order: StartOrder, in record: PoolRecord) -> HypervisorReport.Drift?
+    {
+        let former = formerDrift(of: vm, order)
+        guard let recorded = record.definitions[vm.definitionHash],
+            var live = homes.presentDefinition(of: vm, recorded: recorded, former: former?.definition)
+        else { return former }
+        watchedOrders.insert(order.orderID)
+        let known = vm.holds.filter { $0.ends(with: .runReported) }
+        // The stored definition has every change of its own disks, but not the outcome of a block job.
+        if definitions?.domains?[vm.id]?.isRunning != true {
+            live.holds = former?.holds ?? known
+            if !live.hasUnstoredDisks { live.holds.end(with: .storedDefinitionRead) }
+        }
+        if live.hasLeft { live.holds.add(.mayRunAnywhere(from: settings.host)) }
+        let drift = HypervisorReport.Drift(live, of: vm, order, recorded: recorded, former: former)
+        return drift.definition == nil && Set(drift.holds) == Set(known) ? nil : drift
+    }
+
+    private func take(_ record: PoolRecord, host: Int) {
+        digest = RecordDigest(record, host: host)
+        let orderIDs = Set(digest.own.map(\.order.orderID))
+        reportLateDrifts(record)
+        watchedOrders.formIntersection(orderIDs.union(digest.unreported.map(\.order.orderID)))
+        tracker?.track(
+            record.vms.compactMap { vm in
+                guard var tracked = TrackedVM(vm, in: record, on: settings.host) else { return nil }
+                tracked.isHome = vm.diskHomes?.host == host
+                if let order = vm.startOrders.first, order.host == host, order.isRunning {
+                    tracked.ownRun = DiskHomes(host: host, order: order.orderID.number)
+                }
+                return tracked
+            },
+            disks: PoolDisks(record, reports: (core?.payloads ?? [:]).values.lazy.map(\.report))
+        )
+    }
+
+    // MARK: Guests behind a silent manager (docs/decisions/0103)
+
+    /// Watches the hypervisors of this host's wards, and returns the reports that their managers owe.
+    private func standIn(_ tracker: any GuestTracker) -> [HypervisorReport.Drift] {
+        guard let core, let record = core.agent.record, let liveset = view.liveset else { return [] }
+        let late = core.lateHosts
+        var addresses: [Int: String] = [:]
+        for row in liveset.wards(among: digest.busyHosts, late: late) {
+            addresses[row] = core.payloads[row]?.report.facts?.migrationURI
+        }
+        let owing = addresses.filter { late.contains($0.key) || !liveset.canReport($0.key) }
+        tracker.watchPeers(Set(addresses.values), polling: Set(owing.values))
+        guard !owing.isEmpty else { return [] }
+        return record.vms.compactMap { vm in
+            guard let uuid = vm.uuid, let order = vm.startOrders.first, order.isRunning,
+                let address = owing[order.host], let reportedAt = core.lastSign(of: order.host),
+                let recorded = record.definitions[vm.definitionHash]
+            else { return nil }
+            let guest = PeerGuest(address: address, uuid: uuid, reportedAt: reportedAt)
+            return tracker.liveDefinition(of: guest, recorded: recorded).map { live in
+                var drift = HypervisorReport.Drift(live, of: vm, order, recorded: recorded)
+                if live.hasLeft, vm.startOrders.count == 1 {
+                    drift.holds.add(.mayRunAnywhere(from: name(order.host)))
+                }
+                drift.ownersBeat = core.payloads[order.host]?.report.beat
+                return drift
+            }
+        }
+    }
+
+    /// Tells the driver with which processors the guests of other hosts run.
+    private func followProcessors(_ tracker: any GuestTracker) {
+        guard let core, processorsNews != core.newsCount else { return }
+        processorsNews = core.newsCount
+        var processors: [String: String] = [:]
+        for (row, payload) in core.payloads.sorted(by: { $0.key < $1.key })
+        where row != core.agent.host && view.liveset?.members[row] != nil {
+            for (text, uuids) in payload.report.hypervisor?.inspection.processors ?? [:] {
+                for uuid in uuids { processors[uuid] = text }
+            }
+        }
+        tracker.track(processors: processors)
+    }
+
+    // MARK: What this host keeps across its boots, and without the statefile ([REC-2])
+
+    /// Continues from what the previous run has kept.
+    func recall() {
+        homes.decider.hasLostStore = copies?.inherited == nil
+        guard var copy = copies?.inherited, !settings.mutation.localCopyIgnored else { return }
+        if copy.boot != settings.boot {
+            for orderID in copy.unwatched {
+                copy.drifts.removeAll { $0.orderID == orderID }
+                copy.drifts.append(unknownDrift(orderID, .managerStopped))
+            }
+        }
+        view.copy = copy
+        view.hosts = copy.hosts
+        hypervisor.drifts = copy.drifts
+        hypervisor.edits = copy.edits ?? []
+        homes.decider.store = copy.homes ?? HomeStore()
+        inheritedStandIns = copy.drifts.filter { $0.ownersBeat != nil }
+        watchedOrders = Set(
+            copy.record.vms.flatMap { $0.startOrders + [$0.unreportedOrder].compactMap(\.self) }.map(
+                \.orderID
+            )
+        )
+    }
+
+    /// Continues from the previous run's last report, which can be newer than its local copy.
+    func recall(_ report: AgentReport) {
+        if view.copy == nil { hypervisor.drifts = report.hypervisor?.drifts ?? [] }
+        // On a full disk, the copy lacks the guest's last changes, and so does the stored definition.
+        for drift in report.hypervisor?.drifts ?? [] where drift.ownersBeat == nil {
+            guard let index = hypervisor.drifts.firstIndex(where: { $0.orderID == drift.orderID }) else {
+                hypervisor.drifts.append(drift)
+                continue
+            }
+            for hold in drift.holds where !hold.candidates.isEmpty {
+                hypervisor.drifts[index].holds.add(hold)
+            }
+            if drift.definition?.hasNewerDisks(than: hypervisor.drifts[index].definition) == true {
+                hypervisor.drifts[index].definition = drift.definition
+            }
+        }
+        for edit in report.hypervisor?.edits ?? [] {
+            let kept = hypervisor.edits.first { $0.needs?.uuid == edit.needs?.uuid }
+            guard kept?.hasNewerDisks(than: edit) != true else { continue }
+            hypervisor.edits = hypervisor.edits.filter { $0 != kept } + [edit]
+        }
+        let newest = homes.decider.store.changes.last?.number ?? 0
+        homes.decider.store.changes += (report.homes?.changes ?? []).filter { $0.number > newest }
+        homes.recallClaims(report)
+    }
+
+    /// `fresh`, and what the previous run saw of other hosts' guests and those hosts have not reported since.
+    private func withInherited(_ fresh: [HypervisorReport.Drift], _ record: PoolRecord) -> [HypervisorReport
+        .Drift]
+    {
+        inheritedStandIns.removeAll { drift in
+            guard !fresh.contains(where: { $0.orderID == drift.orderID }),
+                let order = record.vms.lazy.compactMap(\.startOrders.first).first(where: {
+                    $0.orderID == drift.orderID
+                })
+            else { return true }
+            return core?.payloads[order.host].map { $0.report.beat > drift.ownersBeat ?? 0 } ?? false
+        }
+        return fresh + inheritedStandIns
+    }
+
+    /// The report about a run that the driver does not know, because it has ended or is not listed yet.
+    private func formerDrift(of vm: VMEntry, _ order: StartOrder) -> HypervisorReport.Drift? {
+        if let kept = hypervisor.drifts.first(where: { $0.orderID == order.orderID && $0.ownersBeat == nil })
+        {
+            return kept
+        }
+        guard copies != nil, vm.uuid != nil, order.isRunning, order.number < view.liveset?.ownNumber ?? 0,
+            !watchedOrders.contains(order.orderID)
+        else { return nil }
+        return unknownDrift(order.orderID, .stateLost)
+    }
+
+    private func unknownDrift(_ orderID: StartOrderID, _ cause: Hold.Cause) -> HypervisorReport.Drift {
+        HypervisorReport.Drift(orderID: orderID, holds: [.definitionUnknown(cause: cause)])
+    }
+
+    /// Logs each change of disks that has come too late, because the VM was given up without it.
+    private func reportLateDrifts(_ record: PoolRecord) {
+        let open = Set((digest.own + digest.unreported).map(\.order.orderID))
+        for drift in hypervisor.drifts where drift.ownersBeat == nil && !open.contains(drift.orderID) {
+            guard let live = drift.definition, let vm = live.needs?.uuid.flatMap(record.vm(uuid:)),
+                live.basedOn == vm.definitionHash, live.needs?.storages != vm.needs?.storages
+            else { continue }
+            let disks = (live.needs?.storages ?? []).joined(separator: ", ")
+            log.error(
+                "'\(vm.name)' last ran here with the disks \(disks), and the pool has other ones on record;"
+                    + " stop it, and correct them with 'virsh edit' on its home",
+                metadata: ["vm": vm.name]
+            )
+        }
+    }
+
+    /// Saves the adopted record and this host's changes, if either is new.
+    func keepCopy() {
+        guard let copies, var copy = view.copy ?? firstCopy else { return }
+        settle("local-copy", copies.error)
+        if let agent = core?.agent, let record = newestKnownRecord {
+            copy.own = agent.host
+            copy.record = record
+        }
+        copy.boot = settings.boot
+        copy.hosts = view.hosts
+        copy.unwatched = []
+        copy.drifts = hypervisor.drifts
+        copy.homes = definitions == nil ? nil : homes.decider.store
+        copy.edits = hypervisor.edits.filter { $0.diskTrail != nil }
+        if let former = view.copy, former.record.version == copy.record.version, former.drifts == copy.drifts,
+            former.hosts == copy.hosts, former.homes == copy.homes, former.boot == copy.boot,
+            former.edits == copy.edits, former.unwatched.isEmpty
+        {
+            return
+        }
+        view.copy = copy
+        copies.save(copy)
+    }
+
+    private var firstCopy: LocalCopy? {
+        guard let agent = core?.agent, let record = agent.record ?? homes.blankRecord else { return nil }
+        return LocalCopy(boot: settings.boot, hosts: view.hosts, own: agent.host, record: record)
+    }
+
+    /// Notes that nobody watches this host's guests from now on; call it when the manager is stopped.
+    func stopWatching() {
+        guard var copy = view.copy else { return }
+        let running = Set(driver.guests().compactMap(\.orderID))
+        copy.unwatched = digest.own.filter { $0.vm.uuid != nil && running.contains("\($0.order.orderID)") }
+            .map(\.order.orderID)
+        if !copy.unwatched.isEmpty { copies?.save(copy) }
+    }
+}
+
+extension LivesetSnapshot {
+    /// The hosts whose hypervisors this host watches.
+    ///
+    /// Each of `hosts` is watched by the next member in the order of rows whose manager is not `late`.
+    func wards(among hosts: Set<Int>, late: Set<Int>) -> [Int] {
+        // While no host can report, each watches its neighbour, and reports when the statefile is back.
+        let isOutage = storageLive.isEmpty && isMember
+        guard canReport(own) || isOutage else { return [] }
+        let before = rows.filter { $0 < own }.reversed() + rows.filter { $0 > own }.reversed()
+        let last =
+            before.firstIndex { isOutage ? members[$0] != nil : canReport($0) && !late.contains($0) }
+            ?? before.count
+        // An outage of the storage makes all managers late, and must not connect each host with all others.
+        return Array(before.prefix(last + 1).filter(hosts.contains).prefix(4))
+    }
+}
+
+extension HypervisorReport.Drift {
+    init(_ live: LiveDefinition, of vm: VMEntry, _ order: StartOrder, recorded: String, former: Self? = nil) {
+        let definition = NewDefinition(live, of: vm, recorded: recorded, former: former?.definition)
+        self.init(orderID: order.orderID, definition: definition, holds: live.holds)
+    }
+}

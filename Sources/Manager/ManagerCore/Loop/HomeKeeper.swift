@@ -1,0 +1,555 @@
+import DaemonAPI
+import ManagerAPI
+import PoolModel
+
+/// Keeps this host the home of its VMs, and follows each claim to its end ([OWN-1]).
+final class HomeKeeper: LoopPart {
+    let shared: LoopState
+    private let reader: RecordReader
+    var decider = HomeDecider()
+    /// Nil until this run has read the record areas.
+    var followed: FollowedRecord?
+    /// What `followed` was made from.
+    var basis: (version: RecordVersion, news: Int, changes: [UInt64])?
+    var report = HomeReport()
+    /// The claims of the starts that the hook has asked about.
+    var startClaims: [PendingClaim] = []
+    /// By UUID: the claims for stopped VMs that move here.
+    var moves: [String: PendingClaim] = [:]
+    /// By UUID: only a list from after this instant says what has become of a claim.
+    var listsAfter: [String: MonotonicInstant] = [:]
+    /// The VMs that this host has yet to start after its boot.
+    private var autostarts: Set<String> = []
+
+    init(_ shared: LoopState, reader: RecordReader) {
+        self.shared = shared
+        self.reader = reader
+    }
+
+    /// Brings `self.followed` up to date.
+    func followRecord() {
+        guard definitions != nil, let core, let liveset = view.liveset, view.readAt != nil,
+            let base = newestKnownRecord ?? blankRecord
+        else { return }
+        let own = core.agent.host
+        decider.store.changes.removeAll { base.hasTaken($0, of: own) }
+        self.report.changes = decider.store.changes
+        let basis = (base.version, core.newsCount, self.report.changes.map(\.number))
+        guard self.basis.map({ $0 != basis }) ?? true else { return }
+        var reports = core.payloads.mapValues(\.report)
+        var report = reports[own] ?? AgentReport(host: own, boot: settings.boot)
+        report.hypervisor = report.hypervisor ?? HypervisorReport()
+        report.hypervisor?.homes = self.report
+        reports[own] = report
+        let followed = FollowedRecord(base, liveset: liveset, reports: reports, own: own)
+        if followed.pending != self.followed?.pending ?? [] { digest = RecordDigest() }
+        self.followed = followed
+        self.basis = basis
+        view.claimed = followed.pending.isEmpty && newestKnownRecord != nil ? nil : followed.claimed
+    }
+
+    /// Defines and undefines VMs, so that the hypervisor has exactly those whose home is this host.
+    func keepHomes(_ now: MonotonicInstant) {
+        guard let definitions else { return }
+        followRecord()
+        definitions.takeNews().forEach(take)
+        let guests = driver.guests().map { RunningGuest($0) }
+        followClaims(guests, now)
+        followRecord()
+        let moves = Swift.exchange(&self.moves, with: [:])
+        defer { reportClaims() }
+        guard let followed = self.followed, let own = core?.agent.host else { return }
+        let leaving = self.decider.store.tokens.filter {
+            followed.vms[$0.key] == nil && $0.value != HomeStore.orphaned
+        }
+        definitions.guardStarts(of: Set(followed.vms.keys).union(leaving.keys), disks: followed.writtenDisks)
+        guard let domains = definitions.domains else { return }
+        let scene = HomeDecider.Scene(
+            own: own,
+            record: followed.record,
+            vms: followed.vms,
+            ownVMs: followed.ownVMs,
+            domains: domains,
+            guests: guests,
+            reports: workingReports,
+            isOff: isOff,
+            now: now,
+            ownership: { self.ownership(of: $0) },
+            comparison: { self.comparison(of: $0, followed) },
+            haveAllListed: { self.unlistedHosts(since: $0).isEmpty }
+        )
+        var decider = self.decider
+        let chores = decider.step(scene, isRecorded: isRecorded)
+        self.decider = decider
+        let errors = report.errors
+        report.errors = [:]
+        for chore in chores { carryOut(chore, followed, definitions, formerErrors: errors, moves) }
+        report.others = domains.values.filter { domain in
+            domain.uuid != StartHook.probeUUID && followed.vms[domain.uuid]?.home?.host != own
+        }.sorted { $0.uuid < $1.uuid }.map { domain in
+            var domain = domain
+            domain.digest = nil
+            domain.wasHome = self.decider.store.tokens[domain.uuid] == HomeStore.orphaned ? true : nil
+            return domain
+        }
+        report.missing = followed.ownVMs.filter { uuid in
+            domains[uuid] == nil && followed.vms[uuid].map { isSettled($0) } == true
+        }.sorted()
+        report.unsettled = followed.ownVMs.filter { followed.vms[$0].map(isSettled) == false }.sorted()
+        autostart(followed, domains)
+        followRecord()
+    }
+
+    /// The other hosts that have not said since `instant` which domains they have.
+    func unlistedHosts(since instant: MonotonicInstant) -> [Int] {
+        (view.liveset?.rows ?? []).filter { row in
+            guard row != core?.agent.host else { return false }
+            guard let report = core?.payloads[row]?.report, report.homes?.others != nil else { return true }
+            return report.hypervisor?.isDown == true || core?.lastSign(of: row) ?? .distantPast < instant
+        }
+    }
+
+    private func comparison(of vm: VMEntry, _ followed: FollowedRecord) -> Ownership.Copy? {
+        guard let recorded = followed.record.definitions[vm.definitionHash] else { return nil }
+        var query = DefinitionQuery(uuid: vm.id, former: recorded, isHome: true, isWantedOn: true)
+        query.keepsHistory = true
+        guard let copy = definitions?.definition(query) else { return nil }
+        // A definition with a disk that the guest has left is older than the recorded one.
+        if copy.text == recorded || vm.diskTrail?.holds(booting: copy.needs).isEmpty == false {
+            return .recorded
+        }
+        let written = [copy.needs, vm.needs].map { $0?.disks?.filter { $0.value != .read } }
+        return .unknown(hasSameDisks: written[0] == written[1])
+    }
+
+    /// Whether this host's stored definition of the VM is the current one.
+    func isSettled(_ vm: VMEntry) -> Bool {
+        guard let own = core?.agent.host ?? view.copy?.own else { return false }
+        let guest = vm.home?.host == own ? nil : driver.guests().first { $0.uuid == vm.id }
+        return decider.isSettled(vm, on: own, guest: guest.map { RunningGuest($0) })
+    }
+
+    /// Whether every later master will count a change of this host that no master has taken yet.
+    func isRecorded(_ change: HomeChange) -> Bool {
+        guard let core, isOff else { return false }
+        return core.payloads[core.agent.host]?.report.homes?.changes.contains { $0.number == change.number }
+            == true
+    }
+
+    /// Notes a change of one of this host's VMs.
+    @discardableResult
+    func make(_ kind: HomeChange.Kind, of uuid: String, by: String) -> HomeChange {
+        let highest = max(
+            followed?.newestNumber ?? newestKnownRecord?.takenChanges?.values.max() ?? 0,
+            decider.store.changes.last?.number ?? 0
+        )
+        let change = HomeChange(
+            number: max(highest + 1, UInt64(max(host.wallSeconds, 0))),
+            uuid: uuid,
+            kind: kind,
+            by: by
+        )
+        if case .power = kind {
+            decider.store.changes.removeAll {
+                if case .power = $0.kind { $0.uuid == uuid } else { false }
+            }
+        }
+        decider.store.changes.append(change)
+        return change
+    }
+
+    private func take(_ news: StoreNews) {
+        switch news {
+        case .notice(let text): log.notice(text)
+        case .warning(let text): log.warning(text)
+        case .undefined(let uuid): decider.undefined.insert(uuid)
+        case .defined(let uuid):
+            decider.undefined.remove(uuid)
+            // Somebody wants this copy, so it is no longer one that the VM has left behind.
+            if let vm = followed?.vms[uuid], let own = core?.agent.host, vm.home?.host != own,
+                vm.hasMovedOn(from: own) || !vm.startOrders.contains(where: { $0.host == own })
+            {
+                decider.store.tokens[uuid] = nil
+                decider.store.known?.remove(uuid)
+            }
+        case .stopped(let uuid, let isByOperator):
+            guard isOff, let vm = followed?.vms[uuid], vm.isWantedOn,
+                isByOperator || vm.spec.onGuestShutdown == .stayOff
+            else { return }
+            make(.power(isOn: false), of: uuid, by: "")
+        case .lostCheckpoints(let uuid, let names): make(.lostCheckpoints(names), of: uuid, by: "")
+        }
+    }
+
+    private func carryOut(
+        _ chore: HomeDecider.Chore,
+        _ followed: FollowedRecord,
+        _ definitions: any DefinitionStore,
+        formerErrors: [String: String],
+        _ formerMoves: [String: PendingClaim]
+    ) {
+        func tracked(_ uuid: String) -> TrackedVM? {
+            followed.vms[uuid].flatMap { TrackedVM($0, in: followed.record, on: settings.host) }
+        }
+        switch chore {
+        case .restoreHistory(let uuid):
+            if let vm = tracked(uuid),
+                (try? definitions.define(vm, token: "history", onlyHistory: true)) != nil
+            {
+                decider.store.lacksHistory.remove(uuid)
+            }
+        case .adopt(let uuid, let keepsCopy):
+            guard let core, let vm = followed.vms[uuid] else { return }
+            var claim = newClaim(.arrival, uuid, named: "")
+            claim.id = "\(host.now().nanoseconds)"
+            var move = formerMoves[uuid] ?? PendingClaim(claim)
+            let isAdmitted = ownership(of: vm).map {
+                $0.refusal(of: .arrival, on: core.agent.host, isRecorded: move.isRecorded(core)) == nil
+            }
+            if isAdmitted != true || !arrive(vm, keepsCopy: keepsCopy, followed) { moves[uuid] = move }
+        case .release(let uuid):
+            guard decider.store.changes.last(where: { $0.uuid == uuid })?.kind != .release,
+                tracked(uuid).map(definitions.save) == true
+            else { return }
+            make(.release, of: uuid, by: "somebody who undefined it")
+        case .define(let uuid, let token):
+            guard let vm = tracked(uuid) else { return }
+            do throws(HypervisorError) {
+                try definitions.define(vm, token: token, onlyHistory: false)
+                decider.store.tokens[uuid] = token
+                decider.store.recorded[uuid] = definitions.domains?[uuid]?.digest
+                decider.store.lacksHistory.remove(uuid)
+                log.info("'\(vm.name)' is defined here, on its home", metadata: ["vm": vm.name])
+            } catch {
+                report.errors[uuid] =
+                    if case .failed(_, let reason) = error { String(reason.prefix(300)) } else {
+                        formerErrors[uuid]
+                    }
+            }
+        case .undefine(let uuid): definitions.undefine(uuid)
+        case .setAutostart(let uuid, let isOn): definitions.setAutostart(uuid, isOn)
+        case .letGo(let uuid):
+            definitions.disown(uuid)
+            decider.store.forget(uuid)
+            decider.store.known?.insert(uuid)
+        case .change(let uuid, let kind, let by):
+            // It has had no effect, and would have none again.
+            guard decider.store.changes.last(where: { $0.uuid == uuid })?.kind != kind else { return }
+            make(kind, of: uuid, by: by)
+        }
+    }
+
+    /// Stands in for the hypervisor's autostart after a boot, while no master starts VMs.
+    private func autostart(_ followed: FollowedRecord, _ domains: [String: KnownDomain]) {
+        let former = decider.store.boot
+        if former != settings.boot, isOff || view.liveset?.isMember == true {
+            decider.store.boot = settings.boot
+            if former != nil {
+                autostarts = followed.ownVMs.filter { followed.vms[$0]?.autostarts == true }
+            }
+        }
+        autostarts = autostarts.filter {
+            isOff && domains[$0]?.isRunning == false && definitions?.startByHand($0) == false
+        }
+    }
+
+    /// What the hypervisor has of a VM now; its text is that of `former` if nothing has changed.
+    func presentDefinition(of vm: VMEntry, recorded: String, former: NewDefinition?) -> LiveDefinition? {
+        let text = former?.basedOn == vm.definitionHash ? former?.text : nil
+        var query = DefinitionQuery(
+            uuid: vm.id,
+            former: text ?? recorded,
+            isHome: isSettled(vm),
+            isWantedOn: vm.isWantedOn
+        )
+        query.keepsHistory = decider.store.lacksHistory.contains(vm.id)
+        var live = definitions?.definition(query)
+        if query.isHome, let digest = definitions?.domains?[vm.id]?.digest,
+            decider.store.recorded[vm.id] != digest,
+            let followed = self.followed, let hash = followed.vms[vm.id]?.definitionHash,
+            live?.text == followed.record.definitions[hash]
+        {
+            decider.store.recorded[vm.id] = digest
+        }
+        if settings.mutation.leftDiskBoots { live?.openDisks = nil }
+        return live
+    }
+
+    /// The changes of the VMs whose home is this host, and that have no order here.
+    func edits(in record: PoolRecord) -> [NewDefinition] {
+        digest.resting.compactMap { vm in
+            let former = hypervisor.edits.first { $0.needs?.uuid == vm.uuid }
+            guard let recorded = record.definitions[vm.definitionHash] else { return nil }
+            let live = isSettled(vm) ? presentDefinition(of: vm, recorded: recorded, former: former) : nil
+            // No order stands for this guest, so no report on a run says that it may have left.
+            if live?.hasLeft == true { noteStrandedSource(of: vm.id) }
+            if let live { return NewDefinition(live, of: vm, recorded: recorded, former: former) }
+            return former?.basedOn == vm.definitionHash && former?.isNew(for: vm, in: record) == true
+                ? former : nil
+        }
+    }
+
+    /// What this host knows of a VM of `self.followed`.
+    func ownership(of vm: VMEntry, asking: StartOrderID? = nil) -> Ownership? {
+        guard let core, let liveset = view.liveset, let followed = self.followed else { return nil }
+        return Evidence(
+            liveset: liveset,
+            reports: core.payloads.mapValues(\.report),
+            mutation: settings.mutation
+        )
+        .ownership(of: vm, in: followed.record, asking: asking)
+    }
+
+    /// The record of a pool that was never enabled; nil while the areas may hold another.
+    var blankRecord: PoolRecord? {
+        guard let core, definitions != nil, view.readAt != nil, !core.payloads.isEmpty, core.damaged.isEmpty,
+            !core.isRecovering
+        else { return nil }
+        return PoolRecord(version: .zero, master: core.agent.host, masterNumber: 0)
+    }
+
+    // MARK: Claims ([OWN-1], [OWN-3])
+
+    func newClaim(_ entry: Ownership.Entry, _ uuid: String, named name: String) -> Claim {
+        var claim = Claim(
+            uuid: uuid,
+            name: name,
+            entry: entry,
+            stage: .admitted,
+            boot: settings.boot,
+            since: host.wallSeconds
+        )
+        claim.formerCopy = definitions?.domains?[uuid]?.digest
+        return claim
+    }
+
+    /// Makes sure that a guest that was seen at `wallSeconds` has a claim.
+    func claim(running uuid: String, named name: String, boot: String, at wallSeconds: Int64) {
+        guard decider.store.claims[uuid] == nil else { return }
+        decider.store.claims[uuid] = Claim(
+            uuid: uuid,
+            name: name,
+            entry: .start,
+            stage: .running,
+            boot: boot,
+            since: wallSeconds - Claim.listAgeSeconds,
+            formerCopy: decider.store.strays[uuid]
+        )
+    }
+
+    /// Continues from the claims and guests of the previous run's last report.
+    func recallClaims(_ report: AgentReport) {
+        guard definitions != nil else { return }
+        for claim in report.homes?.claims ?? [] where !claim.isForColdMove {
+            guard decider.store.claims[claim.uuid]?.id != claim.id else { continue }
+            decider.store.claims[claim.uuid] = claim
+        }
+        for guest in report.running where guest.isExecuting {
+            claim(running: guest.id, named: guest.name, boot: report.boot, at: report.beatWallSeconds ?? 0)
+            if guest.state == .leaving {
+                decider.store.claims[guest.id]?.note(.seenRunning)
+                decider.store.claims[guest.id]?.note(.poolMigrationBegan)
+            }
+        }
+    }
+
+    /// Notes whether the pool itself has sent away a guest that has ended.
+    func noteEnd(_ end: GuestEnd, of orderID: StartOrderID) {
+        guard definitions != nil, end.cause == .saved || end.cause == .migratedOut,
+            let vm = newestKnownRecord?.vms.first(where: { $0.startOrders.contains { $0.orderID == orderID } }
+            )
+        else { return }
+        let begun = host.wallSeconds - end.ran.nanoseconds / 1_000_000_000
+        claim(running: vm.id, named: end.name, boot: settings.boot, at: begun)
+        if end.cause == .saved {
+            decider.store.claims[vm.id]?.note(.poolMigrationFailed)
+        } else if vm.startOrders.contains(where: { $0.arrival?.of == orderID }) {
+            decider.store.claims[vm.id]?.note(.poolMigrationBegan)
+        }
+    }
+
+    func followClaims(_ guests: [RunningGuest], _ now: MonotonicInstant) {
+        guard let definitions else { return }
+        let listed = Dictionary(guests.map { ($0.id, $0) }) { first, _ in first }
+        for guest in guests where guest.isExecuting && decider.store.claims[guest.id] == nil {
+            claim(running: guest.id, named: guest.name, boot: settings.boot, at: host.wallSeconds)
+        }
+        // Only the own record area says which numbers this host's changes have had.
+        guard core != nil else { return }
+        for (uuid, claim) in decider.store.claims.sorted(by: { $0.key < $1.key }) {
+            let guest = claim.boot == settings.boot ? listed[uuid] : nil
+            if claim.stage == .admitted, claim.boot == settings.boot {
+                guard hasListedAnew(uuid, now), let domains = definitions.domains else { continue }
+                if domains[uuid]?.isRunning == true {
+                    guard guest?.hasBegun == true, !claim.isArriving || arrive(claim) else { continue }
+                    decider.store.claims[uuid]?.note(.seenRunning)
+                    listsAfter[uuid] = nil
+                    continue
+                }
+            }
+            guard let guest else {
+                noteDeparture(of: uuid)
+                decider.store.claims[uuid] = nil
+                listsAfter[uuid] = nil
+                continue
+            }
+            if claim.stage == .sent, guest.state != .leaving,
+                followed?.vms[uuid]?.startOrders.allSatisfy({ $0.arrival == nil }) == true
+            {
+                decider.store.claims[uuid]?.note(.poolMigrationFailed)
+            }
+            guard claim.stage != .admitted else { continue }
+            findUnclaimed(guest, claim, now)
+            followSharing(claim)
+        }
+    }
+
+    /// Frees the VMs whose disks another domain has given back, as a rescue system does.
+    private func followSharing(_ claim: Claim) {
+        guard let former = claim.disks, !claim.sharesWith.isEmpty, let followed = self.followed,
+            let guest = hypervisor.inspection.unmanaged?.first(where: { $0.uuid == claim.uuid }),
+            former.contains(where: { guest.disks[$0] == nil })
+        else { return }
+        var needs = GuestNeeds()
+        needs.uuid = guest.uuid
+        needs.disks = guest.disks
+        decider.store.claims[claim.uuid]?.sharesWith = followed.sharers(of: needs).keys.sorted()
+    }
+
+    /// Whether the hypervisor has listed its domains since this was first asked.
+    private func hasListedAnew(_ uuid: String, _ now: MonotonicInstant) -> Bool {
+        let since = listsAfter[uuid] ?? now
+        listsAfter[uuid] = since
+        return definitions?.hasListed(since: since) == true
+    }
+
+    /// Takes a VM that runs here although the pool thinks otherwise, such as after `vm allow-start`.
+    private func findUnclaimed(_ guest: RunningGuest, _ claim: Claim, _ now: MonotonicInstant) {
+        guard guest.hasBegun, let own = core?.agent.host, let vm = followed?.vms[guest.id],
+            let home = vm.home,
+            vm.hasLeft && !vm.mayRunTwice
+                || home.host != own && (guest.orderID == nil || vm.hasMovedOn(from: own) || isOff),
+            ownership(of: vm)?.isUnused(besides: own) == true, reader.canRead(now)
+        else { return listsAfter[guest.id] = nil }
+        guard hasListedAnew(guest.id, now), definitions?.domains?[guest.id]?.isRunning == true, arrive(claim)
+        else { return }
+        decider.store.claims[guest.id]?.note(.seenRunning)
+        listsAfter[guest.id] = nil
+    }
+
+    /// Reports that the last emulator of a domain has left this host, if the hypervisor says it may have.
+    func noteDeparture(of uuid: String) {
+        guard let claim = decider.store.claims[uuid], claim.canDepart,
+            followed.map({ $0.vms[uuid] != nil }) ?? true,
+            definitions?.mayHaveLeft(
+                uuid,
+                named: claim.name,
+                since: claim.since,
+                isThisBoot: claim.boot == settings.boot
+            ) == true
+        else { return }
+        decider.store.claims[uuid]?.note(.departed)
+        make(.departure(wasArriving: claim.isArriving), of: uuid, by: "")
+    }
+
+    /// Reports that a migration has left the guest paused here, while its destination may run ([OWN-3]).
+    func noteStrandedSource(of uuid: String) {
+        guard decider.store.claims[uuid]?.stage == .running, followed?.vms[uuid]?.hasLeft == false,
+            decider.store.changes.last(where: { $0.uuid == uuid })?.kind
+                != .departure(wasArriving: false)
+        else { return }
+        make(.departure(wasArriving: false), of: uuid, by: "")
+    }
+
+    /// Takes the VM of a guest that runs here; false if it has to be tried again.
+    private func arrive(_ claim: Claim) -> Bool {
+        guard let followed = self.followed else { return false }
+        guard let vm = followed.vms[claim.uuid], vm.home != nil else { return true }
+        // A definition that has come with the guest is the one that its source had.
+        let digest = definitions?.domains?[vm.id]?.digest
+        let isNew =
+            digest != nil && digest != claim.formerCopy && digest != decider.store.recorded[vm.id]
+            && !settings.mutation.arrivalTakesRecorded
+        return arrive(vm, keepsCopy: isNew || isSettled(vm), followed)
+    }
+
+    /// Makes this host the VM's home; false while the hypervisor does not describe it.
+    func arrive(_ vm: VMEntry, keepsCopy: Bool, _ followed: FollowedRecord) -> Bool {
+        guard let core, let home = vm.home, let recorded = followed.record.definition(of: vm) else {
+            return false
+        }
+        var definition = NewDefinition(text: recorded, basedOn: nil, needs: vm.needs)
+        definition.diskTrail = vm.diskTrail
+        if keepsCopy || definitions?.domains?[vm.id]?.isRunning == true {
+            var query = DefinitionQuery(
+                uuid: vm.id,
+                former: recorded,
+                isHome: keepsCopy,
+                isWantedOn: vm.isWantedOn
+            )
+            query.keepsHistory = true
+            guard let live = definitions?.definition(query) else { return false }
+            definition = NewDefinition(live, of: vm, recorded: recorded, former: nil) ?? definition
+        }
+        definition.basedOn = followed.claimed.vm(uuid: vm.id)?.definitionHash
+        let own = core.agent.host
+        let sources = core.payloads.mapValues(\.report).filter { row, report in
+            row == home.host || report.guest(of: vm) != nil || vm.startOrders.contains { $0.host == row }
+        }
+        let proof = HomeChange.Sources(
+            boot: settings.boot,
+            seen: followed.record.version,
+            beats: sources.filter { $0.key != own }.mapValues(\.beat)
+        )
+        let change = make(.arrival(from: home, definition, sources: proof), of: vm.id, by: "")
+        if keepsCopy {
+            decider.store.tokens[vm.id] = change.home(own).token
+            decider.store.lacksHistory.insert(vm.id)
+        }
+        followRecord()
+        return true
+    }
+
+    /// Puts into the next report every claim that the list of guests does not stand for.
+    func reportClaims() {
+        let open = decider.store.claims.values.filter { $0.stage == .admitted || !$0.sharesWith.isEmpty }
+        let pending = (startClaims + moves.values).map(\.claim)
+        report.set((open + pending).sorted { ($0.uuid, $0.id) < ($1.uuid, $1.id) })
+        report.changes = decider.store.changes
+        if let liveset = view.liveset {
+            report.mode = liveset.poolState == .disabled ? .off : liveset.isOutside ? .outside : nil
+        }
+        hypervisor.homes = report
+    }
+}
+
+extension TrackedVM {
+    init?(_ vm: VMEntry, in record: PoolRecord, on host: String) {
+        guard let uuid = vm.uuid, let text = record.definitions[vm.definitionHash] else { return nil }
+        self.init(
+            uuid: uuid,
+            definition: text,
+            isWantedOn: vm.isWantedOn,
+            firmware: record.firmwarePlan(of: vm)
+        )
+        name = vm.name
+        homes = vm.diskHomes
+        trail = vm.diskTrail.flatMap { $0.left.isEmpty ? nil : $0 }
+        hookProvidesDisks = vm.hookProvidesDisks
+        deviceMap = record.settings.deviceMap(of: vm, on: host)
+    }
+}
+
+extension RunningGuest {
+    /// It is no longer an emulator that the hypervisor only prepares, or receives.
+    fileprivate var hasBegun: Bool { state == .running || state == .paused && pause != nil }
+}
+
+extension LivesetSnapshot {
+    /// No view that this host knows counts on its present life, so no certificate will cover its guests.
+    fileprivate var isOutside: Bool {
+        let word = PhaseWord(rawValue: phase)
+        return word == .left || word == .heldOut
+            || [.empty, .joining].contains(word) && members[own] != ownNumber
+    }
+}

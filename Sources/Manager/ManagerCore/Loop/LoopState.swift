@@ -1,0 +1,112 @@
+import DaemonAPI
+import ManagerAPI
+import PoolModel
+
+/// What all parts of the manager's loop share: its ports, and what it knows of the pool.
+final class LoopState {
+    let settings: ManagerLoop.Settings
+    let daemon: any DaemonPort
+    let driver: any HypervisorDriver
+    let tracker: (any GuestTracker)?
+    let definitions: (any DefinitionStore)?
+    let host: any HostPort
+    let operators: any OperatorPort
+    let log: LoopLog
+    /// Nil until the record areas are open.
+    var core: ManagerState?
+    var view: ManagerView
+    var digest = RecordDigest()
+    /// For this host's next report.
+    var hypervisor = HypervisorReport()
+    /// The current problem of each component.
+    var errors: [String: String] = [:]
+
+    init(
+        settings: ManagerLoop.Settings,
+        daemon: any DaemonPort,
+        driver: any HypervisorDriver,
+        host: any HostPort,
+        operators: any OperatorPort,
+        log: LoopLog
+    ) {
+        self.settings = settings
+        self.daemon = daemon
+        self.driver = driver
+        tracker = driver as? any GuestTracker
+        definitions = driver as? any DefinitionStore
+        self.host = host
+        self.operators = operators
+        self.log = log
+        view = ManagerView(host: settings.host)
+    }
+}
+
+/// One duty of the manager's loop, with the state that only it changes.
+///
+/// A part knows only those that its initialiser names, so the dependencies run one way.
+protocol LoopPart: AnyObject {
+    var shared: LoopState { get }
+}
+
+extension LoopPart {
+    var settings: ManagerLoop.Settings { shared.settings }
+    var daemon: any DaemonPort { shared.daemon }
+    var driver: any HypervisorDriver { shared.driver }
+    var tracker: (any GuestTracker)? { shared.tracker }
+    var definitions: (any DefinitionStore)? { shared.definitions }
+    var host: any HostPort { shared.host }
+    var operators: any OperatorPort { shared.operators }
+    var log: LoopLog { shared.log }
+    var errors: [String: String] { shared.errors }
+
+    // These are large, so they are read and changed in place.
+    var core: ManagerState? {
+        _read { yield shared.core }
+        _modify { yield &shared.core }
+    }
+    var view: ManagerView {
+        _read { yield shared.view }
+        _modify { yield &shared.view }
+    }
+    var digest: RecordDigest {
+        _read { yield shared.digest }
+        _modify { yield &shared.digest }
+    }
+    var hypervisor: HypervisorReport {
+        _read { yield shared.hypervisor }
+        _modify { yield &shared.hypervisor }
+    }
+
+    /// High availability is off, and no host is known to think otherwise.
+    var isOff: Bool {
+        view.liveset?.poolState == .disabled
+            && !workingReports.values.contains { $0.facts?.phase == "member" }
+    }
+
+    /// The reports of the other hosts whose managers are not silent.
+    var workingReports: [Int: AgentReport] {
+        guard let core else { return [:] }
+        let silent = core.silentHosts
+        var reports = core.payloads.mapValues(\.report)
+        for row in silent.union([core.agent.host]) { reports[row] = nil }
+        return reports
+    }
+
+    /// The adopted record, or this host's copy if that is newer, as it is on a restored statefile.
+    var newestKnownRecord: PoolRecord? {
+        [core?.agent.record, view.copy?.record].compactMap(\.self).max { $0.version < $1.version }
+    }
+
+    /// Records and logs the beginning or end of a problem.
+    func settle(_ part: String, _ error: String?) {
+        guard errors[part] != error else { return }
+        if let error {
+            log.warning("\(error)", metadata: ["reason": part])
+        } else {
+            log.info("\(part) works again", metadata: ["reason": part])
+        }
+        shared.errors[part] = error
+    }
+
+    func name(_ row: Int) -> String { view.hosts.indices.contains(row) ? view.hosts[row] : "host #\(row)" }
+}

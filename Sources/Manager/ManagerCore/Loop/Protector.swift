@@ -1,0 +1,186 @@
+import ManagerAPI
+import PoolModel
+
+/// A request to protect or release VMs of this host, from its arrival until it is withdrawn.
+private struct HomeTask {
+    let seenAt: MonotonicInstant
+    /// The VMs for which a change was made, with their names; nil until the hypervisor has listed them.
+    var changed: [(uuid: String, name: String)]?
+    var refusals: [String] = []
+    var answer: HostAnswer?
+}
+
+/// Carries out `vm protect` and `vm release` for this host's VMs ([OWN-1]).
+final class Protector: LoopPart {
+    let shared: LoopState
+    private let homes: HomeKeeper
+    /// By the request's id.
+    private var tasks: [String: HomeTask] = [:]
+
+    init(_ shared: LoopState, homes: HomeKeeper) {
+        self.shared = shared
+        self.homes = homes
+    }
+
+    var isIdle: Bool { tasks.isEmpty }
+    var answers: [HostAnswer] { tasks.values.compactMap(\.answer) }
+
+    func work(_ now: MonotonicInstant) {
+        guard let followed = homes.followed, core != nil, let domains = definitions?.domains else { return }
+        protectNewVMs(followed, domains)
+        workOnTasks(now)
+        guard homes.decider.store.changes != homes.report.changes else { return }
+        homes.followRecord()
+        homes.reportClaims()
+    }
+
+    private func workOnTasks(_ now: MonotonicInstant) {
+        let requests = view.tasks.filter { $0.isMeant(for: settings.host) }
+        tasks = tasks.filter { id, _ in requests.contains { $0.id == id } }
+        for request in requests {
+            guard let asked = request.kind as? ProtectionRequest else { continue }
+            var task = tasks[request.id] ?? HomeTask(seenAt: now)
+            if task.changed == nil, definitions?.hasListed(since: task.seenAt) == true {
+                (task.changed, task.refusals) =
+                    asked.spec.map {
+                        protect(asked.uuids, $0, isChosen: asked.isChosen == true, by: request.by)
+                    }
+                    ?? release(asked.uuids, by: request.by)
+            } else if task.answer == nil, let changed = task.changed {
+                task.answer = answer(to: request.id, changed, task.refusals, isRelease: asked.spec == nil)
+            }
+            tasks[request.id] = task
+        }
+    }
+
+    /// Protects the VMs that somebody has defined since the pool's `protect-new-vms` was set.
+    private func protectNewVMs(_ followed: FollowedRecord, _ domains: [String: KnownDomain]) {
+        let outside = Set(domains.values.filter { $0.isDefined && followed.vms[$0.uuid] == nil }.map(\.uuid))
+        defer { homes.decider.store.known = outside }
+        guard followed.record.settings.protectsNewVMs == true, let known = homes.decider.store.known else {
+            return
+        }
+        let others = workingReports.values.flatMap { $0.homes?.others ?? [] }.map(\.uuid)
+        let new = outside.subtracting(known).subtracting(others).subtracting(
+            followed.record.released?.map(\.uuid) ?? []
+        )
+        guard !new.isEmpty else { return }
+        var spec = VMSpec()
+        spec.priority = .restart
+        for text in protect(new.sorted(), spec, isChosen: true, by: "protect-new-vms").refusals {
+            log.warning(text)
+        }
+    }
+
+    private func protect(_ uuids: [String], _ spec: VMSpec, isChosen: Bool, by: String) -> (
+        changed: [(uuid: String, name: String)], refusals: [String]
+    ) {
+        guard let followed = homes.followed, let own = core?.agent.host else { return ([], []) }
+        var transaction = ReportBuilder(view).transaction(followed.record, budget: core?.budget)
+        var (changed, refusals) = ([(uuid: String, name: String)](), [String]())
+        for uuid in uuids where followed.vms[uuid] == nil {
+            let query = DefinitionQuery(uuid: uuid, former: "", isHome: true, isWantedOn: true)
+            let domain = definitions?.domains?[uuid]
+            guard let domain, let live = definitions?.definition(query) else {
+                refusals.append(
+                    "'\(domain?.name ?? uuid)' is not protected:"
+                        + " libvirt on \(settings.host) does not describe it; try again"
+                )
+                continue
+            }
+            if let doubt = doubt(aboutCopy: domain, isChosen: isChosen) {
+                refusals.append("'\(domain.name)' is not protected: \(doubt)")
+                continue
+            }
+            var registration = Registration(name: domain.name, spec: spec, definition: live.text)
+            registration.needs = live.needs
+            registration.isStarted = domain.isRunning
+            if let former = followed.record.released?.first(where: { $0.uuid == uuid }) {
+                registration.takeDisks(of: former, now: live)
+            }
+            if spec.memoryMiB == 0 { registration.spec.memoryMiB = live.needs?.memoryMiB ?? domain.memoryMiB }
+            let request = HostRequest(id: uuid, by: by, kind: registration)
+            let answer = RequestRules.answer(request, transaction)
+            if let reason = answer.isAccepted ? tracker?.obstacle(to: live.text) : answer.text {
+                refusals.append("'\(domain.name)' is not protected: \(reason)")
+                continue
+            }
+            transaction.add(.answer(request, answer))
+            homes.decider.store.tokens[uuid] =
+                homes.make(.protect(registration), of: uuid, by: by).home(own).token
+            changed.append((uuid, domain.name))
+        }
+        return (changed, refusals)
+    }
+
+    /// Why this host's definition may not be the VM's newest; nil if it runs here, or no other host has one.
+    private func doubt(aboutCopy domain: KnownDomain, isChosen: Bool) -> String? {
+        guard !domain.isRunning else { return nil }
+        let copies = workingReports.compactMapValues { $0.homes?.others?.first { $0.uuid == domain.uuid } }
+        if let row = copies.filter(\.value.isRunning).keys.min() {
+            return "it runs on \(name(row)); protect it there"
+        }
+        let unknown = homes.unlistedHosts(since: host.now() - AreaMonitor.lateness)
+        guard !isChosen, let row = unknown.first ?? copies.keys.min() else { return nil }
+        return
+            "\(name(row)) \(unknown.isEmpty ? "has it too" : "has not listed its VMs"), and may have a newer"
+            + " definition; if \(settings.host) has the newest one, say so with --host \(settings.host)"
+    }
+
+    private func release(_ uuids: [String], by: String) -> (
+        changed: [(uuid: String, name: String)], refusals: [String]
+    ) {
+        var (changed, refusals) = ([(uuid: String, name: String)](), [String]())
+        for vm in uuids.compactMap({ homes.followed?.vms[$0] }) {
+            guard homes.isSettled(vm), vm.home?.host == core?.agent.host,
+                isOff || vm.startOrders.allSatisfy(\.isRunning),
+                vm.home.flatMap({ homes.ownership(of: vm)?.isUnused(besides: $0.host) }) == true
+            else {
+                refusals.append(
+                    "'\(vm.name)' is not released, because it is being started or moved; try again"
+                )
+                continue
+            }
+            homes.make(.release, of: vm.id, by: by)
+            changed.append((vm.id, vm.name))
+        }
+        return (changed, refusals)
+    }
+
+    /// Nil until the pool has every change for certain.
+    private func answer(
+        to id: String,
+        _ changed: [(uuid: String, name: String)],
+        _ refusals: [String],
+        isRelease: Bool
+    ) -> HostAnswer? {
+        var refusals = refusals
+        for (uuid, name) in changed {
+            guard homes.decider.store.changes.allSatisfy({ $0.uuid != uuid || homes.isRecorded($0) }) else {
+                return nil
+            }
+            let isInPool = homes.followed?.vms[uuid] != nil
+            if isInPool == isRelease {
+                refusals.append("'\(name)' was changed by somebody else at the same time; try again")
+            } else if isRelease, homes.decider.store.tokens[uuid] != nil {
+                return nil
+            }
+        }
+        return HostAnswer(id: id, isAccepted: refusals.isEmpty, text: refusals.joined(separator: "\n"))
+    }
+}
+
+extension Registration {
+    /// Continues from what the pool knew of the VM's disks when it released the VM ([OWN-5]).
+    fileprivate mutating func takeDisks(of former: ReleasedVM, now live: LiveDefinition) {
+        diskTrail = former.diskTrail
+        if let open = live.openDisks {
+            // A guest that runs shows which disks are the right ones.
+            diskTrail?.follow(open: open)
+        } else {
+            holds = former.holds ?? []
+            holds.end(with: .newDisk(written: needs?.writtenDisks ?? []))
+        }
+        holds += diskTrail?.holds(booting: needs) ?? []
+    }
+}

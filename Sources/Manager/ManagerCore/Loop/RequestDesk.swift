@@ -1,0 +1,138 @@
+import DaemonAPI
+import ManagerAPI
+import PoolModel
+
+/// Follows operators' requests from their arrival on this host to their addressees' answers.
+final class RequestDesk: LoopPart {
+    let shared: LoopState
+    private let gate: StartGate
+    /// By request: what this host has changed in its definition, for the answer.
+    var remarks: [String: [String]] = [:]
+
+    /// How long a request waits for a master while high availability is off, when no host acts as one.
+    private static let disabledTimeout = TimeSpan.seconds(5)
+
+    init(_ shared: LoopState, gate: StartGate) {
+        self.shared = shared
+        self.gate = gate
+    }
+
+    /// Takes new requests, and returns the answers that have come for earlier ones.
+    func takeRequests(_ now: MonotonicInstant) -> [HostAnswer] {
+        guard let waiting = core?.changes.count else { return [] }
+        var answers: [HostAnswer] = []
+        for request in operators.takeInbox(most: ManagerState.requestLimit - waiting) {
+            if let attempt = request.kind as? StartAttempt {
+                gate.add(
+                    HandStart(request: request, attempt: attempt, needs: driver.needs(of: attempt.definition))
+                )
+            } else if let refusal = ask(request) {
+                answers.append(HostAnswer(id: request.id, isAccepted: false, text: refusal))
+            }
+        }
+        for request in core?.requests ?? [] {
+            let found =
+                request.addressee == .master
+                ? mastersAnswer(to: request, now) : hostsAnswers(to: request, now)
+            guard var answer = found else { continue }
+            if let changes = remarks.removeValue(forKey: request.id), answer.isAccepted {
+                answer.text = ([answer.text] + changes).joined(separator: "; ")
+            }
+            answers.append(answer)
+            core?.forget(request.id)
+        }
+        return answers
+    }
+
+    /// Puts a request into this host's report, or returns why it must not go there.
+    private func ask(_ request: HostRequest) -> String? {
+        if request.addressee != .host(settings.host), let host = hostOfVersion1,
+            !request.request.isReadByVersion1
+        {
+            return
+                "\(host) runs Holdfast 1.0.0, which cannot read this request; nothing was changed. Upgrade it first"
+        }
+        var request = request
+        request.by = String(request.by.unicodeScalars.prefix(100))
+        do throws(HypervisorError) {
+            try checkLength(request.vm)
+            request.request = AnyRequest(try checked(request.kind, id: request.id))
+        } catch { return "\(error); nothing was changed" }
+        let isTaken = core?.ask(request) ?? false
+        precondition(isTaken, "no more requests are taken than there is room for")
+        return nil
+    }
+
+    /// A host whose manager works, and would count this host's area as damaged for a newer request.
+    private var hostOfVersion1: String? {
+        let old = workingReports.filter { $0.value.skipsUnknownRequests == nil }
+        return old.keys.filter { view.liveset?.hasHost($0) != false }.min().map(name)
+    }
+
+    /// Nil while an answer may still come.
+    private func mastersAnswer(to request: HostRequest, _ now: MonotonicInstant) -> HostAnswer? {
+        if let answer = core?.answer(to: request.id) { return answer }
+        var reason = "no master answered within \(request.deadline - request.askedAt)"
+        // A recent request may have been answered just before the pool was disabled.
+        if view.liveset?.poolState == .disabled, now - request.askedAt > RequestDesk.disabledTimeout {
+            reason = RequestRules.whileDisabled
+        } else if now <= request.deadline {
+            return nil
+        }
+        return HostAnswer(id: request.id, isAccepted: false, text: "\(reason); the request was cancelled")
+    }
+
+    /// The answers that have come; nil while another one may still come.
+    private func hostsAnswers(to request: HostRequest, _ now: MonotonicInstant) -> HostAnswer? {
+        guard view.awaited(by: request).isEmpty || now > request.deadline else { return nil }
+        let answers = view.answers(to: request.id)
+        var summary = HostAnswer(
+            id: request.id,
+            isAccepted: true,
+            text: "\(answers.count) hosts have answered"
+        )
+        summary.byHost = answers
+        return summary
+    }
+
+    // MARK: Checks for `CheckedRequest`
+
+    func checked(_ request: any Request, id: String) throws(HypervisorError) -> any Request {
+        guard var checked = request as? any CheckedRequest else { return request }
+        try checked.check(at: self, id: id)
+        return checked
+    }
+
+    func accept(_ text: String, of name: String)
+        throws(HypervisorError) -> String
+    {
+        if let reason = DefinitionRules.lengthRefusal(text) {
+            throw .badDefinition(name: name, reason: reason)
+        }
+        return try driver.accept(text, named: name)
+    }
+
+    func consult(about definition: String, of name: String) throws(HypervisorError) {
+        guard let reason = tracker?.obstacle(to: definition) else { return }
+        throw .badDefinition(name: name, reason: reason)
+    }
+
+    /// Only known keys with short values may enter the record area.
+    func check(_ texts: [String: String], for values: some SettingsTable, of name: String)
+        throws(HypervisorError)
+    {
+        for text in texts.values { try checkLength(text) }
+        do throws(SettingError) { _ = try values.applying(texts) } catch {
+            throw .failed(name: name, reason: error.description)
+        }
+    }
+
+    func checkLength(_ texts: String?...) throws(HypervisorError) {
+        for case let text? in texts where text.utf8.count > 1024 {
+            throw .failed(
+                name: text.prefix(20) + "...",
+                reason: "it has \(text.utf8.count) bytes, at most 1024 are taken"
+            )
+        }
+    }
+}

@@ -1,0 +1,106 @@
+import DaemonAPI
+import ManagerAPI
+import PoolModel
+
+/// Starts stand-ins for `vm test-failover`, and for the trials that the pool makes by itself.
+final class TrialDirector: LoopPart {
+    let shared: LoopState
+    private let gate: StartGate
+    private let follower: DefinitionFollower
+    private let reporter: GuestReporter
+    /// The requests to this host, by id.
+    private var tasks: [String: (seenAt: MonotonicInstant, answer: HostAnswer?)] = [:]
+    /// The trial under way; it has no request if the pool makes it by itself.
+    private var current: (uuid: String, request: String?)? { didSet { view.hasStandIn = current != nil } }
+    /// When this host next looks for a trial that is due.
+    private var nextAt = MonotonicInstant.distantPast
+
+    init(_ shared: LoopState, gate: StartGate, follower: DefinitionFollower, reporter: GuestReporter) {
+        self.shared = shared
+        self.gate = gate
+        self.follower = follower
+        self.reporter = reporter
+    }
+
+    var isIdle: Bool { tasks.isEmpty && current == nil }
+    var answers: [HostAnswer] { tasks.values.compactMap(\.answer) }
+
+    private static let trialPause = TimeSpan.seconds(10)
+    /// How long a request waits for this host to be calm.
+    private static let calmTimeout = TimeSpan.seconds(20)
+
+    func runTrials(_ now: MonotonicInstant) {
+        guard let tester = driver as? any FailoverTester else { return }
+        let requests = view.tasks.filter { $0.isMeant(for: settings.host) }
+        tasks = tasks.filter { id, _ in requests.contains { $0.id == id } }
+        if let (uuid, request) = current {
+            guard !tester.isTrying else {
+                if trialObstacle != nil { tester.abortTrial() }
+                return
+            }
+            current = nil
+            nextAt = now + TrialDirector.trialPause
+            let (name, outcome) = (view.record?.vm(uuid: uuid)?.name ?? uuid, tester.lastTrial)
+            let text = "trial of '\(name)': this host \(outcome.text)"
+            if outcome.result == .failed { log.warning(text, metadata: ["vm": name]) } else { log.info(text) }
+            if let request { answer(request, outcome) }
+        }
+        for request in requests where tasks[request.id]?.answer == nil {
+            guard let uuid = (request.kind as? StandInRequest)?.uuid else { continue }
+            let seenAt = tasks[request.id]?.seenAt ?? now
+            tasks[request.id] = (seenAt, nil)
+            let isChecked = tracker?.hasInspectedAll == true || now - seenAt > TrialDirector.calmTimeout
+            guard isChecked else { return }
+            if let refusal = tester.refusal(ofTrial: uuid) {
+                answer(request.id, refusal)
+            } else if let obstacle = begin(uuid, request: request.id, tester) {
+                if now - seenAt > TrialDirector.calmTimeout {
+                    answer(request.id, TrialOutcome(.notTried, obstacle))
+                }
+            } else {
+                return
+            }
+        }
+        guard now >= nextAt, let delay = core?.agent.record?.settings.trialDelay else { return }
+        nextAt = now + TrialDirector.trialPause
+        guard view.liveset?.poolState == .active, !digest.hasPendingStarts, tracker?.hasInspectedAll == true,
+            let uuid = tester.dueTrial(after: .seconds(Double(delay)))
+        else { return }
+        _ = begin(uuid, request: nil, tester)
+    }
+
+    /// Why a stand-in would be in the way now; nil if it would not.
+    private var trialObstacle: String? {
+        guard let liveset = view.liveset else { return "gets no answer from its daemon" }
+        // A start on any host may wait for `checking`.
+        let isBusy =
+            follower.checking != nil || !gate.handStarts.isEmpty
+            || !isOff && digest.own.contains { !$0.order.isRunning }
+            || driver.guests().contains { $0.state != .running && $0.state != .paused }
+        if isBusy { return "is starting, stopping or migrating VMs" }
+        if core?.agent.record?.maintenance(of: liveset.own) != nil { return "is in maintenance" }
+        return isOff || liveset.isMember && !liveset.isFencing ? nil : "is not a member of the liveset"
+    }
+
+    /// Returns why the trial cannot begin now.
+    private func begin(_ uuid: String, request: String?, _ tester: any FailoverTester) -> String? {
+        if let trialObstacle { return trialObstacle }
+        // libvirt puts the stand-in into the guests' cgroup. A host fences itself if a process appears there
+        // while it leaves, and the permit rules that out.
+        if let liveset = view.liveset, !isOff {
+            do throws(StartRefusal) {
+                _ = try daemon.permit(epoch: liveset.epoch, masterNumber: liveset.masterNumber)
+            } catch { return "may start nothing now: \(error)" }
+        }
+        current = (uuid, request)
+        reporter.report(running: true)
+        tester.beginTrial(of: uuid, isAwaited: request != nil)
+        return nil
+    }
+
+    private func answer(_ id: String, _ outcome: TrialOutcome) {
+        var answer = HostAnswer(id: id, isAccepted: outcome.result == .proved, text: outcome.text)
+        answer.trial = outcome
+        tasks[id]?.answer = answer
+    }
+}

@@ -1,0 +1,114 @@
+import DaemonAPI
+package import ManagerAPI
+
+/// A `SequenceRequest` in the pool record, from which any master can continue it.
+package struct RunningSequence: Codable, Hashable, Sendable {
+    package let request: SequenceRequest
+    let by: String
+    /// The present step.
+    var index = 0
+    /// When that step was begun, in seconds since 1970; nil before.
+    var begunAt: Int64?
+    /// Why a step has failed; only the cleanup follows then.
+    var failure: String?
+    /// Nil until the sequence has ended.
+    package var outcome: RequestProgress?
+
+    /// A step that takes longer has failed.
+    static let stepSeconds: Int64 = 3600
+
+    /// Nil after the end.
+    var step: HostRequest? {
+        guard outcome == nil, request.steps.indices.contains(index) else { return nil }
+        return HostRequest(id: "\(request.token)-\(index)", by: by, kind: request.steps[index].body)
+    }
+
+    /// How far the present step has come.
+    func progress(of step: HostRequest, _ transaction: RecordTransaction) -> RequestProgress {
+        guard case .host(let name) = step.addressee else {
+            return step.change?.progress(transaction) ?? RequestProgress(.failed, "no host is named")
+        }
+        guard let row = transaction.input.liveset.hosts.firstIndex(of: name),
+            let report = transaction.input.reports[row], !transaction.input.silent.contains(row)
+        else { return RequestProgress(.failed, "the manager of \(name) is silent") }
+        guard let answer = report.answers?.first(where: { $0.id == step.id }) else {
+            return RequestProgress(.working, report.facts?.taskProgress ?? "waiting for \(name)")
+        }
+        return RequestProgress(answer.isAccepted ? .done : .failed, answer.text)
+    }
+
+    /// Goes on to the next step, to the cleanup, or to the end.
+    mutating func finishStep(_ result: RequestProgress) {
+        let last = request.steps.count - 1
+        if result.state == .failed { failure = failure ?? result.message }
+        let cleansUp = request.endsWithCleanup && index < last && (index > 0 || begunAt != nil)
+        index = failure == nil ? index + 1 : cleansUp ? last : last + 1
+        begunAt = nil
+        guard index > last else { return }
+        outcome = failure.map { RequestProgress(.failed, $0) } ?? result
+    }
+}
+
+extension SequenceRequest: MasterRequest, CheckedRequest {
+    var words: String { "run '\(title)'" }
+
+    mutating func check(at desk: RequestDesk, id: String) throws(HypervisorError) {
+        try desk.checkLength(title, token)
+        for index in steps.indices { steps[index] = AnyRequest(try desk.checked(steps[index].body, id: id)) }
+    }
+
+    func refusal(_ transaction: RecordTransaction) -> String? {
+        if let other = transaction.record.sequence, other.outcome == nil {
+            let state = other.request.progress(transaction).message
+            return "\(other.by) has begun '\(other.request.title)', which must end first (\(state))"
+        }
+        guard (1...1000).contains(steps.count), !steps.contains(where: { $0.body is SequenceRequest }) else {
+            return "a sequence needs 1 to 1000 steps, and none of them may be a sequence"
+        }
+        guard !transaction.isActive else { return nil }
+        return "the pool is \(transaction.input.liveset.poolState.rawValue), not active"
+    }
+
+    func acceptance(_ transaction: RecordTransaction) -> String {
+        "'\(title)' has begun, and goes on if this command is interrupted"
+    }
+
+    func apply(to record: inout PoolRecord, by name: String, wallSeconds: Int64) {
+        record.sequence = RunningSequence(request: self, by: name)
+    }
+
+    func progress(_ transaction: RecordTransaction) -> RequestProgress {
+        guard let running = transaction.record.sequence, running.request.token == token else {
+            return RequestProgress(.failed, "the pool no longer knows '\(title)'; see 'holdfast vm ledger'")
+        }
+        guard let step = running.step else { return running.outcome ?? RequestProgress(.done, "done") }
+        guard transaction.isActive else { return RequestProgress(.stalled, RequestRules.whileDisabled) }
+        let text = running.begunAt == nil ? "the next step" : running.progress(of: step, transaction).message
+        return RequestProgress(.working, text, done: running.index, of: steps.count)
+    }
+}
+
+extension RestartDecider {
+    /// Begins the next step of the sequence, or notes the end of the present one.
+    mutating func advanceSequence(_ transaction: inout RecordTransaction) {
+        guard var running = transaction.record.sequence, let step = running.step, transaction.isActive else {
+            return
+        }
+        let now = transaction.input.wallSeconds
+        if let begunAt = running.begunAt {
+            var result = running.progress(of: step, transaction)
+            if result.state == .working || result.state == .stalled {
+                // A host that stays off must not keep the sequence, and with it all later ones, waiting.
+                let isCleanup = running.failure != nil
+                guard isCleanup || now - begunAt > RunningSequence.stepSeconds else { return }
+                result = RequestProgress(.failed, "a step has not ended within an hour: \(result.message)")
+            }
+            running.finishStep(result)
+        } else if step.addressee == .master, let refusal = answer(step, &transaction) {
+            running.finishStep(RequestProgress(.failed, refusal))
+        } else {
+            running.begunAt = now
+        }
+        transaction.add(.sequence(running))
+    }
+}

@@ -1,0 +1,105 @@
+package import CephAccess
+package import Health
+import LinuxPlatform
+package import ManagerAPI
+package import Mounts
+package import PoolModel
+import Synchronization
+
+/// One kind of storage for the disks of VMs.
+///
+/// A *place* is an entry of `GuestNeeds.storages`: a path, or the servers of a network disk. Every call may
+/// block for as long as the storage does. `DiskContract` in the lab states what each backend must do.
+package protocol DiskBackend: Sendable {
+    /// Whether `place` is of this kind, also while it is not active on this host.
+    func owns(_ place: String) throws(DiskError) -> Bool
+    /// Reads past every cache; nil if this host could use the place, after `activate` if need be.
+    func probe(_ place: String) -> DiskFault?
+    /// Makes the place usable and current on this host, before a start or an incoming migration.
+    func activate(_ place: String) throws(DiskError)
+    /// Gives the place up after its VM has left. It throws, and changes nothing, while the place is open.
+    func deactivate(_ place: String) throws(DiskError)
+    /// What makes a failover unsafe there; nil if nothing is known.
+    func condition(of place: String) -> Condition.Code?
+    /// Makes the storage drop a dead host's locks; false if the client is of another kind.
+    ///
+    /// If the host's next life would be the same client, it asks `obstacle` just before the last step.
+    func evict(_ client: DiskClient, unless obstacle: () -> String?) throws(DiskError) -> Bool
+}
+
+extension DiskBackend {
+    package func activate(_ place: String) {}
+    package func deactivate(_ place: String) {}
+    package func condition(of place: String) -> Condition.Code? { nil }
+    package func evict(_ client: DiskClient, unless obstacle: () -> String?) -> Bool { false }
+}
+
+/// A storage has not done what it was asked.
+package struct DiskError: Error, CustomStringConvertible {
+    package let description: String
+
+    init(_ cause: some Error) { description = "\(cause)" }
+}
+
+/// All backends, as of one reading of the mount table.
+package struct DiskBackends: Sendable {
+    /// The first one that owns a place is its backend.
+    private let all: [any DiskBackend]
+
+    /// A list of logical volumes may be as old as `listAge`. `cephLogin` finds the key of an account.
+    package init(
+        mounts: MountTable? = try? MountTable(),
+        listAge: TimeSpan = .seconds(10),
+        cephLogin: RBDBackend.Login? = nil
+    ) {
+        all = [
+            RBDBackend(login: cephLogin), NetworkBackend(), LVMBackend(listAge: listAge), DeviceBackend(),
+            NFSBackend(mounts: mounts),
+        ]
+    }
+
+    package func backend(of place: String) throws(DiskError) -> any DiskBackend {
+        for backend in all where try backend.owns(place) { return backend }
+        return FileBackend()
+    }
+
+    /// A place whose kind cannot be found out is probed as a file.
+    package func probe(_ place: String) -> DiskFault? {
+        ((try? backend(of: place)) ?? FileBackend()).probe(place)
+    }
+
+    package func evict(_ client: DiskClient, unless obstacle: () -> String?) throws(DiskError) {
+        for backend in all where try backend.evict(client, unless: obstacle) { return }
+        preconditionFailure("each kind of client has a backend")
+    }
+}
+
+/// Keeps probing the places of the VMs that should run.
+package final class StorageProbe: Sendable {
+    private let wanted = Mutex<Set<String>>([])
+    private let prober = Prober<String, DiskFault>(name: "hf-storages", slack: .seconds(1))
+
+    package init() {
+        prober.start { places, report in
+            let backends = DiskBackends()
+            for place in places {
+                let fault = backends.probe(place)
+                report(place, fault, DiskFault.pause(after: fault))
+            }
+        }
+    }
+
+    /// Which of `places` cannot be used; it does not block.
+    package func missing(of places: Set<String>, now: MonotonicInstant) -> MissingStorages {
+        if wanted.withLock({ exchange(&$0, with: places) }) != places {
+            // The files of one mount hang together. Each device and each list of servers has its own lane.
+            let table = try? MountTable()
+            func lane(_ place: String) -> String {
+                place.hasPrefix("/") && !place.hasPrefix("/dev/")
+                    ? table?.mount(holding: place)?.folder ?? "/" : place
+            }
+            prober.track(Dictionary(uniqueKeysWithValues: places.map { ($0, lane($0)) }))
+        }
+        return MissingStorages(prober.poll(), now: now)
+    }
+}

@@ -1,0 +1,71 @@
+package import PoolModel
+
+// Set-ups that would call a running host off, or run a program that is no fence agent.
+//
+// They are no mistakes of the file, because a daemon must start with a configuration that an earlier version
+// has accepted. A change that brings one is refused, and a manager never runs such an agent.
+extension FenceAgent {
+    /// For these, *off* means a message in a slot, a closed port, a removed key or a stopped service.
+    private static let cutNoPower: Set<String> = [
+        "fence_sbd", "fence_dummy", "fence_ifmib", "fence_brocade", "fence_cisco_mds", "fence_sanbox2",
+        "fence_scsi", "fence_mpath", "fence_compute", "fence_evacuate",
+    ]
+
+    /// One sentence for each of `agents` that must not be used; `folder` is this host's `agentFolder`.
+    package static func obstacles(to agents: [FenceAgent], folder: String) -> [String] {
+        agents.compactMap { agent in
+            agent.obstacle(among: agents, folder: folder).map { "\(agent.name) of \(agent.host): \($0)" }
+        }
+    }
+
+    /// Why this agent, one of `agents`, must not be used; nil if nothing is known against it.
+    package func obstacle(among agents: [FenceAgent], folder: String) -> String? {
+        if let obstacle = placeObstacle(folder: folder) { return obstacle }
+        guard !FenceAgent.cutNoPower.contains(name) else {
+            return
+                "it cuts no power, so a host that it calls off can still run; use a management board or a PDU"
+        }
+        if let key = (Array(options.keys) + secretFiles.keys).sorted().first(where: {
+            runsOtherProgram($0, folder)
+        }) {
+            return
+                "\(key) would make it run a program of the configuration's choice; name only a program in \(folder)"
+        }
+        let given = Dictionary(options.map { ($0.key.replacing("-", with: "_"), $0.value) }) { $1 }
+        if given["plug_separator"] != nil
+            || ["plug", "port"].contains(where: { given[$0]?.contains(",") == true })
+        {
+            return "some agents switch only the first outlet of a list, and still say off; write one"
+                + " [[fencing.agent]] of the same level for each outlet, with plug = 1 and plug = 2"
+        }
+        if name == "fence_redfish", given["systems_uri"] == nil {
+            return
+                "without systems_uri it switches the last system behind the address; add that option, such as"
+                + " systems_uri = \"/redfish/v1/Systems/1\""
+        }
+        let twin = agents.first { $0.host != host && $0.program == program && $0.options == options }
+        return twin.map {
+            "\($0.host) has the same options, so both name one device; correct the address or the plug"
+        }
+    }
+
+    /// Agents hand the values of these options to a shell.
+    private func runsOtherProgram(_ key: String, _ folder: String) -> Bool {
+        let word = key.replacing("-", with: "_").lowercased()
+        guard word.hasSuffix("script") || word.hasSuffix("_path") && word != "api_path" else {
+            return word == "ssh_options"
+        }
+        guard let value = options[key], value.hasPrefix(folder + "/") else { return true }
+        return !value.dropFirst(folder.count + 1).allSatisfy {
+            $0.isLetter || $0.isNumber || "._-".contains($0)
+        }
+    }
+
+    /// The pool configuration names the program, so only places that hold nothing but agents are allowed.
+    func placeObstacle(folder: String) -> String? {
+        let isPackaged =
+            name.hasPrefix("fence_") && ["/usr/sbin/", "/usr/local/sbin/"].contains { $0 + name == program }
+        guard !isPackaged, program != folder + "/" + name || name.hasPrefix(".") else { return nil }
+        return "a host runs only /usr/sbin/fence_*, /usr/local/sbin/fence_* and the programs in \(folder)"
+    }
+}
