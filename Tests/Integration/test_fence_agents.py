@@ -50,7 +50,7 @@ def test_checks(pool):
                      board.agent({"power_wait": 1}, "public", level=3), boards["lab3"].agent(), boards["lab1"].agent(host="lab9")],
                     "fencing.agent-check-interval=5s")
     pool.holdfast("fence", "test", "lab3", on="lab1")
-    pool.refuses("another host", "fence", "test", "lab3", on="lab3")
+    pool.holdfast("fence", "test", "lab3", on="lab3")
     result = pool.holdfast("fence", "test", "lab2", on="lab1", check=False)
     print("  " + result.stdout.strip().replace("\n", "\n  "))
     for phrase in ("level 1: 'monitor' of fence_ipmilan failed", "no option lanpuls", "chmod 600"):

@@ -142,3 +142,13 @@ def test_a_host_that_xapi_cannot_reach_is_reported(pool):
     pool.wait_until_whole()
     pool.fault("cut-network", "lab3")
     pool.expect_messages("CRITICAL_CONDITION", "Host lab3: this host runs, but is not heard over the management network")
+
+
+def test_a_dead_toolstack_is_reported(pool):
+    """XAPI shows a host as live while its toolstack is dead. A restart of the toolstack is no news."""
+    pool.enable(XapiHealthCheckInterval=2, XapiHealthCheckTimeout=8, XapiRestartAttempts=0)
+    pool.wait_until_whole()
+    pool.xe("toolstack-restart", on="lab2")
+    pool.signal("STOP", pool.pids("lab3", r"xapi\.py"))
+    within(60, "a message names lab3", lambda: any("Host lab3: its XAPI does not" in one["text"] for one in pool.xapi_events("message")))
+    assert not any("lab2" in one["text"] for one in pool.xapi_events("message"))

@@ -85,7 +85,12 @@ struct HabitTests {
         let banned: Set = [
             "trouble", "patience", "wish", "wishe", "tell", "keeper", "desk", "courier", "board",
         ]
+        let shippedFolders = ["Manager", "CommandLine", "Daemon"].map { "Sources/\($0)/" }
         for file in try everything() where file.isSwift {
+            let isShipped = shippedFolders.contains(where: file.path.hasPrefix)
+            let banned = banned.union(
+                isShipped ? ["objection", "hindrance", "shortcoming", "book", "sight"] : []
+            )
             for (index, line) in file.codeLines.enumerated() {
                 var word = ""
                 for character in line + " " {

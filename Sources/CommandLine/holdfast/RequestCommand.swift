@@ -87,7 +87,7 @@ extension Connection {
     func answer(to submitted: RequestStatus, wait: Double) throws(CommandFailure) -> RequestStatus {
         var status = submitted
         let client = client(of: .manager)
-        for _ in Ticker(for: .seconds(wait), every: .milliseconds(100)) {
+        for _ in Polling(for: .seconds(wait), every: .milliseconds(100)) {
             status = try client.ask(.manager, RequestStatusCommand(id: status.id))
             if status.state != .pending { break }
         }
@@ -119,7 +119,7 @@ extension Connection {
         var bar = ProgressBar(output)
         var progress = RequestProgress(.stalled, "this host's manager does not answer")
         var workedAt = TimeSpan.zero
-        for elapsed in Ticker(for: limit, every: .milliseconds(300)) {
+        for elapsed in Polling(for: limit, every: .milliseconds(300)) {
             if let fresh = try? ask(.manager, ProgressCommand(request)) {
                 progress = fresh
                 guard progress.state != .failed else { throw CommandFailure(.refused, progress.message) }

@@ -47,7 +47,7 @@ package final class World {
     var managerLog: [(time: TimeSpan, host: String, text: String)] = []
     var requests = OperatorIntents()
     var recovery = RecoveryDevices()
-    var troubles = Troubles()
+    var outages = Outages()
     /// How often each VM has begun to run.
     var vmRuns: [Int]
     var truth = VMTruths()

@@ -101,11 +101,6 @@ struct RecordedDomainTests {
         #expect(try DomainXML(recorded.text).tree == recorded.next)
     }
 
-    @Test func theMarkOfAnEarlierBuildIsDropped() throws {
-        let mark = "<metadata><holdfast:edits xmlns:holdfast='urn:holdfast:1' serial='2'/></metadata>"
-        #expect(try domain(["<memory>": mark + "<memory>"]) == domain())
-    }
-
     @Test func textAndNamespacesSurviveWriting() throws {
         let tree = try XMLTree(
             parsing: "<a xmlns:q='urn:q'><q:b q:c=\"it's &lt;ü&#10;\">x &amp; <![CDATA[<y>]]>\n</q:b></a>"

@@ -138,7 +138,7 @@ struct RecordMediumTests {
     @Test("a request or a live definition that does not fit is left out, and the record is written")
     func shedding() throws {
         var full = payload(0, beat: 1, vms: 5)
-        let noise = (0..<2000).map { ContentHash.of(ContentHash.of("\($0)")) }.joined()
+        let noise = (0..<4000).map { ContentHash.of(ContentHash.of("\($0)")) }.joined()
         let small = HostRequest(id: "small", by: "", kind: RemoveRequest(name: "m1"))
         full.report.requests = [HostRequest(id: "large", by: noise, kind: small.kind), small]
         full.report.hypervisor = HypervisorReport()

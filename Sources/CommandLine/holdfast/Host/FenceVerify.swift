@@ -64,7 +64,7 @@ struct FenceVerify: RequestCommand {
         )
         try run(sequence, advice: "'holdfast fence list' shows the outcome")
         // The tester's word reaches this host a moment later.
-        for _ in Ticker(for: .seconds(3))
+        for _ in Polling(for: .seconds(3))
         where try connection.levels(of: host).allSatisfy({ $0.isVerified || !numbers.contains($0.level) }) {
             break
         }

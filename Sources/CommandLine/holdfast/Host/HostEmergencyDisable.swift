@@ -30,8 +30,8 @@ struct HostEmergencyDisable: OrderCommand {
         let name = try asker.answerable()
         try confirmation.ask(
             """
-            \(host ?? "This host") will run without its watchdog. If it hangs or loses its disks, nothing stops it and nobody
-            restarts its VMs. On record: \(name).
+            \(host ?? "This host") will run without its watchdog. If it hangs or loses its disks,
+            nothing stops it and nobody restarts its VMs. On record: \(name).
             """
         )
         try order(.emergencyDisable, on: host, by: name)

@@ -54,7 +54,7 @@ struct HostEvacuate: ParsableCommand {
         let limit = dryRun ? .zero : min(latest - BootClock().now(), .seconds(Double(cephWait)))
         var obstacle: String?
         var progress = ProgressBar(output)
-        for _ in Ticker(for: limit, every: .seconds(1)) {
+        for _ in Polling(for: limit, every: .seconds(1)) {
             // The manager may be restarting.
             if let report = try? connection.ask(.manager, HostEvacuationCommand(host: host)) {
                 obstacle = report.dutyObstacle
@@ -97,7 +97,7 @@ struct ShutdownEvacuation {
         shutdown.endingBoot = ""
         _ = try connection.submit(shutdown, by: by, wait: 0)
         var shown: Set<String> = []
-        for elapsed in Ticker(for: .seconds(86_400), every: .milliseconds(300)) {
+        for elapsed in Polling(for: .seconds(86_400), every: .milliseconds(300)) {
             // The manager may be restarting.
             report = (try? look()) ?? report
             for (vm, outcome) in (report.outcomes ?? [:]).sorted(by: { $0.key < $1.key })

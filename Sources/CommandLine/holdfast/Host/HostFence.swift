@@ -51,7 +51,7 @@ struct HostFence: OrderCommand {
             return try output.say("\(host) is removed already, and may still run")
         }
         var progress = ProgressBar(output)
-        for _ in Ticker(for: .seconds(Double(wait)), every: .milliseconds(100)) {
+        for _ in Polling(for: .seconds(Double(wait)), every: .milliseconds(100)) {
             let present = (try? connection.ask(.daemon, LivesCommand())).flatMap { report in
                 report.isActive ? report.hosts.first { $0.name == host } : nil
             }

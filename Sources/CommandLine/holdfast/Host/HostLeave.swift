@@ -217,7 +217,7 @@ struct HostLeave: OrderCommand {
     }
 
     private func waitUntilLeft(_ name: String, _ deadline: Double) throws {
-        for _ in Ticker(for: .seconds(deadline - now)) where try phase(of: name) == "left" {
+        for _ in Polling(for: .seconds(deadline - now)) where try phase(of: name) == "left" {
             guard let fencing = try daemon()?.fencing else { return output.note("\(name) has left") }
             if !fencing.isArmed { return output.note("\(name) has left, and is disarmed") }
             guard fencing.isUnstoppable == true else { continue }

@@ -92,7 +92,7 @@ struct PoolCheck: ParsableCommand {
             return !facts.phase.isEmpty && !["removed", "lost"].contains(host.state)
                 && request.answers?[host.name] == nil
         }
-        for _ in Ticker(for: PoolCheck.timeout) {
+        for _ in Polling(for: PoolCheck.timeout) {
             guard request.state == .pending, list.hosts.contains(where: isAwaited) else { break }
             request = try connection.answer(to: request, wait: 0)
             list = try connection.ask(.manager, HostListCommand())
@@ -116,7 +116,7 @@ extension Connection {
     /// Gives the hosts five seconds to finish their checks.
     func check(_ vm: String?) throws(CommandFailure) -> PoolCheckReport {
         var report = PoolCheckReport()
-        for _ in Ticker(for: .seconds(5)) {
+        for _ in Polling(for: .seconds(5)) {
             report = try ask(.manager, PoolCheckCommand(vm: vm))
             if report.unanswered.isEmpty { break }
         }

@@ -141,7 +141,7 @@ struct PoolSet: RequestCommand {
         throws(CommandFailure)
     {
         var failure = CommandFailure(.timedOut, "no master has answered")
-        for _ in Ticker(for: .seconds(60), every: .seconds(1)) {
+        for _ in Polling(for: .seconds(60), every: .seconds(1)) {
             do throws(CommandFailure) {
                 if try submit(change, waitingAtLeast: 60).state == .accepted { return }
             } catch { failure = error }

@@ -24,7 +24,7 @@ struct VMChoice: ParsableArguments {
     /// The list, once it has every named VM; a host reports a new one within a second or two.
     func list(_ connection: Connection) throws(CommandFailure) -> VMListReport {
         var missing = ""
-        for _ in Ticker(for: .seconds(3)) {
+        for _ in Polling(for: .seconds(3)) {
             let list = try connection.ask(.manager, VMListCommand())
             guard list.outside != nil else {
                 throw CommandFailure(

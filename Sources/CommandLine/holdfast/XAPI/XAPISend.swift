@@ -16,6 +16,31 @@ struct XAPISend: ParsableCommand {
     func run() throws { try XAPIClient(timeout: .seconds(5)).sendMessages() }
 }
 
+struct XAPIPing: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "ping",
+        abstract: "Ask the XAPI of another host for its time, through the coordinator.",
+        discussion: """
+            The coordinator's daemon runs this. The exit status is 3 if only that host does not answer.
+
+            EXAMPLE: holdfast xapi ping 6d2f0c1e-8f0a-4c55-9d0b-3a1f4e7b9c22
+            """,
+        shouldDisplay: false
+    )
+
+    @Argument(help: "The host's UUID.") var uuid: String
+
+    func run() throws {
+        let client = try XAPIClient(timeout: .seconds(5))
+        let host = try client.call("host.get_by_uuid", [.text(uuid)])
+        do { try client.call("host.get_servertime", [host]) } catch {
+            // The coordinator's own XAPI may have stopped meanwhile.
+            try client.call("host.get_by_uuid", [.text(uuid)])
+            throw CommandFailure(.reduced, "")
+        }
+    }
+}
+
 extension XAPIClient {
     /// Empties the outbox, unless another process is doing that.
     ///

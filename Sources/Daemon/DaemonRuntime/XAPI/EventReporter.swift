@@ -19,6 +19,7 @@ struct EventReporter: ~Copyable {
     private var sendAt = MonotonicInstant.distantPast
     private var hasFailed = false
     private var timer = AlertTimer()
+    private var toolstacks = PeerToolstacks()
     private var judgeAt = MonotonicInstant.distantPast
 
     private static let retryInterval = TimeSpan.seconds(10)
@@ -48,6 +49,7 @@ struct EventReporter: ~Copyable {
 
     private mutating func report(_ status: EngineStatus) {
         let former = rule.memory
+        toolstacks.step(status, uuids: service.xapi.hosts, interval: service.xapi.checkInterval)
         do {
             for (event, instant) in rule.step(status) {
                 var message = message(event, status)
@@ -78,7 +80,8 @@ struct EventReporter: ~Copyable {
                 && (status.master == status.host || $0.subject == .host(status.host)
                     || $0.code == .coordinatorGone)
         }
-        return timer.update(conditions, now: now).begun.map { condition in
+        let silent = toolstacks.conditions(uuids: service.xapi.hosts)
+        return timer.update(conditions + silent, now: now).begun.map { condition in
             let host = condition.subject.name
             let text = "Host \(host): \(condition.text(for: host)). \(condition.kind.consequence)"
             return XAPIMessage(.condition, host: host, text, wallSeconds: WallClock.secondsSince1970)

@@ -1,4 +1,4 @@
-package import DaemonAPI
+import DaemonAPI
 
 /// `fence-list`: the fence agents, and the result of their last check from this host.
 package struct FenceListCommand: AdminQuestion {

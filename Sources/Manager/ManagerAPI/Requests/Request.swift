@@ -1,4 +1,4 @@
-package import DaemonAPI
+import DaemonAPI
 package import PoolModel
 
 /// Something that an operator asks of the pool; the same value travels from the terminal to the pool record.

@@ -157,7 +157,7 @@ package struct SequenceRequest: Request {
         self.steps = steps.map(AnyRequest.init)
     }
 
-    /// Empties the host `name` in that row, has `tester` verify these levels of its agents, and brings it back.
+    /// Empties a host, has `tester` verify these levels of its agents, and brings the host back.
     package init(verifying name: String, row: Int, levels: [Int], tester: String, token: String) {
         var emptying = MaintenanceRequest(host: row, isOn: true)
         emptying.staysMember = true

@@ -57,21 +57,24 @@ extension LoopPart {
         case .amend(let vm, let text):
             if let text { log.notice("'\(vm.name)': \(text)", metadata: ["vm": vm.name]) }
         case .homeChange(let host, let change, let isAccepted):
-            let deed =
-                switch change.kind {
-                case .protect(let registration): "protects '\(registration.name)'"
-                case .release: "releases"
-                case .arrival: "has received"
-                case .departure: "has seen the departure of"
-                case .power(let isOn): isOn ? "has started" : "has stopped"
-                case .autostart: "has switched off the autostart of"
-                case .lostCheckpoints: "has dropped checkpoints of"
-                }
+            let deed = words(change.kind)
             log.notice(
                 "\(name(host)) \(deed) \(change.uuid)\(isAccepted ? "" : "; another change has come first")"
             )
         case .forgetAnswers, .booted:
             break
+        }
+    }
+
+    private func words(_ kind: HomeChange.Kind) -> String {
+        switch kind {
+        case .protect(let registration): "protects '\(registration.name)'"
+        case .release: "releases"
+        case .arrival: "has received"
+        case .departure: "has seen the departure of"
+        case .power(let isOn): isOn ? "has started" : "has stopped"
+        case .autostart: "has switched off the autostart of"
+        case .lostCheckpoints: "has dropped checkpoints of"
         }
     }
 

@@ -6,7 +6,7 @@ import PoolModel
 /// Reports how guests and stored definitions differ from the pool record, and keeps the local copy.
 final class DefinitionFollower: LoopPart {
     let shared: LoopState
-    private let homes: HomeKeeper
+    private let homes: HomeController
     private let copies: (any LocalCopyPort)?
     /// The orders of whose runs this host would have kept every change.
     private var watchedOrders: Set<StartOrderID> = []
@@ -17,7 +17,7 @@ final class DefinitionFollower: LoopPart {
     /// The `newsCount` at which the driver was last told the processors of other hosts' guests.
     private var processorsNews: Int?
 
-    init(_ shared: LoopState, homes: HomeKeeper, copies: (any LocalCopyPort)?) {
+    init(_ shared: LoopState, homes: HomeController, copies: (any LocalCopyPort)?) {
         self.shared = shared
         self.homes = homes
         self.copies = copies

@@ -25,13 +25,13 @@ package final class ManagerLoop: LoopPart {
     private let store: any RecordPort
     private let reader: RecordReader
     private let reporter: GuestReporter
-    private let homes: HomeKeeper
+    private let homes: HomeController
     private let protector: Protector
     private let gate: StartGate
     private let follower: DefinitionFollower
-    private let keeper: GuestKeeper
+    private let controller: GuestController
     private let trials: TrialDirector
-    private let desk: RequestDesk
+    private let intake: RequestIntake
     /// The generation of the statefile whose areas are open; nil before.
     private var generation: PoolGeneration?
     /// Since when the master's manager is silent, or when this host last asked to replace it.
@@ -70,13 +70,13 @@ package final class ManagerLoop: LoopPart {
         self.store = store
         reader = RecordReader(shared, store: store)
         reporter = GuestReporter(shared, reader: reader)
-        homes = HomeKeeper(shared, reader: reader)
+        homes = HomeController(shared, reader: reader)
         protector = Protector(shared, homes: homes)
         gate = StartGate(shared, homes: homes, reporter: reporter)
         follower = DefinitionFollower(shared, homes: homes, copies: copies)
-        keeper = GuestKeeper(shared, homes: homes, gate: gate, follower: follower, reporter: reporter)
+        controller = GuestController(shared, homes: homes, gate: gate, follower: follower, reporter: reporter)
         trials = TrialDirector(shared, gate: gate, follower: follower, reporter: reporter)
-        desk = RequestDesk(shared, gate: gate)
+        intake = RequestIntake(shared, gate: gate)
         homes.decider.mutation = settings.mutation
         shared.errors["record-opening"] =
             "the daemon has not begun to join the pool; 'holdfast status' says why"
@@ -105,27 +105,27 @@ package final class ManagerLoop: LoopPart {
             pollDaemon(now)
             reader.polledAt = now
         }
-        let answers = desk.takeRequests(now)
+        let answers = intake.takeRequests(now)
         // The operator's next question must see what the request has changed.
         if !answers.isEmpty { publish() }
         answers.forEach(operators.settle)
-        keeper.takeEnds()
+        controller.takeEnds()
         homes.keepHomes(now)
         protector.work(now)
         follower.followHypervisor(now)
-        keeper.forgetEndedOrders()
+        controller.forgetEndedOrders()
         gate.answerHandStarts(now)
         trials.runTrials(now)
         follower.keepCopy()
         let missing = digest.needs.missing(places: tracker?.volumes ?? [:], probe: host.missingStorages)
         let guests = driver.guests()
-        keeper.supervise(guests, missing, now)
-        keeper.watchWrites(guests, now)
+        controller.supervise(guests, missing, now)
+        controller.watchWrites(guests, now)
         watchMaster(now)
         let services = operators.services
         let inputs = IdleMonitor.Inputs(
             liveset: view.liveset,
-            guests: keeper.listed(guests),
+            guests: controller.listed(guests),
             newsCount: core?.newsCount,
             silent: core?.silentHosts,
             facts: facts(services.facts, missing),
@@ -134,7 +134,7 @@ package final class ManagerLoop: LoopPart {
             errors: errors
         )
         let isSettled =
-            digest.isSettled && !keeper.hadActions && gate.handStarts.isEmpty && homes.moves.isEmpty
+            digest.isSettled && !controller.hadActions && gate.handStarts.isEmpty && homes.moves.isEmpty
             && homes.listsAfter.isEmpty && protector.isIdle && trials.isIdle && core?.hasDecided == true
             && core?.requests.isEmpty == true
         view.isIdle = rest.isIdle(
@@ -147,10 +147,10 @@ package final class ManagerLoop: LoopPart {
             core?.keepBeating(now: now, wallSeconds: host.wallSeconds)
         } else {
             view.changeCount = rest.changeCount
-            keeper.dealWithGuests()
+            controller.dealWithGuests()
             decide(inputs, now)
         }
-        let mayRun = rest.hasWork ? keeper.mayRunGuests : reporter.reported ?? keeper.mayRunGuests
+        let mayRun = rest.hasWork ? controller.mayRunGuests : reporter.reported ?? controller.mayRunGuests
         reporter.reportIfDue(running: mayRun, now)
         exchange(now)
         publish()
@@ -227,7 +227,7 @@ package final class ManagerLoop: LoopPart {
             core?.writeEnded(succeeded: true, sequence: sequence)
             core?.budget = budget
             if core?.slotBeat != nil, errors["daemon"] == nil {
-                reporter.report(running: keeper.mayRunGuests, hasWritten: true)
+                reporter.report(running: controller.mayRunGuests, hasWritten: true)
             }
             // Read at once, so that this host also acts on the write without delay.
             if !view.isIdle || core?.slotBeat != nil { reader.begunAt = .distantPast }
@@ -362,7 +362,7 @@ package final class ManagerLoop: LoopPart {
     private func decide(_ inputs: IdleMonitor.Inputs, _ now: MonotonicInstant) {
         core?.answers = inputs.answers
         core?.hypervisor = hypervisor
-        let running = keeper.listed(driver.guests())
+        let running = controller.listed(driver.guests())
         core?.facts = inputs.facts
         core?.turn(running, totalMiB: driver.totalMiB, now: now, wallSeconds: host.wallSeconds)
         for change in core?.takeJournal() ?? [] { note(change) }

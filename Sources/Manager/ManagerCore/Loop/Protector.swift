@@ -13,11 +13,11 @@ private struct HomeTask {
 /// Carries out `vm protect` and `vm release` for this host's VMs ([OWN-1]).
 final class Protector: LoopPart {
     let shared: LoopState
-    private let homes: HomeKeeper
+    private let homes: HomeController
     /// By the request's id.
     private var tasks: [String: HomeTask] = [:]
 
-    init(_ shared: LoopState, homes: HomeKeeper) {
+    init(_ shared: LoopState, homes: HomeController) {
         self.shared = shared
         self.homes = homes
     }

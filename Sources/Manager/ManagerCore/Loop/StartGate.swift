@@ -36,7 +36,7 @@ struct HandStart {
 /// Every emulator on a disk of the pool begins with `Ownership.refusal` ([OWN-2]).
 final class StartGate: LoopPart {
     let shared: LoopState
-    private let homes: HomeKeeper
+    private let homes: HomeController
     private let reporter: GuestReporter
     private(set) var handStarts: [HandStart] = [] {
         didSet { homes.startClaims = handStarts.compactMap(\.pending) }
@@ -44,7 +44,7 @@ final class StartGate: LoopPart {
     /// By order: the reading after which this host would know of a start by hand.
     private var lookouts: [StartOrderID: UInt64] = [:]
 
-    init(_ shared: LoopState, homes: HomeKeeper, reporter: GuestReporter) {
+    init(_ shared: LoopState, homes: HomeController, reporter: GuestReporter) {
         self.shared = shared
         self.homes = homes
         self.reporter = reporter

@@ -4,10 +4,10 @@ import ManagerAPI
 extension MaintenanceRequest: MasterRequest, CheckedRequest {
     var words: String { isOn ? "take a host into maintenance" : "end a host's maintenance" }
 
-    mutating func check(at desk: RequestDesk, id: String) throws(HypervisorError) {
+    mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {
         guard endingBoot != nil else { return }
-        endingBoot = host == desk.core?.agent.host ? desk.settings.boot : desk.view.runningBoots[host]
-        if endingBoot == nil { throw .failed(name: desk.name(host), reason: "it does not run") }
+        endingBoot = host == intake.core?.agent.host ? intake.settings.boot : intake.view.runningBoots[host]
+        if endingBoot == nil { throw .failed(name: intake.name(host), reason: "it does not run") }
     }
 
     func refusal(_ transaction: RecordTransaction) -> String? {
@@ -146,11 +146,11 @@ extension EvacuationReport.Step {
 extension ConfirmOffRequest: MasterRequest, CheckedRequest {
     var words: String { "note that \(name) is switched off" }
 
-    mutating func check(at desk: RequestDesk, id: String) throws(HypervisorError) {
-        try desk.checkLength(name)
+    mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {
+        try intake.checkLength(name)
         // A member is not off, whatever became of a host of that name in a backup.
-        let row = desk.view.hosts.firstIndex(of: name)
-        host = row.flatMap { desk.view.liveset?.members[$0] == nil ? $0 : nil }
+        let row = intake.view.hosts.firstIndex(of: name)
+        host = row.flatMap { intake.view.liveset?.members[$0] == nil ? $0 : nil }
     }
 
     func acceptance(_ transaction: RecordTransaction) -> String {
@@ -164,9 +164,9 @@ extension ConfirmOffRequest: MasterRequest, CheckedRequest {
 }
 
 extension HostOrderRequest: CheckedRequest {
-    mutating func check(at desk: RequestDesk, id: String) {
-        let row = desk.view.hosts.firstIndex(of: host)
-        givenAt = row.flatMap { desk.core?.payloads[$0]?.report.beatWallSeconds } ?? 0
+    mutating func check(at intake: RequestIntake, id: String) {
+        let row = intake.view.hosts.firstIndex(of: host)
+        givenAt = row.flatMap { intake.core?.payloads[$0]?.report.beatWallSeconds } ?? 0
     }
 }
 

@@ -27,7 +27,7 @@ extension MasterRequest {
 
 /// A request that the asking host checks and completes before it enters the record area.
 protocol CheckedRequest: Request {
-    mutating func check(at desk: RequestDesk, id: String) throws(HypervisorError)
+    mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError)
 }
 
 /// The rules that hold for all requests to the master.

@@ -6,9 +6,9 @@ extension PoolSettingsChange: MasterRequest, CheckedRequest {
         return "change the rule " + names.joined(separator: ", ")
     }
 
-    mutating func check(at desk: RequestDesk, id: String) throws(HypervisorError) {
-        try desk.check(settings, for: RecordSettings(), of: "(pool)")
-        for rule in rules ?? [] { try desk.checkLength(rule.name) }
+    mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {
+        try intake.check(settings, for: RecordSettings(), of: "(pool)")
+        for rule in rules ?? [] { try intake.checkLength(rule.name) }
     }
 
     func refusal(_ transaction: RecordTransaction) -> String? {
@@ -50,10 +50,10 @@ extension PoolBackup: MasterRequest, CheckedRequest {
     var words: String { "import \(vms.count) VMs from a backup" }
 
     /// The hypervisor is not consulted, so that one bad VM does not keep the others out.
-    mutating func check(at desk: RequestDesk, id: String) throws(HypervisorError) {
-        self = matched(to: desk.view.hosts)
-        for index in vms.indices { try vms[index].read(at: desk) }
-        let budget = desk.core?.budget ?? RecordBudget(bytes: 0)
+    mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {
+        self = matched(to: intake.view.hosts)
+        for index in vms.indices { try vms[index].read(at: intake) }
+        let budget = intake.core?.budget ?? RecordBudget(bytes: 0)
         let bytes = budget.size(of: vms.map(\.definition))
         guard bytes > budget.newVMBytes else { return }
         let reason = "its definitions need \(bytes) bytes, and the pool record holds \(budget.newVMBytes)"
@@ -111,7 +111,7 @@ extension PoolBackup: MasterRequest, CheckedRequest {
 extension PoolShutdownRequest: MasterRequest, CheckedRequest {
     var words: String { shutdown != nil ? "shut the pool down" : "cancel the pool's shutdown" }
 
-    mutating func check(at desk: RequestDesk, id: String) { boots = desk.view.runningBoots }
+    mutating func check(at intake: RequestIntake, id: String) { boots = intake.view.runningBoots }
 
     func refusal(_ transaction: RecordTransaction) -> String? {
         guard let shutdown else {

@@ -52,9 +52,11 @@ package struct RunningSequence: Codable, Hashable, Sendable {
 extension SequenceRequest: MasterRequest, CheckedRequest {
     var words: String { "run '\(title)'" }
 
-    mutating func check(at desk: RequestDesk, id: String) throws(HypervisorError) {
-        try desk.checkLength(title, token)
-        for index in steps.indices { steps[index] = AnyRequest(try desk.checked(steps[index].body, id: id)) }
+    mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {
+        try intake.checkLength(title, token)
+        for index in steps.indices {
+            steps[index] = AnyRequest(try intake.checked(steps[index].body, id: id))
+        }
     }
 
     func refusal(_ transaction: RecordTransaction) -> String? {

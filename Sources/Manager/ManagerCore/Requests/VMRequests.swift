@@ -6,22 +6,22 @@ extension Registration: MasterRequest, CheckedRequest {
     var subject: String? { name }
     var words: String { "register it (\(spec.memoryMiB) MiB, \(spec.priority.label))" }
 
-    mutating func check(at desk: RequestDesk, id: String) throws(HypervisorError) {
-        let oldest = desk.view.hypervisorVersions.values.min { $0.qemu.lexicographicallyPrecedes($1.qemu) }
-        let portable = desk.tracker?.portable(definition, aliases: oldest?.aliases ?? [:])
+    mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {
+        let oldest = intake.view.hypervisorVersions.values.min { $0.qemu.lexicographicallyPrecedes($1.qemu) }
+        let portable = intake.tracker?.portable(definition, aliases: oldest?.aliases ?? [:])
         definition = portable?.text ?? definition
-        try read(at: desk)
+        try read(at: intake)
         // The definition names a device of the host on which the operator works.
-        if needs?.migrationBlocker != nil, host == nil { host = desk.core?.agent.host }
-        try desk.consult(about: definition, of: name)
-        desk.remarks[id] = portable?.changes
+        if needs?.migrationBlocker != nil, host == nil { host = intake.core?.agent.host }
+        try intake.consult(about: definition, of: name)
+        intake.remarks[id] = portable?.changes
     }
 
     /// Fills in what only the driver can read from the definition.
-    mutating func read(at desk: RequestDesk) throws(HypervisorError) {
-        try desk.checkLength(name, spec.devices, spec.migrationBlocker, spec.policy?.ready)
-        definition = try desk.accept(definition, of: name)
-        needs = desk.driver.needs(of: definition)
+    mutating func read(at intake: RequestIntake) throws(HypervisorError) {
+        try intake.checkLength(name, spec.devices, spec.migrationBlocker, spec.policy?.ready)
+        definition = try intake.accept(definition, of: name)
+        needs = intake.driver.needs(of: definition)
         guard spec.memoryMiB == 0 else { return }
         guard let memory = needs?.memoryMiB else {
             throw .badDefinition(name: name, reason: "it does not state the VM's memory; give --memory")
@@ -84,14 +84,14 @@ extension VMSettingsChange: MasterRequest, CheckedRequest {
             ? "replace its definition" : newName.map { "rename it to \($0)" } ?? "change its settings"
     }
 
-    mutating func check(at desk: RequestDesk, id: String) throws(HypervisorError) {
-        try desk.checkLength(newName)
-        try desk.check(settings, for: VMSpec(), of: name)
+    mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {
+        try intake.checkLength(newName)
+        try intake.check(settings, for: VMSpec(), of: name)
         guard let new = definition else { return }
-        let text = try desk.accept(new.text, of: name)
-        try desk.consult(about: text, of: name)
-        let basis = new.basedOn ?? desk.core?.newestRecord?.vm(name)?.definitionHash
-        definition = NewDefinition(text: text, basedOn: basis, needs: desk.driver.needs(of: text))
+        let text = try intake.accept(new.text, of: name)
+        try intake.consult(about: text, of: name)
+        let basis = new.basedOn ?? intake.core?.newestRecord?.vm(name)?.definitionHash
+        definition = NewDefinition(text: text, basedOn: basis, needs: intake.driver.needs(of: text))
     }
 
     func refusal(_ transaction: RecordTransaction) -> String? {

@@ -68,7 +68,7 @@ extension World {
         setAgents(of: row, manner)
     }
 
-    /// Runs `holdfast fence verify` for the first level, with `asker` as the tester; returns whether it passed.
+    /// Runs `holdfast fence verify` for the first level on `asker`; returns whether it passed.
     package func verifyAgent(of row: Int, on asker: Int) -> Bool {
         recovery.verifying.insert(HostIndex(row))
         defer { recovery.verifying.remove(HostIndex(row)) }

@@ -5,8 +5,8 @@ import ManagerAPI
 import ManagerCore
 import PoolModel
 
-/// Since when each trouble lasts, in nanoseconds of the world.
-struct Troubles {
+/// Since when each outage lasts, in nanoseconds of the world.
+struct Outages {
     /// By VM: it should run, and does not run exactly once.
     var down: [Int: Int64] = [:]
     /// Fewer than two hosts could start a VM.
@@ -16,24 +16,24 @@ struct Troubles {
     var judgedAt: [Int: Int64] = [:]
 }
 
-/// The oracle for `holdfast status`: no host says "Protected" about a trouble that the pool had time to notice.
+/// The oracle for `holdfast status`: no host says "Protected" during an outage that it could notice.
 extension World {
     /// A silent manager is noticed last, and an idle one of the world reads seldom.
     private var noticeTime: Int64 { (ManagerState.silence + .seconds(15)).nanoseconds }
 
     func checkHeadline(on host: SimulatedHost) {
-        noteTroubles()
-        let vm = troubles.down.filter { time - $1 > noticeTime }.keys.min()
-        guard vm != nil || time - (troubles.cornered ?? time) > noticeTime,
-            time - troubles.judgedAt[host.place, default: 0] > 1_000_000_000, host.phase == .member
+        noteOutages()
+        let vm = outages.down.filter { time - $1 > noticeTime }.keys.min()
+        guard vm != nil || time - (outages.cornered ?? time) > noticeTime,
+            time - outages.judgedAt[host.place, default: 0] > 1_000_000_000, host.phase == .member
         else { return }
-        troubles.judgedAt[host.place] = time
+        outages.judgedAt[host.place] = time
         guard saysProtected(host) else { return }
-        let trouble = vm.map { "\(vmNames[$0]) does not run exactly once" } ?? "no VM has a host to go to"
-        broken("HEADLINE", "\(host.index) says \"Protected\", although \(trouble)")
+        let outage = vm.map { "\(vmNames[$0]) does not run exactly once" } ?? "no VM has a host to go to"
+        broken("HEADLINE", "\(host.index) says \"Protected\", although \(outage)")
     }
 
-    /// What `holdfast status` says on that host, without the planner, because every host has room for all VMs.
+    /// What `holdfast status` says there, without the planner: every host has room for all VMs.
     package func saysProtected(on row: Int) -> Bool { saysProtected(hosts[row]) }
 
     private func saysProtected(_ host: SimulatedHost) -> Bool {
@@ -45,19 +45,19 @@ extension World {
         return status.conditions(with: builder.vmConditions + pool).isProtected
     }
 
-    private func noteTroubles() {
-        guard time - troubles.checkedAt >= 1_000_000_000 else { return }
+    private func noteOutages() {
+        guard time - outages.checkedAt >= 1_000_000_000 else { return }
         // Without a manager's turn nothing was watched, so nothing is known to have lasted.
-        if time - troubles.checkedAt > 10_000_000_000 { troubles = Troubles() }
-        troubles.checkedAt = time
+        if time - outages.checkedAt > 10_000_000_000 { outages = Outages() }
+        outages.checkedAt = time
         let (record, machines) = (newestRecord, hosts + clones)
         for (index, name) in vmNames.enumerated() {
             let copies = machines.count { $0.guests & (1 << UInt64(index)) != 0 }
             let isDown = copies != 1 && !truth[name].isReleased && record?.vm(name)?.isWantedOn == true
-            troubles.down[index] = isDown ? troubles.down[index] ?? time : nil
+            outages.down[index] = isDown ? outages.down[index] ?? time : nil
         }
         let able = machines.count { $0.manager?.isStopped == false && $0.hypervisor?.isDown == false }
         let isCornered = able < 2 && record?.vms.contains(where: \.isWantedOn) == true
-        troubles.cornered = isCornered ? troubles.cornered ?? time : nil
+        outages.cornered = isCornered ? outages.cornered ?? time : nil
     }
 }

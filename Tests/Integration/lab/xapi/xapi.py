@@ -302,6 +302,13 @@ class API:
 
     session_local_logout = session_logout
 
+    def host_get_by_uuid(uuid):
+        return names[uuid]
+
+    def host_get_servertime(host):
+        """XAPI forwards this call to the host."""
+        return time.strftime("%Y%m%dT%H:%M:%SZ") if host == me else call(host, "host.get_servertime", host)
+
     def pool_ha_prevent_restarts_for(seconds):
         note(folder, "wake", str(seconds))
         wake.set()

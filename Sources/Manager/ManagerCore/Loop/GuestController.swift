@@ -4,9 +4,9 @@ import ManagerAPI
 import PoolModel
 
 /// Starts, stops, migrates and supervises this host's guests, as its orders say.
-final class GuestKeeper: LoopPart {
+final class GuestController: LoopPart {
     let shared: LoopState
-    private let homes: HomeKeeper
+    private let homes: HomeController
     private let gate: StartGate
     private let follower: DefinitionFollower
     private let reporter: GuestReporter
@@ -22,7 +22,7 @@ final class GuestKeeper: LoopPart {
 
     init(
         _ shared: LoopState,
-        homes: HomeKeeper,
+        homes: HomeController,
         gate: StartGate,
         follower: DefinitionFollower,
         reporter: GuestReporter
@@ -287,7 +287,7 @@ final class GuestKeeper: LoopPart {
 
     private func leave(_ by: String) {
         guard host.now() >= nextLeaving, !view.hasStandIn else { return }
-        nextLeaving = host.now() + GuestKeeper.leavingInterval
+        nextLeaving = host.now() + GuestController.leavingInterval
         // The daemon leaves only when it knows that no guest runs here.
         reporter.report(running: false)
         do throws(DaemonFailure) {
@@ -300,7 +300,7 @@ final class GuestKeeper: LoopPart {
 
     private func powerOff(_ by: String) {
         guard host.now() >= nextLeaving else { return }
-        nextLeaving = host.now() + GuestKeeper.leavingInterval
+        nextLeaving = host.now() + GuestController.leavingInterval
         if errors["power-off"] == nil {
             log.notice("this host powers off, because \(by) shuts the pool down")
         }
@@ -312,7 +312,7 @@ final class GuestKeeper: LoopPart {
 
     private func rejoin() {
         guard host.now() >= nextLeaving else { return }
-        nextLeaving = host.now() + GuestKeeper.leavingInterval
+        nextLeaving = host.now() + GuestController.leavingInterval
         do throws(DaemonFailure) {
             try daemon.rejoin()
             log.notice("the maintenance of this host is over: it joins the liveset again")

@@ -1,10 +1,10 @@
 import LinuxPlatform
 import PoolModel
 
-/// Paces a loop that waits for something: `for elapsed in Ticker(for: .seconds(30))`.
+/// Paces a loop that waits for something: `for elapsed in Polling(for: .seconds(30))`.
 ///
 /// The first turn comes at once, and the last one at the deadline. Time in the loop's body counts too.
-struct Ticker: Sequence, IteratorProtocol {
+struct Polling: Sequence, IteratorProtocol {
     private let begun = BootClock().now()
     private let limit: TimeSpan
     private let pause: TimeSpan

@@ -3,7 +3,7 @@ import ManagerAPI
 import PoolModel
 
 /// Keeps this host the home of its VMs, and follows each claim to its end ([OWN-1]).
-final class HomeKeeper: LoopPart {
+final class HomeController: LoopPart {
     let shared: LoopState
     private let reader: RecordReader
     var decider = HomeDecider()

@@ -3,7 +3,7 @@ import ManagerAPI
 import PoolModel
 
 /// Follows operators' requests from their arrival on this host to their addressees' answers.
-final class RequestDesk: LoopPart {
+final class RequestIntake: LoopPart {
     let shared: LoopState
     private let gate: StartGate
     /// By request: what this host has changed in its definition, for the answer.
@@ -74,7 +74,7 @@ final class RequestDesk: LoopPart {
         if let answer = core?.answer(to: request.id) { return answer }
         var reason = "no master answered within \(request.deadline - request.askedAt)"
         // A recent request may have been answered just before the pool was disabled.
-        if view.liveset?.poolState == .disabled, now - request.askedAt > RequestDesk.disabledTimeout {
+        if view.liveset?.poolState == .disabled, now - request.askedAt > RequestIntake.disabledTimeout {
             reason = RequestRules.whileDisabled
         } else if now <= request.deadline {
             return nil
