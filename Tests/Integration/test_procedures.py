@@ -229,7 +229,12 @@ def follow_advice(pool):
     advice = set(re.findall(r"holdfast (?:pool ha-enable|host maintenance off lab\d)", said))
     expect(advice, "the pool says what to do")
     for command in advice:
-        expect(succeeds(begin(pool, command)), f"'{command}' helps")
+        result = pool.holdfast(*command.split()[1:], on=pool.operator, check=False, timeout=900)
+        print(result.stdout)
+        expect(result.returncode in (0, 3), f"'{command}' helps")
+        # The host that ran `fence verify` may have died between its off and its on.
+        if "Switch it on" in result.stdout and pool.power(command.split()[-1]) == "off":
+            pool.power_on(command.split()[-1])
 
 
 @pytest.mark.parametrize("loses_power", [False, True], ids=["plainly", "with-a-power-loss"])

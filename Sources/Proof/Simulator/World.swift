@@ -47,7 +47,7 @@ package final class World {
     var managerLog: [(time: TimeSpan, host: String, text: String)] = []
     var requests = OperatorIntents()
     var recovery = RecoveryDevices()
-    var outages = Outages()
+    var outages = OutageTimes()
     /// How often each VM has begun to run.
     var vmRuns: [Int]
     var truth = VMTruths()

@@ -38,8 +38,8 @@ struct PeerToolstacks: ~Copyable {
         if ping != nil {
             guard let ending = ping?.ending(deadline: now) else { return }
             ping = nil
-            let failures =
-                ending == .exited(status: Self.silentStatus) ? (peers[askedRow]?.failures ?? 0) + 1 : 0
+            let isSilent = ending == .exited(status: Self.silentStatus)
+            let failures = isSilent ? (peers[askedRow]?.failures ?? 0) + 1 : 0
             // A restart of XAPI must be seen to end. But each call that hangs holds a thread of this host's XAPI.
             let pause = failures == 0 ? interval : .seconds(failures < 4 ? 5 : 300)
             if peers[askedRow] != nil { peers[askedRow] = Peer(dueAt: now + pause, failures: failures) }

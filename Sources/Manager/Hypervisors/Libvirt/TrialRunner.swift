@@ -53,7 +53,7 @@ final class TrialRunner: Sendable {
 
     /// How long a trial waits for storage, and for the report of the VM's host on its devices.
     private static let identityWait = TimeSpan.seconds(8)
-    private static let bookName = "trials.json"
+    private static let fileName = "trials.json"
     private static let softwareInterval = TimeSpan.seconds(60)
     /// Each change of a report wakes every manager of the pool.
     private static let batchInterval = TimeSpan.seconds(600)
@@ -81,7 +81,7 @@ final class TrialRunner: Sendable {
 
     private func run() {
         // Without the file, every VM is tried again.
-        let bytes = (try? SmallFile.read("\(directory)/\(TrialRunner.bookName)", limit: 16 << 20)) ?? []
+        let bytes = (try? SmallFile.read("\(directory)/\(TrialRunner.fileName)", limit: 16 << 20)) ?? []
         let entries =
             (try? JSONDecoder().decode([String: TrialSchedule.Entry].self, from: Data(bytes))) ?? [:]
         shared.withLock { $0.schedule.entries = entries }
@@ -180,7 +180,7 @@ final class TrialRunner: Sendable {
         }
         guard let data = try? JSONEncoder().encode(entries) else { return }
         // If this fails, the next run of the manager repeats the trial.
-        try? WholeFile.write([Array(data)], as: TrialRunner.bookName, in: directory)
+        try? WholeFile.write([Array(data)], as: TrialRunner.fileName, in: directory)
     }
 
     /// A stand-in has scratch disks, so it cannot show that a path leads to another LUN.

@@ -77,7 +77,7 @@ extension FenceAgentDecider {
             } else if case .waiting(let until) = job.stage, mayAct, now >= until {
                 tryNextLevel(&job, of: name, now: now)
             } else if let host {
-                areaMonitor(&job, host, lives, now: now)
+                proveWhenSilent(&job, host, lives, now: now)
             }
         case .switchingOff(let level, let sequence):
             // After a certificate, an *off* could only hit the host's next boot. It may still finish if an
@@ -147,7 +147,7 @@ extension FenceAgentDecider {
     }
 
     /// Gives the proof when a round after the agents' word shows that the host has been silent for Tn.
-    private mutating func areaMonitor(
+    private mutating func proveWhenSilent(
         _ job: inout PowerOff,
         _ host: IncarnationsReport.Host,
         _ lives: IncarnationsReport,

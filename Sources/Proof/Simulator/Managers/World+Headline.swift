@@ -6,7 +6,7 @@ import ManagerCore
 import PoolModel
 
 /// Since when each outage lasts, in nanoseconds of the world.
-struct Outages {
+struct OutageTimes {
     /// By VM: it should run, and does not run exactly once.
     var down: [Int: Int64] = [:]
     /// Fewer than two hosts could start a VM.
@@ -48,7 +48,7 @@ extension World {
     private func noteOutages() {
         guard time - outages.checkedAt >= 1_000_000_000 else { return }
         // Without a manager's turn nothing was watched, so nothing is known to have lasted.
-        if time - outages.checkedAt > 10_000_000_000 { outages = Outages() }
+        if time - outages.checkedAt > 10_000_000_000 { outages = OutageTimes() }
         outages.checkedAt = time
         let (record, machines) = (newestRecord, hosts + clones)
         for (index, name) in vmNames.enumerated() {
