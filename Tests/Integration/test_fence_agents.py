@@ -90,6 +90,22 @@ def test_second_agent(pool):
     pool.heal()
 
 
+def test_verify_outlasts_its_terminal(pool):
+    """The command is given on the very host that it switches off."""
+    pool.set_agents(board.agent() for board in pool.boards(IPMI).values())
+    host = pool.master()
+    name, boot = pool.place(host), pool.boot_id(host)
+    job = pool.begin(pool.command(host, "fence", "verify", host, "--yes"))
+    assert any("has begun" in line for line in job.stdout)
+    job.kill()
+    pool.refuses("must end first", "fence", "verify", pool.other(host), "--yes")
+    within(300, f"{host} has booted again", lambda: pool.boot_id(host) != boot)
+    pool.wait_until_whole()
+    levels = pool.ask("fence", "list", check=False)["levels"]
+    assert [level["host"] for level in levels if level["isVerified"]] == [host]
+    assert pool.vm(name)["host"] != host
+
+
 def test_hung_hypervisor(pool):
     """A fence agent and the alert about the lost host do not wait for the thread that drives the master's guests."""
     pool.set_agents(board.agent(power_on=True) for board in pool.boards(IPMI).values())

@@ -23,13 +23,13 @@ def wait_for_phase(pool, phase):
     within(60, f"lab1 is {phase}", lambda: pool.status("lab1")["phase"] == phase)
 
 
-def stays_out_until_cleared(pool, reason):
+def stays_out_until_cleared(pool, reason, on):
     wait_for_phase(pool, "held-out")
     within(10, "lab1 is disarmed", lambda: not pool.status("lab1")["fencing"]["isArmed"])
     why = pool.holdfast("why", "lab1", "--verbose").stdout
     assert f"stays out, with fencing disarmed ({reason})" in why
     assert "clear-hold-out" in why
-    pool.holdfast("host", "clear-hold-out", "--by", "test")
+    pool.holdfast("host", "clear-hold-out", "lab1", "--by", "test", on=on)
     wait_for_phase(pool, "member")
 
 
@@ -40,7 +40,7 @@ def test_three_self_fences_keep_a_host_out(pool):
         pool.fault("cut-network", "lab1")
         wait_for_boot(pool, boot)
         pool.fault("restore-network", "lab1")
-    stays_out_until_cleared(pool, "boot-loop")
+    stays_out_until_cleared(pool, "boot-loop", on="lab1")
 
 
 def test_three_power_losses_keep_a_host_out(pool):
@@ -50,7 +50,7 @@ def test_three_power_losses_keep_a_host_out(pool):
         time.sleep(1)
         pool.fault("power-on", "lab1")
         wait_for_boot(pool, boot)
-    stays_out_until_cleared(pool, "flapping")
+    stays_out_until_cleared(pool, "flapping", on="lab2")
 
 
 @pytest.mark.ci

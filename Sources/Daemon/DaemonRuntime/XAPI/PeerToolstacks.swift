@@ -40,7 +40,7 @@ struct PeerToolstacks: ~Copyable {
             ping = nil
             let isSilent = ending == .exited(status: Self.silentStatus)
             let failures = isSilent ? (peers[askedRow]?.failures ?? 0) + 1 : 0
-            // A restart of XAPI must be seen to end. But each call that hangs holds a thread of this host's XAPI.
+            // Soon, to see a restart of XAPI end. Then seldom: each call that hangs holds a thread of XAPI.
             let pause = failures == 0 ? interval : .seconds(failures < 4 ? 5 : 300)
             if peers[askedRow] != nil { peers[askedRow] = Peer(dueAt: now + pause, failures: failures) }
         }
