@@ -118,10 +118,12 @@ class LibvirtPool(Pool):
         self.away.add(host)
 
     def hide_libvirt(self, host, peers="0.0.0.0/0", verdict="drop"):
-        """Keeps other hosts from this host's libvirtd."""
+        """Keeps other hosts from this host's libvirtd, and from its events on a connection that is open already."""
         port = re.search(r":(\d+)/", self.migration_uri(host))[1]
         run(*self.on_network(host), "nft", "add table ip hide; add chain ip hide in { type filter hook input priority 0; };"
-            f"add rule ip hide in ip saddr {peers} tcp dport {port} {verdict}")
+            f"add rule ip hide in ip saddr {peers} tcp dport {port} {verdict};"
+            "add chain ip hide out { type filter hook output priority 0; };"
+            f"add rule ip hide out ip daddr {peers} tcp sport {port} tcp flags & rst == 0 drop")
 
     def heal(self):
         self.fault("heal")
