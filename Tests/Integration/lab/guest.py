@@ -204,7 +204,7 @@ class Guest:
         with tempfile.NamedTemporaryFile() as copy:
             # qemu-img takes the file's length when it opens it, and reads zeros from a cluster that the guest adds later.
             length = None
-            while length != (length := self.disk.stat().st_size):
+            while length != (length := Path(self.disk).stat().st_size):
                 run("qemu-img", "convert", "-U", "-O", "raw", self.disk, copy.name)
             return Path(copy.name).read_bytes()
 

@@ -1,5 +1,6 @@
 import Config
 import DaemonAPI
+import DaemonRules
 import HeartbeatWire
 import LinuxPlatform
 import LivesetEngine
@@ -91,19 +92,11 @@ struct DaemonFacts: Sendable {
     /// A vacant row has an empty name.
     var hosts: [String] { settings.pool?.names ?? header?.hostNames ?? [settings.host.name] }
 
-    func names(_ set: HostSet) -> [String] {
-        // Once for the set: a status names each host for each host.
-        let hosts = hosts
-        return set.map { $0.row < hosts.count ? hosts[$0.row] : $0.description }
-    }
-
-    func name(_ host: HostIndex) -> String { host.row < hosts.count ? hosts[host.row] : host.description }
+    func names(_ set: HostSet) -> [String] { HostNames(hosts).names(set) }
+    func name(_ host: HostIndex) -> String { HostNames(hosts).name(host) }
 
     /// How long ago, in milliseconds; nil for never.
-    func age(_ instant: MonotonicInstant?) -> Int? {
-        guard let instant, instant > .distantPast + .seconds(1) else { return nil }
-        return (now - instant).inMilliseconds
-    }
+    func age(_ instant: MonotonicInstant?) -> Int? { now.milliseconds(since: instant) }
 
     /// The pool generation's UUID, empty before the header was read.
     var generation: String { header?.generation.uuid ?? "" }

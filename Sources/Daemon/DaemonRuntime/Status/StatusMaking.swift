@@ -48,37 +48,12 @@ extension StatusReport {
     }
 
     private mutating func take(_ engine: EngineStatus, _ facts: DaemonFacts) {
-        phase = PhaseWord(engine.phase)
-        // A daemon that starts while high availability is off adopts no view.
-        poolState = engine.joinObstacle == .poolDisabled ? .disabled : PoolStateWord(engine.view.state)
-        epoch = engine.view.epoch.rawValue
-        incarnation = IncarnationReport(engine.incarnation)
-        members = facts.names(engine.view.members)
-        liveset = facts.names(engine.liveset)
-        master = engine.view.master.map { facts.name($0) }
-        isActingMaster = engine.isActingMaster
-        // A sole member's lease needs no peer ([LEASE-A]). Do not report a loss while its storage works.
-        let isAlone = engine.view.members.count == 1 && engine.isStorageLive
-        let ground = isAlone && engine.leaseGround == .allLost ? LeaseGround.storage : engine.leaseGround
-        lease.ground = LeaseGroundWord(ground)
-        if engine.leaseUntil > .distantPast + .seconds(1) {
-            lease.untilNanoseconds = engine.leaseUntil.nanoseconds
-            lease.leftMilliseconds = (engine.leaseUntil - facts.now).inMilliseconds
-        }
-        if ground == .majority {
-            lease.partners = facts.names(engine.partners)
-            lease.majorityLeftMilliseconds = max(0, (engine.majorityLeaseEnd - facts.now).inMilliseconds)
-        }
-        netOK = engine.netOK
-        hold = engine.hold
+        take(engine, hosts: facts.hosts, now: facts.now)
         if !engine.elsewhere.isEmpty {
             let names = facts.names(engine.elsewhere).joined(separator: ", ")
             warnings.append(WarningReport(.statefileDivided, message: DoubtSentence.divided(names)))
         }
         if let warning = SafetyWarnings.storageStall(facts) { warnings.append(warning) }
-        hosts = facts.hosts.enumerated().filter { !$0.element.isEmpty }.map(\.offset).map {
-            HostReport(HostIndex($0), engine, facts)
-        }
         guard let obstacle = engine.joinObstacle else { return }
         let about = facts.names(engine.joinObstacleHosts)
         let names = about.isEmpty ? "none" : about.joined(separator: ", ")
@@ -190,41 +165,6 @@ extension RejectionReport {
         name.reduce(into: "") { text, letter in
             if letter.isUppercase { text += "-" + letter.lowercased() } else { text.append(letter) }
         }
-    }
-}
-
-extension HostReport {
-    fileprivate init(_ host: HostIndex, _ engine: EngineStatus, _ facts: DaemonFacts) {
-        self.init()
-        let row = engine.peers[host]
-        let entry = engine.view.entries[host]
-        name = facts.name(host)
-        index = host.row
-        isOwn = host == engine.own
-        standing = StandingWord(entry.standing)
-        removedFor = entry.reason.map { RemovalWord($0) }
-        removedIn = entry.reason == nil ? nil : entry.removedIn.rawValue
-        isInLiveset = engine.liveset.contains(host)
-        phase = PhaseWord(row.phase)
-        incarnation = IncarnationReport(row.incarnation)
-        epoch = row.epoch.rawValue
-        heartbeatAgeMilliseconds = facts.age(row.lastHeartbeat)
-        slotAgeMilliseconds = facts.age(isOwn ? engine.lastGoodRound : row.lastSlotChange)
-        isHeard = row.isHeard
-        isStorageLive = row.isStorageLive
-        netOK = row.netOK
-        hasGuests = row.hasGuests
-        hears = facts.names(row.hears)
-        vouches = facts.names(row.vouches)
-        slotVerdict = SlotVerdictWord(row.slotVerdict)
-        certificate = row.certificate.map {
-            CertificateReport($0, name: facts.name($0.host), by: facts.settings.host.name)
-        }
-        majorityWaitMilliseconds = row.majorityWaitEnd.map { max(0, ($0 - facts.now).inMilliseconds) }
-        recentRemovals = Int(row.recentRemovals)
-        selfFences = Int(row.selfFences)
-        lastFence = row.lastFence.map { SelfFenceWord($0) }
-        lastWords = row.lastWords.text
     }
 }
 

@@ -14,28 +14,11 @@ extension SimulatedDaemonSocket: ServiceDaemonPort {
     func status() throws(DaemonFailure) -> StatusReport {
         let (engine, names) = (try answeringRun().engineLoop.status(), world.hostNames)
         var status = StatusReport()
-        (status.host, status.master) = (names[engine.own.row], engine.view.master.map { names[$0.row] })
-        (status.phase, status.poolState) = (PhaseWord(engine.phase), PoolStateWord(engine.view.state))
-        (status.statefile.isLive, status.lease.ground) = (
-            engine.isStorageLive, LeaseGroundWord(engine.leaseGround)
-        )
+        status.host = names[engine.own.row]
+        status.take(engine, hosts: names, now: host.now)
+        status.timing = TimingReport(engine.timing, choice: "", largestD: nil)
+        status.statefile.isLive = engine.isStorageLive
         status.fencing.isArmed = host.watchdog.isArmed
-        status.hosts = names.enumerated().map { row, name in
-            let (peer, entry) = (engine.peers[HostIndex(row)], engine.view.entries[HostIndex(row)])
-            var report = HostReport()
-            (report.name, report.index, report.isOwn) = (name, row, row == engine.own.row)
-            (report.standing, report.removedFor) = (
-                StandingWord(entry.standing), entry.reason.map { RemovalWord($0) }
-            )
-            (report.phase, report.incarnation.number) = (
-                PhaseWord(peer.phase), peer.incarnation.number.rawValue
-            )
-            (report.isHeard, report.isStorageLive) = (peer.isHeard, peer.isStorageLive)
-            (report.isInLiveset, report.selfFences) = (
-                engine.liveset.contains(HostIndex(row)), Int(peer.selfFences)
-            )
-            return report
-        }
         return status
     }
 

@@ -28,21 +28,24 @@ extension World {
             time - outages.judgedAt[host.place, default: 0] > 1_000_000_000, host.phase == .member
         else { return }
         outages.judgedAt[host.place] = time
-        guard saysProtected(host) else { return }
+        guard conditions(on: host)?.isProtected == true else { return }
         let outage = vm.map { "\(vmNames[$0]) does not run exactly once" } ?? "no VM has a host to go to"
         broken("HEADLINE", "\(host.index) says \"Protected\", although \(outage)")
     }
 
-    /// What `holdfast status` says there, without the planner: every host has room for all VMs.
-    package func saysProtected(on row: Int) -> Bool { saysProtected(hosts[row]) }
+    /// The codes of the conditions that keep this host from saying "Protected"; nil if it does not answer.
+    package func codesAgainstProtection(on row: Int) -> [String]? {
+        conditions(on: hosts[row])?.filter(\.severity.reducesProtection).map(\.code.rawValue)
+    }
 
-    private func saysProtected(_ host: SimulatedHost) -> Bool {
+    /// What `holdfast status` finds there, without the planner: every host has room for all VMs.
+    private func conditions(on host: SimulatedHost) -> [Condition]? {
         guard let view = host.manager?.loop.publishedView, view.record != nil,
             let status = try? SimulatedDaemonSocket(of: host, in: self).status()
-        else { return false }
+        else { return nil }
         let builder = ReportBuilder(view)
         let pool = builder.poolConditions(nil, now: host.now).filter { $0.code != .notChecked }
-        return status.conditions(with: builder.vmConditions + pool).isProtected
+        return status.conditions(with: builder.vmConditions + pool)
     }
 
     private func noteOutages() {

@@ -10,9 +10,15 @@ extension Template {
             "the server of one VM's disk hangs; no other VM and no other probe waits"
         ) {
             stage in
-            guard let world = stage.pool(hosts: 3, .fast, { $0.hosts.guests = 6 }) else { return }
+            let made = stage.pool(hosts: 3, .fast) {
+                $0.hosts.guests = 6
+                // Only such a world runs the services, whose facts carry the missing disks.
+                $0.hosts.hasNFSLocks = true
+            }
+            guard let world = made else { return }
             world.run(for: .seconds(10))
-            stage.expect(world.saysProtected(on: 0), "a pool without faults is protected", in: world)
+            let codes = world.codesAgainstProtection(on: 0)
+            stage.expect(codes == [], "a pool without faults is protected: \(codes ?? [])", in: world)
             guard let home = world.places(ofVM: 0).first else { return }
             let (sick, well) = ((home + 1) % 3, (home + 2) % 3)
             world.setDiskServer(of: 0, on: sick, hangs: true)
