@@ -101,7 +101,8 @@ def test_a_ups_stops_the_vms_in_reverse_order(pool, by):
     pool.set("shutdown-limit=30s")
     begun = time.monotonic()
     if by == "one command":
-        assert re.findall(r"(\w+) is off", pool.holdfast("pool", "shutdown", "--yes", "--no-poweroff").stdout) == names[::-1]
+        shown = re.findall("still running: (.*)", pool.holdfast("pool", "shutdown", "--yes", "--no-poweroff").stdout)
+        assert [set(line.split(", ")) for line in shown] == [set(names[:count]) for count in (3, 2, 1)]
     with ThreadPoolExecutor() as threads:
         text = "".join(threads.map(shut_down, pool.hosts))
     print(f"  all hosts have left after {time.monotonic() - begun:.0f} s")

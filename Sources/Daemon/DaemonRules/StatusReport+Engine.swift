@@ -3,7 +3,7 @@ package import LivesetEngine
 package import PoolModel
 
 /// The names of a pool's hosts by row; a free row has an empty name.
-package struct HostNames {
+package struct RowNames {
     private let rows: [String]
 
     package init(_ rows: [String]) { self.rows = rows }
@@ -25,7 +25,7 @@ extension MonotonicInstant {
 extension StatusReport {
     /// Fills in all that the engine knows; the daemon and the simulator share this.
     package mutating func take(_ engine: EngineStatus, hosts rows: [String], now: MonotonicInstant) {
-        let table = HostNames(rows)
+        let table = RowNames(rows)
         phase = PhaseWord(engine.phase)
         // A daemon that starts while high availability is off adopts no view.
         poolState = engine.joinObstacle == .poolDisabled ? .disabled : PoolStateWord(engine.view.state)
@@ -56,7 +56,7 @@ extension StatusReport {
 }
 
 extension HostReport {
-    fileprivate init(_ host: HostIndex, _ engine: EngineStatus, _ table: HostNames, now: MonotonicInstant) {
+    fileprivate init(_ host: HostIndex, _ engine: EngineStatus, _ table: RowNames, now: MonotonicInstant) {
         self.init()
         let row = engine.peers[host]
         let entry = engine.view.entries[host]

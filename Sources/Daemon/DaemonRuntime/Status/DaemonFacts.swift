@@ -92,8 +92,8 @@ struct DaemonFacts: Sendable {
     /// A vacant row has an empty name.
     var hosts: [String] { settings.pool?.names ?? header?.hostNames ?? [settings.host.name] }
 
-    func names(_ set: HostSet) -> [String] { HostNames(hosts).names(set) }
-    func name(_ host: HostIndex) -> String { HostNames(hosts).name(host) }
+    func names(_ set: HostSet) -> [String] { RowNames(hosts).names(set) }
+    func name(_ host: HostIndex) -> String { RowNames(hosts).name(host) }
 
     /// How long ago, in milliseconds; nil for never.
     func age(_ instant: MonotonicInstant?) -> Int? { now.milliseconds(since: instant) }

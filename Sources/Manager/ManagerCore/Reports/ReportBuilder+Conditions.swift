@@ -58,10 +58,11 @@ extension ReportBuilder {
         return found
     }
 
+    /// Whether this manager has all that it needs to judge the VMs.
+    package var knowsPool: Bool { record != nil && view.hasReadAreas && liveset.isMember }
+
     private func room(_ outlook: PoolOutlook?) -> [Condition] {
-        guard let outlook, record != nil, view.hasReadAreas, liveset.isMember else {
-            return [Condition(.notChecked)]
-        }
+        guard let outlook, knowsPool else { return [Condition(.notChecked)] }
         let answer = outlook.answer
         if outlook.isOvercommitted {
             let details = [

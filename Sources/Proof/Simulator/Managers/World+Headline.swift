@@ -44,7 +44,9 @@ extension World {
             let status = try? SimulatedDaemonSocket(of: host, in: self).status()
         else { return nil }
         let builder = ReportBuilder(view)
-        let pool = builder.poolConditions(nil, now: host.now).filter { $0.code != .notChecked }
+        let pool = builder.poolConditions(nil, now: host.now).filter {
+            $0.code != .notChecked || !builder.knowsPool
+        }
         return status.conditions(with: builder.vmConditions + pool)
     }
 
