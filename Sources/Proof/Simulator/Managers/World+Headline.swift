@@ -22,15 +22,22 @@ extension World {
     private var noticeTime: Int64 { (ManagerState.silence + .seconds(15)).nanoseconds }
 
     func checkHeadline(on host: SimulatedHost) {
-        noteOutages()
-        let vm = outages.down.filter { time - $1 > noticeTime }.keys.min()
-        guard vm != nil || time - (outages.cornered ?? time) > noticeTime,
-            time - outages.judgedAt[host.place, default: 0] > 1_000_000_000, host.phase == .member
+        if time - outages.checkedAt >= 1_000_000_000 { noteOutages() }
+        guard lastingOutage != nil, host.phase == .member,
+            time - outages.judgedAt[host.place, default: 0] > 1_000_000_000
         else { return }
         outages.judgedAt[host.place] = time
-        guard conditions(on: host)?.isProtected == true else { return }
-        let outage = vm.map { "\(vmNames[$0]) does not run exactly once" } ?? "no VM has a host to go to"
+        // It may have ended since the last look.
+        noteOutages()
+        guard let outage = lastingOutage, conditions(on: host)?.isProtected == true else { return }
         broken("HEADLINE", "\(host.index) says \"Protected\", although \(outage)")
+    }
+
+    private var lastingOutage: String? {
+        if let vm = outages.down.filter({ time - $1 > noticeTime }).keys.min() {
+            return "\(vmNames[vm]) does not run exactly once"
+        }
+        return time - (outages.cornered ?? time) > noticeTime ? "no VM has a host to go to" : nil
     }
 
     /// The codes of the conditions that keep this host from saying "Protected"; nil if it does not answer.
@@ -51,7 +58,6 @@ extension World {
     }
 
     private func noteOutages() {
-        guard time - outages.checkedAt >= 1_000_000_000 else { return }
         // Without a manager's turn nothing was watched, so nothing is known to have lasted.
         if time - outages.checkedAt > 10_000_000_000 { outages = OutageTimes() }
         outages.checkedAt = time

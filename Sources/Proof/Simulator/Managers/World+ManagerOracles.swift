@@ -55,6 +55,7 @@ extension World {
         }
         host.guests |= bit
         vmRuns[domain.vm] += 1
+        outages.down[domain.vm] = nil
         passed.insert(.act1Started)
         note(.guestStarted(guest: domain.vm), on: host)
     }
