@@ -11,6 +11,8 @@ programs=${SCRATCH:-.build}-quick/release
 
 step 30 "quick build, with the tests" scripts/quick.sh build --build-tests
 step 15 "unit tests" scripts/quick.sh test --skip-build --skip "$server_suites|$libvirt_suites|$long_suites"
-step 4 "short swarm with managers" "$programs/holdfast-sim" swarm --managers --seeds 1..12 --hosts 1..5 --found "$programs"
+# glibc overwrites freed memory, so that a use of it crashes.
+step 4 "short swarm with managers" env MALLOC_PERTURB_=165 "$programs/holdfast-sim" swarm --managers --seeds 1..12 \
+    --hosts 1..5 --found "$programs"
 cases 12 "storm in the lab" Tests/Integration/test_lab.py --programs="$programs" -m quick
 finish

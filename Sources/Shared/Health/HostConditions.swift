@@ -12,6 +12,8 @@ extension StatusReport {
             return ([Condition(.ownMaintenance, .host(host))] + own).ranked
         }
         let hosts = HostConditions(report: self, managers: managers).all
+        // While high availability is off, nothing is promised that could be checked.
+        let managers = isHAOff ? managers.filter { $0.code != .notChecked } : managers
         // The manager of a host outside the pool has an old picture.
         return (hosts + own + (phase == .member || isHAOff ? managers : [])).ranked
     }

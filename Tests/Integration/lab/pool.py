@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -90,6 +91,10 @@ class Pool:
         if report["findings"] or report["unreadableLineCount"]:
             raise Broken(self.control("check", check=False).stdout)
         self.check_resets()
+        # A program is restarted within a moment, so nothing else would show this. SIGILL, SIGTRAP, SIGBUS or SIGSEGV.
+        for log in self.root.glob("lab*/log/init.log"):
+            if crash := re.search(r"\S+ holdfast\S* ended: signalled\((4|5|7|11)\)", log.read_text()):
+                raise Broken(f"a program has crashed: {crash[0]}")
         if self.has_lab_vms and not report["writeCount"]:
             raise Failed("no VM ever wrote, so the checker has nothing to judge")
 

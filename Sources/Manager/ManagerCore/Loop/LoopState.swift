@@ -59,21 +59,22 @@ extension LoopPart {
     var log: LoopLog { shared.log }
     var errors: [String: String] { shared.errors }
 
-    // These are large, so they are read and changed in place.
+    // These are large, so they are changed in place. Do not use `_read`: Swift 6.3 can read what it
+    // yields after that is freed.
     var core: ManagerState? {
-        _read { yield shared.core }
+        get { shared.core }
         _modify { yield &shared.core }
     }
     var view: ManagerView {
-        _read { yield shared.view }
+        get { shared.view }
         _modify { yield &shared.view }
     }
     var digest: RecordDigest {
-        _read { yield shared.digest }
+        get { shared.digest }
         _modify { yield &shared.digest }
     }
     var hypervisor: HypervisorReport {
-        _read { yield shared.hypervisor }
+        get { shared.hypervisor }
         _modify { yield &shared.hypervisor }
     }
 

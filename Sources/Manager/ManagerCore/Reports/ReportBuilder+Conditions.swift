@@ -39,7 +39,7 @@ extension ReportBuilder {
                 found.append(Condition(.libvirtDown, .host(name(row)), ["error": "it does not answer"]))
             }
         }
-        guard liveset.poolState != .disabled else { return found }
+        guard liveset.poolState != .disabled else { return found + [Condition(.notChecked)] }
         found += silent.filter(liveset.canReport).sorted().map { Condition(.managerSilent, .host(name($0))) }
         return found + ownFaults(now: now) + room(outlook)
     }
@@ -59,7 +59,9 @@ extension ReportBuilder {
     }
 
     /// Whether this manager has all that it needs to judge the VMs.
-    package var knowsPool: Bool { record != nil && view.hasReadAreas && liveset.isMember }
+    package var knowsPool: Bool {
+        record != nil && view.hasReadAreas && liveset.isMember && liveset.poolState != .disabled
+    }
 
     private func room(_ outlook: PoolOutlook?) -> [Condition] {
         guard let outlook, knowsPool else { return [Condition(.notChecked)] }
