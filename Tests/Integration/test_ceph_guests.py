@@ -201,12 +201,12 @@ def test_maintenance(pool):
     def objects(phrase):
         within(90, f"Ceph objects with '{phrase}'", lambda: phrase in dry_run().get("refusal", ""))
 
-    within(60, "the missing capability is named", lambda: "mgr 'allow r'" in dry_run().get("cephNotChecked", ""))
+    within(60, "the missing capability is named", lambda: "mgr 'allow r'" in dry_run().get("dutyNotChecked", ""))
     pool.ceph("auth caps", entity="client.libvirt", caps=["mon", "profile rbd", "osd", "profile rbd", "mgr", "allow r"])
     pool.ceph("osd pool set", pool="rbd", var="min_size", val="3")
     objects("ok-to-stop")
     pool.ceph("osd pool set", pool="rbd", var="min_size", val="2")
-    within(60, "Ceph agrees", lambda: not {"refusal", "cephNotChecked"} & set(dry_run()))
+    within(60, "Ceph agrees", lambda: not {"refusal", "dutyNotChecked"} & set(dry_run()))
     within(30, "the first host may go", lambda: pool.holdfast("host", "maintenance", "on", "lab3"))
     pool.refuses("lab3 runs Ceph too", "host", "maintenance", "on", "lab2")
     pool.signal("lab3", "ceph-osd", "TERM")
