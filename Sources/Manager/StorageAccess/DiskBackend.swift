@@ -1,4 +1,4 @@
-package import CephAccess
+import CephAccess
 package import Health
 import LinuxPlatform
 package import ManagerAPI
@@ -46,7 +46,9 @@ package struct DiskBackends: Sendable {
     /// The first one that owns a place is its backend.
     private let all: [any DiskBackend]
 
-    /// A list of logical volumes may be as old as `listAge`. `cephLogin` finds the key of an account.
+    /// A list of logical volumes may be as old as `listAge`.
+    ///
+    /// `cephLogin` finds the key of an account.
     package init(
         mounts: MountTable? = try? MountTable(),
         listAge: TimeSpan = .seconds(10),

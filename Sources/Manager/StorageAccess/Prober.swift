@@ -10,7 +10,9 @@ import Synchronization
 package final class Prober<Subject: Hashable & Sendable, Finding: Sendable>: Sendable {
     /// Takes the result of one probe, as `ProbeSchedule.end` does.
     package typealias Report = (_ subject: Subject, _ finding: Finding?, _ pause: TimeSpan?) -> Void
-    /// Probes a batch, and may block. A subject that it does not report is tried again in a second.
+    /// Probes a batch, and may block.
+    ///
+    /// A subject that it does not report is tried again in a second.
     package typealias Probe = @Sendable ([Subject], Report) -> Void
 
     private struct State {
@@ -27,7 +29,9 @@ package final class Prober<Subject: Hashable & Sendable, Finding: Sendable>: Sen
     private let linger: TimeSpan
     private let clock = BootClock()
 
-    /// `name` is that of the threads. One waits for its next batch if that is due within `linger`.
+    /// `name` is that of the threads.
+    ///
+    /// One waits for its next batch if that is due within `linger`.
     package init(
         name: String,
         batchLimit: Int = .max,

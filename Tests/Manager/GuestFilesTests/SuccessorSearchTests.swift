@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Glibc
 import ManagerAPI
 import Mounts
 import Testing
@@ -30,7 +31,7 @@ final class SuccessorSearchTests {
         throws
     {
         let path = root + "/" + name
-        try Data(count: bytes).write(to: URL(filePath: path))
+        try Data(repeating: 1, count: bytes).write(to: URL(filePath: path))
         for (path, time) in [(path, time), (DiskImages.folder(of: path), folderTime)] {
             try FileManager.default.setAttributes(
                 [.modificationDate: Date(timeIntervalSince1970: time)],
@@ -66,6 +67,27 @@ final class SuccessorSearchTests {
         #expect(!isDoubted)
         search.left = [root + "/vms/left": 1014]
         #expect(isDoubted)
+    }
+
+    @Test(
+        arguments: [(512 << 10, nil), (1 << 30, nil), (1 << 30, 0), (1 << 30, (1 << 30) - 1)] as [(Int, Int?)]
+    )
+    func aFileWithoutDataIsNoCopy(size: Int, dataAt: Int?) throws {
+        let fresh = root + "/vms/fresh"
+        try Data(count: 256 << 10).write(to: URL(filePath: fresh))
+        for path in [disk, fresh] { #expect(unsafe truncate(path, size) == 0) }
+        if let dataAt {
+            let file = unsafe open(fresh, O_WRONLY)
+            #expect(unsafe pwrite(file, "x", 1, dataAt) == 1)
+            close(file)
+        }
+        for (path, time) in [(disk, 1002.0), (fresh, 1015)] {
+            try FileManager.default.setAttributes(
+                [.modificationDate: Date(timeIntervalSince1970: time)],
+                ofItemAtPath: path
+            )
+        }
+        #expect(isDoubted == (dataAt != nil))
     }
 
     @Test func aLaterMountHidesAnEarlierOne() {

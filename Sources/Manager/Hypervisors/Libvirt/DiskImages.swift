@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Glibc
 import LinuxPlatform
 
 /// Reads the headers of files that may be qcow2 images; `ImageLayer` has the chain of a VM's disk.
@@ -29,6 +30,22 @@ enum DiskImages {
     /// Whether the file can be read, and is not a qcow2 image.
     static func isSurelyNotQCOW2(_ path: String) -> Bool {
         head(of: path).map { !$0.starts(with: magic) } ?? false
+    }
+
+    /// Whether a file of `byteCount` bytes has only holes and zeros; false if it has over 4 MiB to read.
+    static func isBlank(_ path: String, byteCount: Int) -> Bool {
+        guard let file = try? Descriptor.open(path, .read) else { return false }
+        // SEEK_DATA and SEEK_HOLE of lseek(2).
+        let (toData, toHole): (Int32, Int32) = (3, 4)
+        var offset = 0
+        for _ in 0..<64 where offset < byteCount {
+            let data = lseek(file.number, offset, toData)
+            guard data >= 0 else { return lseek(file.number, offset, toHole) == offset }
+            guard let bytes = try? file.read(1 << 16, at: data, path: path), bytes.allSatisfy({ $0 == 0 })
+            else { return false }
+            offset = data + bytes.count
+        }
+        return offset >= byteCount
     }
 
     private static let magic: [UInt8] = [0x51, 0x46, 0x49, 0xFB]

@@ -60,7 +60,9 @@ struct SuccessorSearch: Sendable {
                 if bases.contains(DiskFile.Key(disk)) {
                     finds.all.withLock { $0.overlays.append(other) }
                 } else if disk.kind == .regular, bases.isSubset(of: below),
-                    DiskImages.virtualSize(of: other) == size
+                    DiskImages.virtualSize(of: other) == size,
+                    // A new disk for another VM has no data that a restart could lose.
+                    !DiskImages.isBlank(other, byteCount: status.byteCount)
                 {
                     finds.all.withLock { $0.copies.append(other) }
                 }

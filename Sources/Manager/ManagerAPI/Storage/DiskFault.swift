@@ -7,7 +7,9 @@ package enum DiskFault: Sendable {
     /// The storage gives errors, or its servers refuse connections.
     case failing
 
-    /// When the entry is probed again. The end of an outage must be seen before any host acts on it.
+    /// When the entry is probed again.
+    ///
+    /// The end of an outage must be seen before any host acts on it.
     package static func pause(after fault: DiskFault?) -> TimeSpan { .seconds(fault == nil ? 10 : 2) }
 }
 
