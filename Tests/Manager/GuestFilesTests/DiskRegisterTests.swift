@@ -35,7 +35,8 @@ final class DiskRegisterTests {
 
     private func path(_ name: String) -> String { root + "/vms/" + name }
 
-    private func make(_ name: String, at time: Double, content: Data = Data(count: 4096)) throws {
+    private func make(_ name: String, at time: Double, content: Data = Data(repeating: 1, count: 4096)) throws
+    {
         try content.write(to: URL(filePath: path(name)))
         let date = Date(timeIntervalSince1970: time)
         try FileManager.default.setAttributes([.modificationDate: date], ofItemAtPath: path(name))
