@@ -38,6 +38,7 @@ nav:
           - Install the packages: PACKAGES.md
           - Prepare the storage: STORAGE.md
           - Make and change a pool: POOL.md
+          - how-to/networks.md
           - how-to/migration.md
           - how-to/ansible.md
           - Rehearse a failure: REHEARSAL.md

@@ -27,7 +27,7 @@ packages=(
     libmount-dev librados-dev librbd-dev python3-pytest python3-pytest-xdist python3-jsonschema
 )
 if [ "${1:-}" = --servers ]; then
-    packages+=(tgt nfs-ganesha nfs-ganesha-vfs rpcbind libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86)
+    packages+=(openvswitch-switch tgt nfs-ganesha nfs-ganesha-vfs rpcbind libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86)
     packages+=(e2fsprogs bindfs qemu-utils qemu-block-extra swtpm swtpm-tools ovmf lvm2 virtinst python3-hypothesis)
     # Since Debian 13, libvirt's storage pools and secrets have packages of their own.
     if grep -qsx ID=debian /etc/os-release && ! grep -q bookworm /etc/os-release; then

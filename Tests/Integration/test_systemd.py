@@ -2,7 +2,10 @@
 
 import re
 import shutil
+import subprocess
+import threading
 import time
+from functools import partial
 
 import pytest
 
@@ -27,13 +30,16 @@ def copy_libraries(programs, host):
 
 
 @pytest.fixture
-def site(new_containers, programs):
-    """The watchdog of lab2 cannot be stopped."""
+def site(new_containers, programs, request):
+    """The watchdog of lab2 cannot be stopped. Each host has a disk for its state."""
     site = new_containers(2)
     for host in site.hosts:
         host.make(base_system(), nowayout=host.name == "lab2")
         install(programs, host)
         copy_libraries(programs, host)
+        run("mke2fs", "-q", "-t", "ext4", image := host.root.with_name("state.img"), "32M")
+        run("mount", "--mkdir", "-o", "loop", image, host.root / "var/lib/holdfast")
+        request.addfinalizer(partial(run, "umount", "--lazy", host.root / "var/lib/holdfast"))
         host.boot()
     run("truncate", "-s", "16M", site.shared / "statefile")
     options = ["--yes", "--driver", "process", *(f"--set={setting}" for setting in SETTINGS)]
@@ -132,22 +138,32 @@ def test_a_crash_keeps_the_member_and_starts_by_hand_are_no_crashes(lab1):
     crash(lab1)
 
 
-def test_twenty_upgrades_touch_neither_the_view_nor_the_vm(lab1, programs):
+@pytest.mark.slow
+def test_thirty_upgrades_on_a_starved_host_with_a_stalled_disk(site, programs, request):
     def state():
-        status = lab1.status()
-        return status["incarnation"]["number"], status["epoch"], vm(lab1, 1)
+        return [(host.status()["incarnation"]["number"], vm(host, number)) for number, host in enumerate(site.hosts, 1)]
 
+    for _ in range(4):
+        request.addfinalizer(subprocess.Popen(["sh", "-c", "while :; do :; done"]).kill)
     before = state()
-    install(programs, lab1)
-    lab1.run("systemctl", "daemon-reload")
-    lab1.run("systemd-sysusers")
-    for number in range(1, 21):
-        lab1.run("systemctl", "restart", "holdfastd")
-        within(10, f"lab1 is a member after restart {number}", lab1.is_member)
+    for host in site.hosts:
+        install(programs, host)
+        host.run("systemctl", "daemon-reload")
+        host.run("systemd-sysusers")
+    for number in range(1, 31):
+        host = site.hosts[number % 2]
+        run("fsfreeze", "--freeze", host.root / "var/lib/holdfast")
+        thaw = threading.Timer(10, run, ["fsfreeze", "--unfreeze", host.root / "var/lib/holdfast"])
+        thaw.start()
+        try:
+            host.run("systemctl", "restart", "holdfastd")
+        finally:
+            thaw.join()
+        within(20, f"{host.name} is a member after restart {number}", host.is_member)
         expect(state() == before, f"restart {number} changes nothing")
-        time.sleep(1)
-    assert lab1.status()["fencing"]["wasInherited"]
-    expect_alive(lab1)
+    for host in site.hosts:
+        assert host.status()["fencing"]["wasInherited"]
+        expect_alive(host)
 
 
 def test_a_restart_waits_until_it_is_safe(lab1):

@@ -9,7 +9,7 @@ import pytest
 
 from lab import expect, run, within
 from lab.xapi.pool import LONGER_THAN_D, XAPIPool
-from lab.xapi.shared import uuid_of
+from lab.xapi.shared import snapshot, uuid_of
 
 pytestmark = [pytest.mark.xapi, pytest.mark.pool(kind=XAPIPool)]
 
@@ -204,11 +204,57 @@ def test_hold_out(pool):
     pool.wait_until_whole()
 
 
-def test_short_cut(pool):
-    """With XAPI's default timeout, a host outlasts 17 s without its network."""
+def test_short_cuts(pool):
+    """With XAPI's default timeout, a host outlasts 50 s without its network, and 11 s without both paths."""
     pool.enable(60)
     pool.wait_until_whole()
-    pool.survives(17, "cut-network", "lab1")
+    pool.survives(50, "cut-network", "lab1")
+    pool.wait_until_whole()
+    boots = pool.boots()
+    pool.fault("cut-network", "lab3")
+    started = time.monotonic()
+    pool.fault("cut-storage", "lab3")
+    time.sleep(11 - (time.monotonic() - started))
+    pool.fault("restore-network", "lab3")
+    pool.fault("heal")
+    time.sleep(15)
+    expect(pool.boots() == boots, "no host was reset")
+
+
+def test_a_host_without_storage_gets_no_vm(pool):
+    """It is disabled until its storage is back. A host that the operator has disabled stays so."""
+    def disabled():
+        return snapshot(pool.root).get("disabled", [])
+
+    pool.enable(60)
+    pool.wait_until_whole()
+    pool.evacuate("lab2")
+    (pool.root / "lab2/run/no-storage").touch()
+    pool.fault("cut-storage", "lab2")
+    within(25, "lab2 is disabled", lambda: disabled() == ["lab2"])
+    pool.fault("restore-storage", "lab2")
+    within(25, "lab2 is enabled", lambda: not disabled() and not snapshot(pool.root)["host_config"]["lab2"])
+    pool.xe("host.disable", "lab2")
+    pool.fault("cut-storage", "lab2")
+    time.sleep(15)
+    pool.fault("restore-storage", "lab2")
+    time.sleep(10)
+    expect(disabled() == ["lab2"], "the operator's choice stands")
+    pool.xe("host.enable", "lab2")
+    pool.fault("cut-storage", "lab2")
+    pool.fault("power-off", "lab3")
+    within(55, "the VM of lab3 runs on lab1", lambda: set(pool.homes().values()) == {"lab1"})
+    expect(not [one for one in pool.xapi_events("message") if "RESTART_FAILED" in one["text"]], "no start was tried on lab2")
+    pool.may_reset("lab2")
+
+
+def test_dead_host_is_not_blamed_for_the_stall(pool):
+    """A host loses power, and that stalls the others' storage. The host itself had the statefile until it died."""
+    pool.enable()
+    pool.wait_until_whole()
+    pool.fault("stalling-death", "lab3", "--seconds", "15", "--uneven", "0")
+    pool.expect_messages("HOST_FENCED", "Host lab3 is fenced")
+    expect("It had lost the statefile" not in pool.messages("HOST_FENCED")[0], pool.messages("HOST_FENCED")[0])
 
 
 def forge(pool, row, is_signed):

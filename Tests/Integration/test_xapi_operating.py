@@ -306,3 +306,16 @@ def test_mistakes(pool):
     pool.script("lab1", "ha_disarm_fencing", code=14)
     pool.enable()
     pool.wait_until_whole()
+
+
+def test_support_bundle_and_names(pool):
+    """Without options, the bundle has the statefile and the recordings, and `status` shows XAPI's names of the hosts."""
+    pool.enable()
+    pool.wait_until_whole()
+    pool.cli("lab1", "support-bundle", "--directory", "/support")
+    names = [file.name for file in pool.file("lab1", "/support").iterdir()]
+    expect({"statefile.txt", "xhad.conf", "daemon.log"} <= {*names} and any(name.endswith(".flight") for name in names), names)
+    key = next((pool.root / "lab1/state/xapi").glob("*/pool.key")).read_bytes().strip()
+    expect(not [file for file in pool.file("lab1", "/support").iterdir() if key in file.read_bytes()], "the key is left out")
+    text = pool.cli("lab1", "status", "--verbose")
+    expect("lab2" in text and uuid_of("lab2") not in text, text)

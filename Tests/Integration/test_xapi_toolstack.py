@@ -62,6 +62,8 @@ def test_failed_promotion(pool):
     time.sleep(8)
     for host in "lab2", "lab3":
         (pool.root / host / "run/sick").touch()
+    # After a death, the other failing host would be fenced for blocking the new coordinator.
+    pool.xe("host-prepare-for-poweroff", on="lab1")
     pool.fault("power-off", "lab1")
     boots = pool.boots()
     within(120, "a handover ends", lambda: "after the handover" in pool.log("lab2") + pool.log("lab3"))
@@ -152,3 +154,14 @@ def test_a_dead_toolstack_is_reported(pool):
     pool.signal("STOP", pool.pids("lab3", r"xapi\.py"))
     within(60, "a message names lab3", lambda: any("Host lab3: its XAPI does not" in one["text"] for one in pool.xapi_events("message")))
     assert not any("lab2" in one["text"] for one in pool.xapi_events("message"))
+
+
+def test_a_dead_toolstack_blocks_no_restart(pool):
+    """A new coordinator restarts no VM for 30 minutes while a live host does not report to it."""
+    pool.enable(XapiHealthCheckInterval=2, XapiHealthCheckTimeout=8, XapiRestartAttempts=0, XapiRestartTimeout=15)
+    pool.wait_until_whole()
+    pool.signal("STOP", pool.pids("lab3", r"xapi\.py"))
+    time.sleep(15)
+    pool.may_reset("lab3")
+    pool.fault("power-off", "lab1")
+    within(100, "the VM of lab1 runs elsewhere", lambda: pool.homes()["vm-db"] not in ("lab1", None))

@@ -15,6 +15,12 @@ package struct GuestLedger: Equatable, Sendable {
     /// Until when a start that was permitted may still happen; nil when none is open.
     package private(set) var permitUntil: MonotonicInstant?
 
+    /// Until when the manager's word counts that no guest here belongs to the pool.
+    private var othersOnlyUntil = MonotonicInstant.distantPast
+
+    /// How long that word counts; the manager repeats it every 2 s.
+    private static let wordLife = TimeSpan.seconds(6)
+
     /// Creates the ledger; set `mayHaveInherited` if this run resumes an incarnation of the same boot.
     package init(mayHaveInherited: Bool) { self.mayHaveInherited = mayHaveInherited }
 
@@ -22,14 +28,20 @@ package struct GuestLedger: Equatable, Sendable {
     ///
     /// It reports *running* from before it asks for a permit, so *none* also says that no start is pending
     /// ([ACT-1]).
-    package mutating func managerReported(running: Bool) {
+    package mutating func managerReported(
+        running: Bool,
+        hasOnlyOthers: Bool = false,
+        now: MonotonicInstant = .distantPast
+    ) {
         managerSays = running
+        othersOnlyUntil = hasOnlyOthers ? now + Self.wordLife : .distantPast
         if !running { permitUntil = nil }
     }
 
     /// A start was permitted: a guest may run from now on.
     package mutating func permitted(until end: MonotonicInstant) {
         managerSays = true
+        othersOnlyUntil = .distantPast
         permitUntil = max(end, permitUntil ?? end)
     }
 
@@ -37,6 +49,7 @@ package struct GuestLedger: Equatable, Sendable {
     package mutating func refused(since before: GuestLedger) {
         managerSays = before.managerSays
         permitUntil = before.permitUntil
+        othersOnlyUntil = before.othersOnlyUntil
     }
 
     /// Whether a guest runs here, or may.
@@ -46,6 +59,11 @@ package struct GuestLedger: Equatable, Sendable {
     package func mayStillStart(at now: MonotonicInstant) -> Bool {
         guard let permitUntil else { return false }
         return now < permitUntil
+    }
+
+    /// Whether no VM of the pool runs here, is being started, or has left a write behind ([LEAVE-5]).
+    package func isEmpty(at now: MonotonicInstant) -> Bool {
+        now < othersOnlyUntil || hasProvablyNone(at: now)
     }
 
     /// Whether no guest runs and none can start, which is as good as stopping them ([DEAD-2]).

@@ -74,6 +74,7 @@ extension HostReport {
         slotAgeMilliseconds = now.milliseconds(since: isOwn ? engine.lastGoodRound : row.lastSlotChange)
         isHeard = row.isHeard
         isStorageLive = row.isStorageLive
+        cannotPromise = row.cannotPromise ? true : nil
         netOK = row.netOK
         hasGuests = row.hasGuests
         hears = table.names(row.hears)

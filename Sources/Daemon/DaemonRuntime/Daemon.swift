@@ -160,6 +160,7 @@ package struct Daemon {
             returns: returns.current,
             recordings: recordings
         )
+        shared.formerEnd = formerEnd?.end
         let run = runStart(boot, former, pool: found.header.generation.uuid, returns, disarmed)
         shared.use(found.statefile)
         try Assembly(shared: shared, log: log, keys: keys, bridgeWaker: bridgeWaker).start(
@@ -333,7 +334,6 @@ package struct Daemon {
             formerEnd: formerEnd,
             notice: notice
         )
-        var carriers = CarrierDisplay(settings, now: BootClock().now())
         var poller = try poller(waker)
         while true {
             switch bridge.turn(now: BootClock().now()) {
@@ -345,12 +345,13 @@ package struct Daemon {
                 log.note(
                     .daemonStopping,
                     .notice,
-                    "the daemon exits for a graceful restart: membership and watchdog are unchanged; it must"
-                        + " be back within \(settings.timing.derived.restartBudget)"
+                    "the daemon exits for a graceful restart: this host stays a member"
+                        + (parts.watchdog.current.facts.map {
+                            ", and its watchdog waits \($0.timeoutSeconds) s"
+                        } ?? "")
                 )
                 return true
             }
-            carriers.show(on: shared, log, now: BootClock().now())
             MachineTwins.show(parts.engine.status.read(), bridge.hostNames, on: shared, log)
             if let signal = signals.next() {
                 // systemd's last signals to all processes include SIGHUP.

@@ -21,7 +21,7 @@ struct Scripts {
         }
         guard let joined = DaemonCall.ask(.join) else {
             return StackSession.outcome
-                ?? StackReply(.systemError, "the daemon ended; see 'journalctl -t holdfastd'")
+                ?? StackReply(.systemError, "the daemon ended; see \(Dom0.daemonLog)")
         }
         guard joined.code == .success, wasOnline else { return joined }
         return StackReply(.daemonPresent, "the daemon is already running")

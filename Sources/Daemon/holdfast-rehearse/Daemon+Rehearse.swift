@@ -23,7 +23,6 @@ extension Daemon {
         let parts = try startLoops(start, on: run.stage(pool: header.generation, waking: waker))
         log.note(.rehearsal, .notice, RehearsalRequests.warning.message)
         notice("STATUS=\(RehearsalRequests.warning.message)", nil)
-        var carriers = CarrierDisplay(settings, now: BootClock().now())
         var poller = try poller(waker)
         var stopAt = MonotonicInstant.distantFuture
         while true {
@@ -36,7 +35,6 @@ extension Daemon {
                 )
             }
             if now >= stopAt || stopAt != .distantFuture && parts.fence.phase.isDisarmed { break }
-            carriers.show(on: shared, log, now: now)
             if let signal = signals.next() {
                 if signal == StopSignals.handOver { break }
                 // An armed host leaves before its daemon stops, and that is no failure.

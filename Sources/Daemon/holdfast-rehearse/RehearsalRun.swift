@@ -64,7 +64,7 @@ struct RehearsalRun {
         let binding = IncarnationBinding(
             host: own,
             pool: record.terms.generation(beside: pool).uuid,
-            hardware: MachineIdentity.hardware(shared.settings.host.hardwareIDFile)
+            hardware: shared.settings.machineProof
         )
         let former = FormerLife(reading: shared.rehearsal.folder, log)
         var proof = FormerLifeProof.of(former.found, present: binding, boot: simulatedBoot)

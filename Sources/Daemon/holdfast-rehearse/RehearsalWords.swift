@@ -35,7 +35,8 @@ enum RehearsalWords {
         case .phaseChanged, .proposing, .ballotLost, .peerUnheard, .peerHeard, .peerSlotStale, .peerSlotFresh,
             .storageLost, .storageBack, .holdChanged, .netOKChanged, .mastershipChanged, .waitingToJoin,
             .started,
-            .selfFence, .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay:
+            .selfFence, .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay,
+            .withdrawing:
             return []
         }
     }

@@ -67,7 +67,7 @@ public struct FlightDecoder: Sendable {
         case .heartbeat: return try heartbeat(in: bytes)
         case .round: return .round(try round(in: bytes))
         case .links: return .links(allUp: try truth(in: bytes))
-        case .guests: return .guests(running: try truth(in: bytes))
+        case .guests: return .guests(running: try truth(in: bytes), isEmpty: try truth(in: bytes))
         case .guestsStopped: return .guestsStopped(proven: try truth(in: bytes))
         case .persisted:
             var record = PersistedIncarnation(boot: .none, number: .none, mark: .taken)

@@ -119,12 +119,14 @@ public struct FlightEncoder: Sendable {
     /// Writes whether guests run.
     public mutating func writeGuests(
         running: Bool,
+        isEmpty: Bool,
         _ now: MonotonicInstant,
         _ writer: inout ByteWriter,
         to bytes: inout MutableSpan<UInt8>
     ) {
         writeHead(.guests, now, &writer, to: &bytes)
         writer.write(UInt8(running ? 1 : 0), to: &bytes)
+        writer.write(UInt8(isEmpty ? 1 : 0), to: &bytes)
     }
 
     /// Writes whether the guests are proved stopped.

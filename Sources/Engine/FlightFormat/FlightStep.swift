@@ -13,8 +13,8 @@ public enum FlightStep: Sendable {
     case round(RecordedRound)
     /// The links' raw state.
     case links(allUp: Bool)
-    /// Whether guests run.
-    case guests(running: Bool)
+    /// Whether guests run, and whether the host is empty of the pool's VMs.
+    case guests(running: Bool, isEmpty: Bool)
     /// Whether the guests are proved stopped.
     case guestsStopped(proven: Bool)
     /// The result of persisting the own file.
@@ -77,7 +77,8 @@ extension Engine {
             round.put(into: scratch)
             roundCompleted(scratch, now: now, into: &orders)
         case .links(let allUp): linksObserved(allUp: allUp, now: now, into: &orders)
-        case .guests(let running): guestsObserved(running: running, now: now, into: &orders)
+        case .guests(let running, let isEmpty):
+            guestsObserved(running: running, isEmpty: isEmpty, now: now, into: &orders)
         case .guestsStopped(let proven): guestsStopped(proven: proven, now: now, into: &orders)
         case .persisted(let record, let succeeded):
             incarnationPersisted(record, succeeded: succeeded, now: now, into: &orders)

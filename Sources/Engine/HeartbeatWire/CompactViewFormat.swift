@@ -15,7 +15,7 @@ enum CompactViewFormat {
     ) {
         writer.writeVariable(view.epoch.rawValue, to: &bytes)
         writer.writeVariable(UInt64(view.configuration), to: &bytes)
-        writer.writeVariable(UInt64(view.featureLevel), to: &bytes)
+        writer.writeVariable(UInt64(view.levelAndMark), to: &bytes)
         writer.write(view.state.rawValue, to: &bytes)
         writer.write(view.master?.rawValue ?? .max, to: &bytes)
         for row in 0..<hostCount {
@@ -34,12 +34,13 @@ enum CompactViewFormat {
     static func decode(hostCount: Int, reader: inout ByteReader, from bytes: Span<UInt8>) -> View? {
         let epoch = Epoch(reader.readVariable(from: bytes))
         guard let configuration = UInt32(exactly: reader.readVariable(from: bytes)),
-            let featureLevel = UInt16(exactly: reader.readVariable(from: bytes)),
+            let levelAndMark = UInt16(exactly: reader.readVariable(from: bytes)),
             let state = PoolState(rawValue: reader.readUInt8(from: bytes))
         else { return nil }
         var view = View(epoch: epoch, state: state)
         view.configuration = configuration
-        view.featureLevel = featureLevel
+        view.levelAndMark = levelAndMark
+        guard view.restarting?.row ?? 0 < hostCount else { return nil }
         let master = reader.readUInt8(from: bytes)
         guard master == .max || Int(master) < hostCount else { return nil }
         view.master = master == .max ? nil : HostIndex(Int(master))

@@ -96,18 +96,10 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case copy1LargerSide
     /// The statefile rolled back to an older state.
     case copy2WentBack
-    /// The k-th newest echo and the newest grant gave a lease.
-    case leaseMEchoes
-    /// A grant alone gave a lease, shortly after an all-lost one.
-    case leaseMWaived
-    /// A grant alone gave a lease: enough hosts have left the view.
-    case leaseMDeparted
-    /// A grant gave nothing: too few peers echo.
-    case leaseMTooFew
+    /// A grant gave a lease.
+    case leaseMLease
     /// No grant is asked for: the setting says fence.
     case leaseMFencePolicy
-    /// No grant is asked for: no majority could echo.
-    case leaseMPoolOfTwo
     /// A grant was given.
     case leaseMGranted
     /// A grant was accepted.
@@ -208,8 +200,26 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case fault9Readmitted
     /// The removal of a host that fell silent after its notice is proposed.
     case fault10Silent
-    /// Lost carriers explain a partition, so it need not settle.
-    case fault11Explained
+    /// A host outside the best clique stays, because its limit is not over.
+    case fault2Waits
+    /// A host outside the best clique has been without links for D.
+    case fault11NoLinks
+    /// An empty host withdraws when its lease ends.
+    case leave5LeaseEnded
+    /// An empty host withdraws when it learns of its removal.
+    case leave5Removed
+    /// A host that has withdrawn joins again.
+    case leave5Anew
+    /// A host waits for another's restart before it asks for the mark.
+    case restart1Waits
+    /// A marked host sets the long timeout.
+    case restart1Lengthened
+    /// A marked host that writes no slot is not removed yet.
+    case restart2Kept
+    /// A restart was called off, and the usual timeout is set again.
+    case restart3CalledOff
+    /// A host with the usual timeout proposes to clear its mark.
+    case restart3Cleared
     /// [DEAD-1] (a): E is when the slot's last change was seen.
     case dead1Sight
     /// (a): E is the end of a gap between good rounds.

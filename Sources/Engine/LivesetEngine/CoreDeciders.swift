@@ -61,8 +61,6 @@ package struct CoreDeciders {
     // MARK: The victim
 
     /// Extends the victim's lease by a proof that was issued at `issue`.
-    ///
-    /// The majority of [LEASE-M] (a) is policy: here it always holds.
     package mutating func extend(
         _ lease: inout VictimLease,
         by proof: VictimLease.Proof,
@@ -74,18 +72,7 @@ package struct CoreDeciders {
         let members = HostSet(first: 3)
         switch proof {
         case .round: rule.takeRound(issuedAt: issue, grace: timing.grace)
-        case .grant:
-            rule.follow(members: members, isStorageLost: true)
-            peers[CoreDeciders.voucher.row].newestEcho = now
-            peers[CoreDeciders.certifier.row].newestEcho = now
-            rule.takeVouches(
-                peers: peers,
-                members: members,
-                granted: issue,
-                policy: .stay,
-                timing: timing,
-                now: now
-            )
+        case .grant: rule.takeGrant(issuedAt: issue, grace: timing.grace)
         case .allLost:
             peers[CoreDeciders.voucher.row].newestAllLost = issue
             let others = members.without(CoreDeciders.victim)

@@ -175,8 +175,6 @@ extension Engine {
         guard life == .member || life == .disabled else { return }
         if proposer.isDecidedUnpublished { mark(.view2aSilent) }
         if !round.isQuarantineOver { mark(.view3NoPromise) }
-        guard isOld, life == .member else { return }
-        if settings.onStorageLoss == .fence { return mark(.leaseMFencePolicy) }
-        if !lease.couldUseGrant(at: now, members: members, policy: .stay, timing) { mark(.leaseMPoolOfTwo) }
+        if isOld, life == .member, settings.onStorageLoss == .fence { mark(.leaseMFencePolicy) }
     }
 }

@@ -33,6 +33,9 @@ extension Engine {
         coder.code(&incarnation)
         coder.code(&isLeaving)
         coder.code(&hasGuests)
+        coder.code(&isEmpty)
+        coder.code(&wantsRestart)
+        coder.code(&restart)
         coder.code(&isReturning)
         coder.code(&isHeldOut)
         coder.code(&aloneSince, blank: .distantPast)
@@ -113,6 +116,7 @@ extension RoundState: StateCodable {
 extension PublishedRow: StateCodable {
     mutating func code(in coder: inout StateCoder) {
         coder.code(&heard)
+        coder.code(&vouched)
         coder.code(&netOK)
         coder.code(&epoch)
         coder.code(&phase)
@@ -152,6 +156,7 @@ extension FenceProgress: StateCodable {
         coder.code(&isUnguardedInView)
         coder.code(&hasHandedLease)
         coder.code(&isShutdown)
+        coder.code(&isWithdrawal)
     }
 }
 

@@ -76,6 +76,7 @@ extension Engine {
         view.epoch = known.epoch.next
         for host in gone { view.entries[host].standing = .absent }
         if let master = view.master, gone.contains(master) { view.master = nil }
+        dropMarkOfTheDead(in: &view)
         name(change, in: &view)
         return view
     }

@@ -15,7 +15,6 @@ struct Desire: BitwiseCopyable {
 extension Engine {
     /// Proposes a view if a change is needed and it is this host's turn.
     mutating func evaluate(now: MonotonicInstant, into orders: inout Orders) {
-        followMembers(now: now)
         guard life == .member else { return }
         guard canDecide(now: now) else {
             if !round.isQuarantineOver { mark(.view3Quarantine) }
@@ -34,8 +33,11 @@ extension Engine {
         var proposers = HostSet()
         for host in desire.staying where isStorageLive(host, at: now) { proposers.insert(host) }
         guard proposers.contains(own) else { return }
-        // Only this host knows of its change of the configuration, so there is nobody to wait for.
-        let rank = desire.view.configuration == adopted.configuration ? proposers.rank(of: own) : 0
+        // Only this host knows of its restart or its change of the configuration, so it waits for nobody.
+        let isOwn =
+            desire.view.configuration != adopted.configuration
+            || (desire.view.restarting == own) != (adopted.restarting == own)
+        let rank = isOwn ? 0 : proposers.rank(of: own)
         let turn = since + timing.proposerStagger * rank
         if now >= turn { propose(desire, now: now, into: &orders) }
     }
@@ -64,13 +66,11 @@ extension Engine {
         if adopted.state != .disabled {
             for host in members where host != own { considerRemoval(host, now: now, &change) }
             switch verdict {
-            case .keep(let best):
-                if !best.contains(own) { mark(.fault2OtherSide) }
-                if best.contains(own) {
-                    for host in members.subtracting(best) where !change.out.contains(host) {
-                        change.remove(host, .partitioned)
-                    }
-                }
+            case .keep(let kept) where !kept.contains(own):
+                mark(.fault2OtherSide)
+            case .keep(let kept):
+                for host in members.subtracting(kept).subtracting(change.out)
+                where !isAwayForRestart(host, at: now) { change.remove(host, .partitioned) }
             case .nothing, .hold:
                 break
             }
@@ -84,7 +84,8 @@ extension Engine {
         let levelRaised = raiseLevel(&view, now: now)
         let isMarked = markUnguarded(in: &view, admits: !joined.isEmpty, now: now)
         let isAnother =
-            isReconfigured || stateChanged || masterMoved || levelRaised || isMarked || publishesDeath(view)
+            markRestart(in: &view) || isReconfigured || stateChanged || masterMoved || levelRaised || isMarked
+            || publishesDeath(view)
         guard !change.out.isEmpty || !joined.isEmpty || isAnother else { return nil }
         let about = change.out.first ?? joined.first
         return Desire(
@@ -116,31 +117,42 @@ extension Engine {
         let number = adopted.entries[host].number
         let isFresh = isStorageLive(host, at: now) && record.slot.incarnation.number == number
         if record.isCertified(number) || CertificateRule.immediate(record, number: number, mutation) != nil {
-            change.remove(
-                host,
-                record.tombstone.number == number && record.slot.phase == .left ? .left : .knownDead
-            )
+            let saysLeft = record.slot.phase == .left || record.heartbeatPhase == .left
+            change.remove(host, record.tombstone.number == number && saysLeft ? .left : .knownDead)
         } else if isFresh && record.slot.phase == .leaving && !record.slot.hasGuests {
             change.remove(host, .left)
         } else if isAskedOut(host, now: now) {
             change.remove(host, .askedOut)
+        } else if isAwayForRestart(host, at: now) {
+            mark(.restart2Kept)
         } else if isSilent(host, number: number, now: now) {
             change.remove(host, .silent)
-        } else if !isFresh && stillness(of: host, at: now) >= settings.storageLossLimit {
+        } else if !isFresh && stillness(of: host, at: now) >= storageLossLimit {
             // The holder of a lock can be the host without storage, so there any member proposes this.
             if mastership.isActing || settings.hasMasterLock { change.remove(host, .storageLost) }
         }
     }
 
-    /// [FAULT-1]: unheard by all, its slot unchanged for Tn (less after a notice), not vouched for.
+    /// L; it is never shorter than the stall that the times allow for.
+    var channelLimit: TimeSpan { max(settings.channelLimit, timing.grace) }
+
+    /// How long a member may lack the storage that this host has ([FAULT-4]).
+    var storageLossLimit: TimeSpan {
+        let isPair = configuredHosts.count == 2 && !mutation.pairWaitsForEver
+        return min(settings.storageLossLimit, isPair ? channelLimit : .forever)
+    }
+
+    /// [FAULT-1]: unheard by all and its slot unchanged for its G (less after a notice), not vouched for.
     private mutating func isSilent(_ host: HostIndex, number: IncarnationNumber, now: MonotonicInstant)
         -> Bool
     {
         if mutation.holdStopsRemovals && partition.isHolding { return false }
-        let limit = peers[host.row].silenceLimit(at: now, timing)
+        let isEarly = mutation.removedWithinLease
+        let limit = isEarly ? timing.networkTimeout : peers[host.row].removalWait(at: now, timing)
         guard stillness(of: host, at: now) >= limit || wasLostInOutage(host, now: now) else { return false }
         guard now - max(startedAt, firstAdoptedAt) >= timing.networkTimeout else { return false }
-        if hearsMember(host, at: now) { return false }
+        if peers[host.row].newest.number == number, now - peers[host.row].heardAt < limit { return false }
+        if isEarly { return true }
         for other in members where other != own && other != host && isStorageLive(other, at: now) {
             let row = other.row
             if peers[row].slot.hears[host] == number || peers[row].slot.vouches[host] == number {
@@ -158,11 +170,11 @@ extension Engine {
 
     /// Whether `host` went unheard while this host lived without storage, and has not written since.
     ///
-    /// Watching its slot for Tn would only delay the recovery. Had it kept its storage, it would have removed
+    /// Watching its slot for G would only delay the recovery. Had it kept its storage, it would have removed
     /// this host, or a peer would hear it.
     private func wasLostInOutage(_ host: HostIndex, now: MonotonicInstant) -> Bool {
         round.outageEndedAt != .distantPast && peers[host.row].freshAt <= round.outageEndedAt
-            && now - peers[host.row].heardAt >= timing.grace
+            && now - peers[host.row].heardAt >= timing.grace && adopted.restarting != host
     }
 
     /// [FAULT-6]: a member of the same epoch carries the operator's request.

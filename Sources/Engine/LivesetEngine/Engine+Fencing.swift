@@ -36,6 +36,27 @@ extension Engine {
         round.isWanted = true
     }
 
+    /// Whether this host would give its membership up without a reset ([LEAVE-5]).
+    var mayWithdraw: Bool {
+        (isEmpty || mutation.withdrawsWithGuests) && !settings.hasMasterLock && !fence.isUnguarding
+    }
+
+    /// Ends a membership that has lost its lease or its place in the view.
+    ///
+    /// Until the watchdog is disarmed, the fence loop still resets the host when the lease is over.
+    mutating func withdrawOrFence(_ reason: SelfFenceReason, now: MonotonicInstant, into orders: inout Orders)
+    {
+        guard mayWithdraw, reason == .leaseExpired || known.entries[own].reason != .askedOut else {
+            return beginFence(reason, now: now, into: &orders)
+        }
+        mark(reason == .leaseExpired ? .leave5LeaseEnded : .leave5Removed)
+        fence = FenceProgress(reason: reason, startedAt: now, isWithdrawal: true)
+        orders.append(.announce(.withdrawing(reason)))
+        guard mutation.withdrawalUnrecorded else { return beginDeparture(into: &orders) }
+        life = .departing
+        spentPersisted(true, now: now, into: &orders)
+    }
+
     /// The answer to `selfFence`: every guest is proved stopped, or that could not be proved.
     public mutating func guestsStopped(proven: Bool, now: MonotonicInstant, into orders: inout Orders) {
         if life == .fencing {
@@ -73,6 +94,7 @@ extension Engine {
             // retries.
             fence.isSpent = succeeded
             fence.isSpendPending = false
+            if succeeded && fence.isWithdrawal { disarm(.withdrawn, into: &orders) }
             wantsHeartbeat = true
             round.isWanted = true
         case .renouncing:
@@ -102,6 +124,7 @@ extension Engine {
             endFence(into: &orders)
         case .departing:
             guard slot.phase == .left else { return }
+            if fence.isWithdrawal && !isLeaving { return rejoin() }
             mark(.leave1Written)
             disarm(.left, into: &orders)
         case .surveying, .numbering, .joining, .holding, .arming, .renouncing, .resuming, .unguarded, .gone,
@@ -194,7 +217,9 @@ extension Engine {
     }
 
     private mutating func rejoin() {
-        mark(.join3Anew)
+        mark(fence.isWithdrawal ? .leave5Anew : .join3Anew)
+        if fence.isWithdrawal { (requests, change) = (PoolRequests(), nil) }
+        proposer.finish()
         forgetMembership()
         adopted = .zero
         (members, removed) = (HostSet(), HostSet())

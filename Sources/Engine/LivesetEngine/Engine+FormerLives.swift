@@ -154,7 +154,9 @@ extension Engine {
         case .over: return true
         // This wait only shows which other hosts are alive.
         case .fenced: span = timing.storageTimeout + timing.roundInterval
-        case .earlierBoot: span = timing.formerLifeWatch(watchdog: former.watchdog)
+        case .earlierBoot:
+            let allowance = known.restarting == own ? settings.restartAllowance : .zero
+            span = timing.formerLifeWatch(watchdog: former.watchdog) + allowance
         case .presentBoot, .untraced:
             // If that life armed a watchdog, it is now unfed and resets this host within D. If VMs are
             // running, the pool was disabled and no watchdog was armed (docs/decisions/0039).
@@ -163,11 +165,11 @@ extension Engine {
             if watch.waitsForGuests { return false }
             // The lost slot may have said that VMs run without a watchdog on another machine.
             if standing == .untraced, known.state != .active, !isFormerLifeCleared { return false }
-            span = settings.largestD
+            span = largestD(of: own)
         case .unknown:
             // Silence does not prove that VMs stopped if they ran without a watchdog.
             if former.runsGuestsUnarmed || former.phase == .unguarded { return false }
-            span = settings.largestD
+            span = largestD(of: own)
         }
         if mutation.formerLifeUnwatched { return true }
         let quietSince = max(watch.quietSince, watch.doubtedAt)

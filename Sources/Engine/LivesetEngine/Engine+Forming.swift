@@ -97,6 +97,7 @@ extension Engine {
                 view.entries[host].standing = .absent
             }
         }
+        dropMarkOfTheDead(in: &view)
         _ = markUnguarded(in: &view, admits: true, except: candidates, now: now)
         if settings.hasMasterLock {
             freeLockOfTheDead(&view)

@@ -79,7 +79,6 @@ extension Engine {
         if heartbeat.isGoing { takeNotice(of: heartbeat.sender) }
         followUnguarded(heartbeat, echoing: issue)
         if mutation.grantDatedAtReceipt { issue = now }
-        peers[row].newestEcho = max(peers[row].newestEcho, issue)
         guard life == .member else { return }
         let isLoose = mutation.grantAcrossEpochs || mutation.grantOutsideView
         guard heartbeat.epoch == adopted.epoch || isLoose else {
@@ -102,7 +101,10 @@ extension Engine {
 
     /// Sends a heartbeat every h, and at once after a change of state.
     mutating func sendHeartbeatIfDue(now: MonotonicInstant, into orders: inout Orders) {
-        guard now >= nextHeartbeatAt || wantsHeartbeat else { return }
+        // A network that returns in the lease's last moments can still bring a grant.
+        let isUrgent = life == .member && lease.hasStarted && lease.until - now < timing.shortLease
+        let pause = isUrgent ? timing.tickInterval / 2 : timing.heartbeatInterval
+        guard now >= nextHeartbeatAt - timing.heartbeatInterval + pause || wantsHeartbeat else { return }
         switch life {
         case .surveying, .numbering: return
         case .gone: if fence.tombstonesSent >= 3 { return }
@@ -135,9 +137,7 @@ extension Engine {
         let isOld = round.lastGood == .distantPast || now - round.lastGood > timing.freshRoundAge
         heartbeat.isRoundOld = isOld
         heartbeat.isStorageLost = !isStorageLive(at: now)
-        heartbeat.wantsGrant =
-            isOld && life == .member
-            && lease.couldUseGrant(at: now, members: members, policy: storageLossPolicy(at: now), timing)
+        heartbeat.wantsGrant = isOld && life == .member && settings.onStorageLoss == .stay
         heartbeat.netOK = health.isPublishedOK
         heartbeat.hold = partition.isHolding
         heartbeat.isGoing = isGoing
@@ -180,7 +180,7 @@ extension Engine {
             mark(.leaseASaid)
             echo.kind = .allLost
             peers[host.row].promisedAt = now
-        } else if mayGrant && deservesGrant(host) {
+        } else if mayGrant && record.isHeard(at: now, timing) && deservesGrant(host) {
             mark(.leaseMGranted)
             echo.kind = .grant
             peers[host.row].promisedAt = now
@@ -255,6 +255,8 @@ extension Engine {
             hold: partition.isHolding
         )
         for host in others where peers[host.row].isHeard(at: now, timing) { row.heard.insert(host) }
+        for host in others where peers[host.row].isWithinGrace(at: now, timing) { row.vouched.insert(host) }
+        if mayWithdraw { row.vouched.insert(own) }
         guard row != published else { return }
         published = row
         round.isWanted = true

@@ -29,21 +29,6 @@ extension Engine {
         }
     }
 
-    /// Keeps the view for [LEASE-M] (a) up to date.
-    ///
-    /// A stall may reach this host only after the host whose death caused it was removed. So a view that has
-    /// just shrunk still counts with its former size.
-    mutating func followMembers(now: MonotonicInstant) {
-        let isRecent = now - adoptedAt < timing.unevenStallWindow
-        lease.follow(members: members, isStorageLost: isRecent || !isStorageLive(at: now))
-    }
-
-    /// The policy in force: `stayThroughStall` becomes `stay` when the loss is too long for a stall.
-    func storageLossPolicy(at now: MonotonicInstant) -> StorageLossPolicy {
-        guard settings.onStorageLoss == .stayThroughStall else { return settings.onStorageLoss }
-        return now - max(round.lastGood, startedAt) < timing.stallWaiver ? .stayThroughStall : .stay
-    }
-
     private mutating func takePeersProofs(now: MonotonicInstant) {
         var granted = MonotonicInstant.distantPast
         var oldestAllLost = MonotonicInstant.distantFuture
@@ -59,14 +44,7 @@ extension Engine {
             if granted != .distantPast { mark(.leaseGSmallerD) }
             return
         }
-        lease.takeVouches(
-            peers: peers,
-            members: members,
-            granted: granted,
-            policy: storageLossPolicy(at: now),
-            timing: timing,
-            now: now
-        )
+        if settings.onStorageLoss == .stay { lease.takeGrant(issuedAt: granted, grace: timing.grace) }
         // A host that may not send all-lost may not rely on it either. A view without this host may already
         // be decided, by its own ballot with an unconfirmed publication or by a former run's ballot
         // ([VIEW-2a], [LEASE-A]).
@@ -123,7 +101,7 @@ extension Engine {
             isLeaving = false
             disarm(.enablingExpired, into: &orders)
         } else if adopted.state == .active {
-            beginFence(.leaseExpired, now: now, into: &orders)
+            withdrawOrFence(.leaseExpired, now: now, into: &orders)
         }
     }
 
@@ -147,6 +125,7 @@ extension Engine {
             own: own,
             peers: peers,
             largestD: settings.largestD,
+            restartTerm: restartTerm,
             now: now,
             mutation
         )
@@ -156,13 +135,13 @@ extension Engine {
     /// Disarms the watchdog and stops acting as a member; `ground` states why that is safe.
     mutating func disarm(_ ground: DisarmPermit.Ground, into orders: inout Orders) {
         orders.append(.disarm(DisarmPermit(ground)))
-        watchdog = .closed
+        (watchdog, restart) = (.closed, .none)
         isReturning = false
         switch ground {
         case .left: life = .gone
         case .poolDisabled, .enablingExpired: life = .disabled
         case .unguarded: life = .unguarded
-        case .neverAdopted: break
+        case .neverAdopted, .withdrawn: break
         }
         wantsHeartbeat = true
     }

@@ -23,4 +23,9 @@ extension PeerRecord {
         guard gaveNotice, now - promisedAt >= timing.networkTimeout else { return timing.networkTimeout }
         return timing.noticeTimeout
     }
+
+    /// The silence after which this peer's lease is over, or it has given the lease up ([FAULT-1]).
+    func removalWait(at now: MonotonicInstant, _ timing: Timing) -> TimeSpan {
+        gaveNotice ? silenceLimit(at: now, timing) : max(timing.networkTimeout, slot.grace)
+    }
 }

@@ -81,6 +81,7 @@ extension Engine {
         // Older versions could not read a slot with a new reason.
         case .shutDown: return stop(.operatorRequest, isShutdown: true, now: now, into: &orders)
         case .linksLost(let areLost): hasNoLinks = areLost
+        case .restart(let isWanted): wantsRestart = isWanted
         }
         return .accepted
     }

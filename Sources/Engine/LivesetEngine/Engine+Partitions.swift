@@ -8,8 +8,9 @@ extension Engine {
         var picture = PartitionRule.Picture()
         picture.members = members
         picture.master = adopted.master
-        // XAPI's administrators expect a host to outlast a short network outage.
-        if settings.hasMasterLock { picture.timeout = timing.grace }
+        picture.limit = channelLimit
+        // XAPI's administrators expect a host to outlast its timeout, with or without a carrier.
+        picture.limitWithoutLinks = settings.hasMasterLock ? channelLimit : timing.certainlyDead
         for host in members {
             if host == own {
                 picture.hosts[own] = PartitionHost(netOK: health.isPublishedOK, weight: settings.weight)
@@ -21,10 +22,12 @@ extension Engine {
                 continue
             }
             let record = peers[host.row]
-            picture.hosts[host] = PartitionHost(netOK: record.slot.netOK, weight: record.slot.weight)
+            // Among equal cliques, the one with fewer storage-lost members wins.
+            picture.hosts[host] = PartitionHost(netOK: false, weight: record.slot.weight)
             let isPresent = record.slot.incarnation.number == adopted.entries[host].number
             guard isPresent, isStorageLive(host, at: now) else { continue }
             picture.live.insert(host)
+            picture.hosts[host].netOK = record.slot.netOK
             picture.oldestRow = min(picture.oldestRow, record.freshAt)
             if record.slot.hold { picture.someoneHolds = true }
             let hears = record.slot.hears

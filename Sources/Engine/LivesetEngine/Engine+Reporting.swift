@@ -169,6 +169,8 @@ extension Engine {
             netOK: health.isPublishedOK,
             hold: partition.isHolding,
             watchdog: watchdogTimeout,
+            mayRestart: mayRestart(at: now),
+            storageLossLimit: storageLossLimit,
             joinObstacle: obstacle?.obstacle,
             joinObstacleHosts: obstacle?.hosts ?? HostSet(),
             otherLife: livingTwin(at: now),
@@ -188,6 +190,8 @@ extension Engine {
         row.isStorageLive = isStorageLive(at: now)
         row.netOK = health.isPublishedOK
         row.hasGuests = hasGuests
+        row.mayWithdraw = mayWithdraw
+        row.cannotPromise = life == .member && !round.hadGoodAfterQuarantine && now - startedAt > timing.grace
         for host in others where peers[host.row].isHeard(at: now, timing) { row.hears.insert(host) }
         for host in others where round.acknowledgedVouches[host] != .none { row.vouches.insert(host) }
         row.slotVerdict = .valid
@@ -218,9 +222,13 @@ extension Engine {
         if row.wasUnguarded, !row.isHeard, !row.phase.isTombstone { row.phase = .unguarded }
         for other in HostSet(first: settings.hostCount) {
             if other != host, record.slot.hears[other] != .none { row.hears.insert(other) }
-            if record.slot.vouches[other] != .none { row.vouches.insert(other) }
+            if other != host, record.slot.vouches[other] != .none { row.vouches.insert(other) }
         }
         (row.gaveNotice, row.hasNoLinks) = (record.gaveNotice, record.slot.hears[host] != .none)
+        row.mayWithdraw = record.slot.vouches[host] != .none
+        row.cannotPromise =
+            record.slot.phase == .member && !record.slot.quarantineOver
+            && record.freshAt - record.runSeenAt > timing.grace
         row.slotVerdict = record.verdict
         row.certificate = record.certificate
         if !row.isHeard && !row.isStorageLive { row.majorityWaitEnd = endOfMajorityWait(for: host, now: now) }

@@ -95,6 +95,7 @@ extension Engine {
         slot.hasGuests = hasGuests
         slot.isGoing = isGoing
         if hasNoLinks { slot.hears[own] = incarnation.number }
+        if mayWithdraw { slot.vouches[own] = incarnation.number }
         slot.isOnlyLife = watch.isAlone && (isPlaceProved || mutation.unguardedReplaced)
         slot.origin = settings.origin
         slot.weight = settings.weight
@@ -107,9 +108,8 @@ extension Engine {
         slot.requests = requests
         for host in others {
             let record = peers[host.row]
-            let isHeard = record.isHeard(at: now, timing)
-            if isHeard { slot.hears[host] = record.newest.number }
-            if isHeard && life == .member && members.contains(host) && isVouchable(host) {
+            if record.isHeard(at: now, timing) { slot.hears[host] = record.newest.number }
+            if life == .member && isVouchable(host) && record.isWithinGrace(at: now, timing) {
                 slot.vouches[host] = record.newest.number
             }
             if adopted.entries[host].standing != .member && !mutation.agesUnstated {
@@ -128,7 +128,7 @@ extension Engine {
         GrantRule.statedAge(
             promisedAt: peers[host.row].promisedAt,
             startedAt: mutation.ownStartNoGrant ? .distantPast : startedAt,
-            horizon: settings.largestD + (mutation.agesEndAfterD ? .zero : settings.largestMajorityLease),
+            horizon: largestD(of: host) + (mutation.agesEndAfterD ? .zero : settings.largestMajorityLease),
             now: now
         )
     }
@@ -229,7 +229,7 @@ extension Engine {
         if isOpen, entry.number < peers[host.row].newest.number {
             silentSince = waitStart(evidence: silentSince, majorityEndedAt: majorityEnd(of: host, now: now))
         }
-        peers[host.row].judgeEarlierLives(at: now, timing, unprovedEnd: silentSince + settings.largestD)
+        peers[host.row].judgeEarlierLives(at: now, timing, unprovedEnd: silentSince + largestD(of: host))
     }
 
     /// Withdraws each vouch that the new slot omits, even if the rest of the round fails ([LEASE-M]).
@@ -273,6 +273,7 @@ extension Engine {
         round.lastGood = max(round.lastGood, mutation.leaseDatedAtCompletion ? now : result.issuedAt)
         round.lastGoodReadIssued = result.readIssuedAt
         round.acknowledgedVouches = slot.vouches
+        round.acknowledgedVouches[own] = .none
         if round.isQuarantineOver && slot.quarantineOver { round.hadGoodAfterQuarantine = true }
         mastership.takeRound(showing: slot.epoch, at: now, timing: timing, mutation)
     }

@@ -116,6 +116,8 @@ extension Engine {
                     watchdogMissing(now: now, into: &orders)
                 }
             }
+        } else {
+            timeoutChanged(outcome, now: now)
         }
         conclude(now: now, into: &orders)
     }
@@ -143,11 +145,10 @@ extension Engine {
 
     /// Whether peers may know a smaller D for this number than the current timing needs ([LEASE-G]).
     ///
-    /// This is true if the former run's W was shorter or is unknown, until a good round publishes the larger
-    /// D.
+    /// It may be true if the former run left another W or none, until a good round publishes this run's D.
     var isLargerDUnpublished: Bool {
         guard round.lastGood == .distantPast, !mutation.largerTimesAtOnce else { return false }
-        return (start.inheritedWatchdog ?? .zero) < settings.timing.watchdog
+        return start.inheritedWatchdog != settings.timing.watchdog
     }
 
     private mutating func watchdogMissing(now: MonotonicInstant, into orders: inout Orders) {

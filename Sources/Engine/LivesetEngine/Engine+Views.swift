@@ -59,7 +59,7 @@ extension Engine {
                 stayDisabled(into: &orders)
             } else {
                 mark(.view5Member)
-                beginFence(.removedFromView, now: now, into: &orders)
+                withdrawOrFence(.removedFromView, now: now, into: &orders)
             }
         case .resuming:
             if isIn {
@@ -67,7 +67,7 @@ extension Engine {
                 adopt(known, now: now, into: &orders)
             } else if entry.number >= incarnation.number {
                 mark(.view5Resumed)
-                beginFence(.removedFromView, now: now, into: &orders)
+                withdrawOrFence(.removedFromView, now: now, into: &orders)
             } else if isNumberUnknown(now: now) {
                 if !hasGuests {
                     take(incarnation.number.next, into: &orders)
@@ -136,7 +136,6 @@ extension Engine {
         }
         desiredSince = nil
         clearRequests()
-        followMembers(now: now)
         wantsHeartbeat = true
         round.isWanted = true
         orders.append(.announce(.viewAdopted(view)))
@@ -277,8 +276,7 @@ extension Engine {
         }
         let majorityEndedAt = majorityEnd(of: host, now: now)
         let evidence = waitStart(evidence: evidence(against: host), majorityEndedAt: majorityEndedAt)
-        let whole = CertificateRule.bound(record, number: entry.number, largestD: settings.largestD)
-        let bound = shortened(whole)
+        let bound = shortened(certainlyDead(host, entry.number))
         let readAt = mutation.readIssuedTooEarly ? now : readIssuedAt
         guard CertificateRule.isProven(evidence: evidence, bound: bound, readIssuedAt: readAt) else {
             if evidence < .distantFuture, now >= evidence + bound { mark(.dead1ReadTooEarly) }

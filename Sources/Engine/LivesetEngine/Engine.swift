@@ -22,6 +22,11 @@ public struct Engine: ~Copyable {
     var incarnation: Incarnation
     var isLeaving = false
     var hasGuests = false
+    /// No VM of the pool runs here, none can start without a permit, and none has left a write ([LEAVE-5]).
+    var isEmpty = false
+    /// The daemon is to be restarted ([RESTART-1]).
+    var wantsRestart = false
+    var restart = RestartStage.none
     /// The pool is being enabled while this host runs VMs, and its watchdog has not opened yet (0039).
     var isReturning = false
     var isHeldOut: Bool
@@ -169,12 +174,19 @@ public struct Engine: ~Copyable {
         conclude(now: now, into: &orders)
     }
 
-    /// Records whether any guest runs on this host.
-    public mutating func guestsObserved(running: Bool, now: MonotonicInstant, into orders: inout Orders) {
-        hasGuests = running
+    /// Records whether any guest runs on this host, and whether it is proved to be empty of the pool's VMs.
+    public mutating func guestsObserved(
+        running: Bool,
+        isEmpty: Bool = false,
+        now: MonotonicInstant,
+        into orders: inout Orders
+    ) {
+        (hasGuests, self.isEmpty) = (running, isEmpty)
         // The guest's start was permitted before the leave. A tombstone would declare this host dead while
         // the guest runs ([LEAVE-1]).
-        if running && life == .departing { beginFence(.operatorRequest, now: now, into: &orders) }
+        if life == .departing, fence.isWithdrawal ? !isEmpty && !fence.isSpent : running {
+            beginFence(fence.isWithdrawal ? fence.reason : .operatorRequest, now: now, into: &orders)
+        }
         conclude(now: now, into: &orders)
     }
 
@@ -185,6 +197,7 @@ public struct Engine: ~Copyable {
         reportChanges(now: now, into: &orders)
         advanceFence(now: now, into: &orders)
         advanceDeparture(now: now, into: &orders)
+        advanceRestart(now: now, into: &orders)
         recordUnguarded(into: &orders)
         advanceUnguarded(now: now, into: &orders)
         noticeRowChanges(now: now)
@@ -282,6 +295,8 @@ struct RoundState: BitwiseCopyable {
 /// The fields that this host last published, kept to detect changes.
 struct PublishedRow: BitwiseCopyable, Equatable {
     var heard = HostSet()
+    /// The hosts whose lease may still rest on this host's word, and this host if it would withdraw.
+    var vouched = HostSet()
     var netOK = false
     var epoch = Epoch.zero
     var phase = HostPhase.empty
@@ -325,4 +340,6 @@ struct FenceProgress: BitwiseCopyable {
     var hasHandedLease = false
     /// The system is shutting down, so the host needs no reset once its tombstone is out ([LEAVE-3]).
     var isShutdown = false
+    /// The host departs instead of resetting, and joins again afterwards ([LEAVE-5]).
+    var isWithdrawal = false
 }

@@ -2,12 +2,10 @@ public import PoolModel
 
 /// What a host does when it alone has lost its storage ([LEASE-M], [FAULT-4]).
 public enum StorageLossPolicy: UInt8, BitwiseCopyable, Sendable {
-    /// Stay up on the peers' vouches, if a majority of them echoes.
+    /// Stay up on a peer's word.
     case stay
     /// Fence when the storage lease ends, as xhad does.
     case fence
-    /// As `stay`, but one peer's vouch is enough for `Timing.stallWaiver`, so a pool of two survives a stall.
-    case stayThroughStall
 }
 
 /// What a pool of two does when its hosts stop hearing each other and have the same `netOK` ([FAULT-3]).
@@ -40,6 +38,10 @@ public struct EngineSettings: BitwiseCopyable, Sendable {
     public var onEvenPartition = EvenPartitionPolicy.hold
     /// How long a storage-lost host is kept before its removal is proposed ([FAULT-4]).
     public var storageLossLimit = TimeSpan.forever
+    /// L: how long a host may lack its heartbeats, or one host of two its storage ([FAULT-2], [FAULT-4]).
+    public var channelLimit = Timing.standardChannelLimit
+    /// A: what a planned restart of the daemon adds to W; the same on all hosts ([RESTART-1]).
+    public var restartAllowance = Timing.standardRestartAllowance
     /// A path below the statefile may execute a write twice: multipath retry, NFS retransmission ([DEAD-1]).
     public var pathMayRepeatWrites = false
     /// Mastership is a lock that hosts claim and release, instead of an election ([VIEW-8]).
@@ -51,7 +53,7 @@ public struct EngineSettings: BitwiseCopyable, Sendable {
     /// The newest protocol feature level that this program supports ([VIEW-7]).
     public var featureLevel = EngineSettings.newestFeatureLevel
     /// The newest feature level that this version supports.
-    public static let newestFeatureLevel: UInt16 = 3
+    public static let newestFeatureLevel: UInt16 = 4
     /// The version of this program.
     public var release = Release.unknown
     /// The id of the pool configuration that this run starts with ([CONF-2]); 0 if it has its own file.
@@ -174,6 +176,8 @@ public enum OperatorRequest: BitwiseCopyable, Sendable, Equatable {
     case shutDown
     /// [FAULT-11]: whether every heartbeat port of this host has lost its carrier.
     case linksLost(Bool)
+    /// [RESTART-1]: whether the daemon is to be restarted; `EngineStatus.mayRestart` says when it may exit.
+    case restart(Bool)
 }
 
 /// Whether a request was accepted.

@@ -50,12 +50,16 @@ public struct PeerStatus: BitwiseCopyable, Sendable {
     public var certificate: DeathCertificate?
     /// When it can be certified at the latest; nil unless it may live on in a majority ([DEAD-1] (d)).
     public var majorityWaitEnd: MonotonicInstant?
+    /// Its slot says that it has no VM of the pool, so it may withdraw and keep running ([LEAVE-5]).
+    public var mayWithdraw = false
     /// Removals within the last hour, as its slot says.
     public var recentRemovals: UInt8 = 0
     /// Self-fences in a row, as its slot says.
     public var selfFences: UInt8 = 0
     /// Why its last life fenced itself.
     public var lastFence: SelfFenceReason?
+    /// Its run is older than G and still in quarantine, so it neither gives nor takes promises ([VIEW-3]).
+    public var cannotPromise = false
     /// Its last words.
     public var lastWords = LastWords()
     /// The machine that wrote its slot.
@@ -117,6 +121,10 @@ public struct EngineStatus: BitwiseCopyable, Sendable {
     public var hold: Bool
     /// The watchdog's W; nil if it is not open.
     public var watchdog: TimeSpan?
+    /// The daemon may exit for the restart that was requested ([RESTART-1]).
+    public var mayRestart = false
+    /// How long a member may lack the storage that others have ([FAULT-4]).
+    public var storageLossLimit = TimeSpan.forever
     /// What keeps this host from joining, if anything.
     public var joinObstacle: JoinObstacle?
     /// The hosts that the obstacle concerns.

@@ -15,6 +15,8 @@ extension EngineSettings: StateCodable {
         coder.code(&onStorageLoss)
         coder.code(&onEvenPartition)
         coder.code(&storageLossLimit)
+        coder.code(&channelLimit)
+        coder.code(&restartAllowance)
         // Two flags share one word, so that older recordings stay readable.
         var flags: UInt8 = (pathMayRepeatWrites ? 1 : 0) | (hasMasterLock ? 2 : 0)
         coder.code(&flags)
@@ -93,6 +95,7 @@ extension OperatorRequest: StateCodable {
         case 13: self = .releaseMaster
         case 14: self = .fenceForToolstack
         case 15: self = .shutDown
+        case 20, 21: self = .restart(code == 21)
         case 18, 19: self = .linksLost(code == 19)
         case _ where code & 0xFF == 32: self = .confirmRemovedOff(host, removedIn: Epoch(code >> 8))
         case _ where code & 0xFF == 33: self = .viewShown(Epoch(code >> 8))
@@ -123,6 +126,7 @@ extension OperatorRequest: StateCodable {
         case .fenceForToolstack: (14, HostIndex(0))
         case .shutDown: (15, HostIndex(0))
         case .linksLost(let areLost): (areLost ? 19 : 18, HostIndex(0))
+        case .restart(let isWanted): (isWanted ? 21 : 20, HostIndex(0))
         case .configure: (30, HostIndex(0))
         case .configured: (31, HostIndex(0))
         }

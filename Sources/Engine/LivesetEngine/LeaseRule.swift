@@ -11,11 +11,6 @@ struct LeaseRule: BitwiseCopyable {
     private(set) var ground = LeaseGround.none
     /// The latest end that LEASE-S, LEASE-M or LEASE-A gave; [LEASE-Q] counts from it.
     private(set) var baseEnd = MonotonicInstant.distantPast
-    /// When LEASE-A last gave a lease.
-    private var allLostHeldAt = MonotonicInstant.distantPast
-    /// The largest view size, and all members seen, since storage was lost.
-    private var largestView = 0
-    private var seenMembers = HostSet()
     /// The clauses reached so far.
     private(set) var reached = ClauseSet()
 
@@ -37,65 +32,14 @@ struct LeaseRule: BitwiseCopyable {
         reached = passed
     }
 
-    /// Tracks the view for the majority of [LEASE-M] (a), which uses the largest view since storage was lost.
-    mutating func follow(members: HostSet, isStorageLost: Bool) {
-        if isStorageLost {
-            seenMembers = seenMembers.union(members)
-            largestView = max(largestView, members.count)
-        } else {
-            seenMembers = members
-            largestView = members.count
-        }
-    }
-
-    /// Whether [LEASE-M] (a) is waived, because this host recently had a LEASE-A lease.
-    private func isWaived(at now: MonotonicInstant, _ timing: Timing) -> Bool {
-        now - allLostHeldAt < timing.unevenStallWindow
-    }
-
-    /// Whether a grant could help; if not, the host asks for none, so that its certificate comes sooner.
-    func couldUseGrant(
-        at now: MonotonicInstant,
-        members: HostSet,
-        policy: StorageLossPolicy,
-        _ timing: Timing
-    ) -> Bool {
-        guard policy != .fence else { return false }
-        return policy == .stayThroughStall || isWaived(at: now, timing) || largestView > 2
-            || needed(members) <= 0
-    }
-
-    /// k of [LEASE-M]: how many peers must echo, not counting the hosts that left the view.
-    private func needed(_ members: HostSet) -> Int {
-        largestView / 2 + 1 - seenMembers.subtracting(members).count
-    }
-
     /// Extends the lease after a good round issued at `issue` ([LEASE-S]).
     mutating func takeRound(issuedAt issue: MonotonicInstant, grace: TimeSpan) {
         take(issue + grace, .storage, .leaseSRound)
     }
 
-    /// Extends the lease from vouches ([LEASE-M]).
-    ///
-    /// `peers` holds the issue times of the heartbeats that peers echoed. `granted` is that of the newest
-    /// grant.
-    mutating func takeVouches(
-        peers: [PeerRecord],
-        members: HostSet,
-        granted: MonotonicInstant,
-        policy: StorageLossPolicy,
-        timing: Timing,
-        now: MonotonicInstant
-    ) {
-        guard policy != .fence, granted != .distantPast else { return }
-        let needed = needed(members)
-        if policy == .stayThroughStall || isWaived(at: now, timing) || needed <= 0 {
-            take(granted + timing.grace, .vouched, needed <= 0 ? .leaseMDeparted : .leaseMWaived)
-        } else if let echoed = kthNewest(needed, of: HostSet(first: peers.count), { peers[$0].newestEcho }) {
-            take(min(echoed, granted) + timing.grace, .vouched, .leaseMEchoes)
-        } else {
-            reached.insert(.leaseMTooFew)
-        }
+    /// Extends the lease by the grant that answered the heartbeat issued at `issue` ([LEASE-M]).
+    mutating func takeGrant(issuedAt issue: MonotonicInstant, grace: TimeSpan) {
+        if issue != .distantPast { take(issue + grace, .vouched, .leaseMLease) }
     }
 
     /// The k-th newest of the instants that `instant` gives for the rows of `hosts`; nil if fewer have one.
@@ -125,7 +69,6 @@ struct LeaseRule: BitwiseCopyable {
     mutating func takeAllLost(oldest: MonotonicInstant, isAlone: Bool, now: MonotonicInstant, grace: TimeSpan)
     {
         guard oldest != .distantPast, oldest + grace > now else { return }
-        if !isAlone { allLostHeldAt = now }
         take(oldest + grace, .allLost, isAlone ? .leaseAAlone : .leaseAAll)
     }
 
@@ -143,9 +86,7 @@ struct LeaseRule: BitwiseCopyable {
         guard hasStarted, limit > .zero, var needed = MajorityRule.partnersNeeded(inViewOf: others.count + 1)
         else { return }
         if mutation.halfIsMajority { needed = others.count / 2 }
-        let promised = kthNewest(needed, of: others) {
-            mutation.onlyAllLostCounts ? peers[$0].newestAllLost : peers[$0].newestPromise
-        }
+        let promised = kthNewest(needed, of: others) { peers[$0].newestPromise }
         guard let promised else { return }
         until = max(
             until,
@@ -170,8 +111,5 @@ extension LeaseRule: StateCodable {
         coder.code(&until)
         coder.code(&ground)
         coder.code(&baseEnd)
-        coder.code(&allLostHeldAt)
-        coder.code(&largestView)
-        coder.code(&seenMembers)
     }
 }

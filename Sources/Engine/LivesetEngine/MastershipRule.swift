@@ -43,6 +43,7 @@ struct MastershipRule: BitwiseCopyable {
         own: HostIndex,
         peers: [PeerRecord],
         largestD: TimeSpan,
+        restartTerm: TimeSpan = .zero,
         now: MonotonicInstant,
         _ mutation: Mutation = Mutation()
     ) -> Bool {
@@ -53,6 +54,7 @@ struct MastershipRule: BitwiseCopyable {
                 own: own,
                 peers: peers,
                 largestD: largestD,
+                restartTerm: restartTerm,
                 now: now,
                 mutation
             )
@@ -68,6 +70,7 @@ struct MastershipRule: BitwiseCopyable {
         own: HostIndex,
         peers: [PeerRecord],
         largestD: TimeSpan,
+        restartTerm: TimeSpan,
         now: MonotonicInstant,
         _ mutation: Mutation
     ) -> Bool {
@@ -83,6 +86,7 @@ struct MastershipRule: BitwiseCopyable {
                 continue
             }
             var bound = CertificateRule.bound(record, number: number, largestD: largestD)
+            if view.restarting == host { bound = bound + restartTerm }
             if mutation.masterAfterGraceAndW { bound = record.slot.grace + record.slot.watchdog }
             if publishedEpoch == view.epoch && now - publishedAt >= bound {
                 reached.insert(.view6ByTime)

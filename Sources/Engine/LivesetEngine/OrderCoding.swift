@@ -50,7 +50,8 @@ extension Announcement {
             takeOutSight(in: &coder)
         case .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority,
             .waitingToJoin, .selfFence,
-            .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay:
+            .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay,
+            .withdrawing:
             takeOutOwn(in: &coder)
         }
     }
@@ -86,7 +87,8 @@ extension Announcement {
         case .peerUnheard, .peerHeard, .peerSlotStale, .peerSlotFresh, .holdChanged, .netOKChanged,
             .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority, .waitingToJoin,
             .selfFence,
-            .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay:
+            .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay,
+            .withdrawing:
             preconditionFailure("only announcements about views come here")
         }
     }
@@ -116,7 +118,8 @@ extension Announcement {
         case .started, .phaseChanged, .viewAdopted, .proposing, .ballotLost, .certified, .mastershipChanged,
             .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority, .waitingToJoin,
             .selfFence,
-            .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay:
+            .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay,
+            .withdrawing:
             preconditionFailure("only announcements about peers and the network come here")
         }
     }
@@ -150,6 +153,9 @@ extension Announcement {
             coder.takeOut(other)
         case .formerEndForgiven: coder.takeOut(23)
         case .holdOutGaveWay: coder.takeOut(24)
+        case .withdrawing(let reason):
+            coder.takeOut(26)
+            coder.takeOut(UInt64(reason.rawValue))
         case .started, .phaseChanged, .viewAdopted, .proposing, .ballotLost, .certified, .mastershipChanged,
             .peerUnheard, .peerHeard, .peerSlotStale, .peerSlotFresh, .holdChanged, .netOKChanged:
             preconditionFailure("only announcements about this host come here")

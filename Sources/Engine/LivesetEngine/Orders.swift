@@ -14,6 +14,8 @@ public struct DisarmPermit: BitwiseCopyable, Sendable, Equatable {
         case unguarded = 4
         /// A lease ended while the pool was only *enabling* ([JOIN-3]).
         case enablingExpired = 5
+        /// The host has no VM of the pool, and has recorded its number as spent ([LEAVE-5]).
+        case withdrawn = 6
     }
     /// Why disarming is safe.
     public let ground: Ground
@@ -101,6 +103,8 @@ public enum Announcement: BitwiseCopyable, Sendable {
     case formerEndForgiven
     /// This host was held out, and joins because no member of the pool is alive ([FAULT-8]).
     case holdOutGaveWay
+    /// This host would have fenced itself for that reason, but has no VM of the pool ([LEAVE-5]).
+    case withdrawing(SelfFenceReason)
 }
 
 /// What keeps a host from joining.

@@ -2,7 +2,7 @@ import PoolModel
 
 /// The partition rule's decision about the members.
 enum PartitionVerdict: BitwiseCopyable, Equatable {
-    /// All storage-live members hear each other, or the hear-graph is not settled yet.
+    /// All storage-live members hear each other, or no host has been apart for long enough.
     case nothing
     /// These hosts stay, and the others should be removed.
     case keep(HostSet)
@@ -32,8 +32,10 @@ struct PartitionRule: BitwiseCopyable {
         var oldestRow = MonotonicInstant.distantFuture
         /// The master of the adopted view.
         var master: HostIndex?
-        /// No partition is decided before its first loss is this old, even if lost links explain it.
-        var timeout = TimeSpan.zero
+        /// How long a host may be outside the best clique.
+        var limit = TimeSpan.zero
+        /// The same for a host without links ([FAULT-11]).
+        var limitWithoutLinks = TimeSpan.zero
     }
 
     /// A hold is in force.
@@ -41,6 +43,13 @@ struct PartitionRule: BitwiseCopyable {
     private var graph: UInt64 = 0
     private var changedAt = MonotonicInstant.distantPast
     private var firstLossAt: MonotonicInstant?
+    private var holdEndedAt = MonotonicInstant.distantPast
+    /// The best clique, and a hash of all that it was chosen by; the search is too costly for every tick.
+    private var best = HostSet()
+    private var bestKey: UInt64 = 0
+    /// Since when each host is outside the best clique, and without links; `distantFuture` if it is not.
+    private var apartSince = PerHost<MonotonicInstant>(repeating: .distantFuture)
+    private var withoutLinksSince = PerHost<MonotonicInstant>(repeating: .distantFuture)
     /// The clauses reached so far.
     private(set) var reached = ClauseSet()
 
@@ -66,11 +75,12 @@ struct PartitionRule: BitwiseCopyable {
         if isHolding {
             let endsByNetOK = mutation.holdEndsByNetOK && netOKCount(picture) > 0
             guard edges > 0 || picture.live.count < 2 || endsByNetOK else { return .hold }
-            isHolding = false
             if edges > 0 { reached.insert(.fault3HoldEnded) }
-            // Edges return one by one. Any edge that is still missing counts as a new loss and must settle
-            // again.
-            firstLossAt = nil
+            // Edges return one by one. Any edge that is still missing counts as a new loss.
+            let began = firstLossAt
+            reset()
+            holdEndedAt = now
+            if mutation.limitCountsInHold { (holdEndedAt, firstLossAt) = (.distantPast, began) }
         } else if picture.someoneHolds && !mutation.holdEndsByNetOK && edges == 0 && picture.live.count >= 2 {
             isHolding = true
             reached.insert(.fault3HoldPassedOn)
@@ -79,21 +89,60 @@ struct PartitionRule: BitwiseCopyable {
         let pairs = picture.live.count * (picture.live.count - 1) / 2
         guard edges < pairs else {
             if firstLossAt != nil { reached.insert(.fault2Healed) }
-            firstLossAt = nil
+            reset()
             return .nothing
         }
-        let isClear = isSettled(picture, timing: timing, now: now) || isExplained(picture, mutation)
-        guard isClear && now - (firstLossAt ?? now) >= picture.timeout || mutation.unsettledPartition else {
-            return .nothing
+        let isClear = isSettled(picture, timing: timing, now: now)
+        // A loss is noticed Tn after it began.
+        let lostAt = max(changedAt - timing.networkTimeout, holdEndedAt)
+        for host in picture.members {
+            let since = min(withoutLinksSince[host], firstLossAt == now ? lostAt : now)
+            withoutLinksSince[host] = picture.withoutLinks.contains(host) ? since : .distantFuture
         }
-        let best = CliqueSearch.best(among: picture.members, hosts: picture.hosts, master: picture.master)
-        if best.size <= 1 && mustHold(picture, policy: policy) {
+        guard isClear || mutation.unsettledPartition else { return .nothing }
+        chooseBest(picture)
+        if best.count <= 1 && mustHold(picture, policy: policy) {
             isHolding = true
             reached.insert(.fault3HoldBegun)
             return .hold
         }
-        if !best.members.subtracting(picture.live).isEmpty { reached.insert(.fault2StorageLostStays) }
-        return best.members == picture.members ? .nothing : .keep(best.members)
+        if !best.subtracting(picture.live).isEmpty { reached.insert(.fault2StorageLostStays) }
+        let since = mutation.limitCountsInHold ? firstLossAt ?? lostAt : lostAt
+        let overdue = overdueHosts(picture, lostAt: since, now: now, mutation)
+        return overdue.isEmpty ? .nothing : .keep(picture.members.subtracting(overdue))
+    }
+
+    private mutating func chooseBest(_ picture: Picture) {
+        let netOK = picture.hosts.hosts { $0.netOK }
+        let key = (graph ^ netOK.bits) &* 0x9e37_79b9_7f4a_7c15 &+ UInt64(picture.master?.rawValue ?? .max)
+        guard key != bestKey || best.isEmpty else { return }
+        best = CliqueSearch.best(among: picture.members, hosts: picture.hosts, master: picture.master).members
+        bestKey = key
+    }
+
+    /// The hosts that have been outside the best clique for their limit; `lostAt` dates a new one.
+    private mutating func overdueHosts(
+        _ picture: Picture,
+        lostAt: MonotonicInstant,
+        now: MonotonicInstant,
+        _ mutation: Mutation
+    ) -> HostSet {
+        var overdue = HostSet()
+        for host in HostSet(first: HostIndex.limit) {
+            let isApart = picture.members.contains(host) && !best.contains(host)
+            apartSince[host] = isApart ? min(apartSince[host], lostAt) : .distantFuture
+            guard isApart else { continue }
+            let darkSince = max(apartSince[host], withoutLinksSince[host])
+            if now - apartSince[host] >= picture.limit || mutation.channelLimitSkipped {
+                overdue.insert(host)
+            } else if darkSince != .distantFuture, now - darkSince >= picture.limitWithoutLinks {
+                reached.insert(.fault11NoLinks)
+                overdue.insert(host)
+            } else {
+                reached.insert(.fault2Waits)
+            }
+        }
+        return overdue
     }
 
     /// Derives mutual edges from the rows; returns the number of edges between storage-live members.
@@ -116,24 +165,6 @@ struct PartitionRule: BitwiseCopyable {
             }
         }
         return edges
-    }
-
-    /// Whether the hosts without links explain every missing edge, so that nothing is left to settle.
-    ///
-    /// The others must all have netOK. After a switch has rebooted they do not, and a host whose port comes
-    /// back last gets the full wait ([FAULT-11]).
-    private mutating func isExplained(_ picture: Picture, _ mutation: Mutation) -> Bool {
-        let rest = picture.members.subtracting(picture.withoutLinks)
-        guard !picture.withoutLinks.isEmpty, picture.live == picture.members,
-            rest.count >= min(2, picture.members.count - 1)
-        else { return false }
-        for host in picture.withoutLinks where !picture.hears[host].isEmpty { return false }
-        for host in rest {
-            guard picture.hears[host] == rest.without(host) else { return false }
-            guard picture.hosts[host].netOK || mutation.lostLinksAlone else { return false }
-        }
-        reached.insert(.fault11Explained)
-        return true
     }
 
     /// [FAULT-3]: every clique is a single host, and nothing tells the sides apart.
@@ -190,5 +221,10 @@ extension PartitionRule: StateCodable {
         coder.code(&graph)
         coder.code(&changedAt)
         coder.code(&firstLossAt, blank: .distantPast)
+        coder.code(&holdEndedAt)
+        coder.code(&best)
+        coder.code(&bestKey)
+        coder.code(&apartSince)
+        coder.code(&withoutLinksSince)
     }
 }

@@ -33,6 +33,8 @@ struct PeerRecord: BitwiseCopyable {
     var armed = IncarnationNumber.none
     /// The `seenAt` after which the slot of a never-armed life stayed unchanged for D ([JOIN-4]).
     var formAroundSeenAt: MonotonicInstant?
+    /// When the run in the slot was first seen.
+    var runSeenAt = MonotonicInstant.distantFuture
     /// When the joining run in the slot was first seen.
     var joiningSince = MonotonicInstant.distantPast
     /// The last announcement reported the slot as stale.
@@ -62,8 +64,6 @@ struct PeerRecord: BitwiseCopyable {
     var gaveNotice = false
 
     // Proofs received from it (issue times on this host's clock)
-    /// The issue time of this host's newest heartbeat that the peer echoed.
-    var newestEcho = MonotonicInstant.distantPast
     /// The issue time of this host's newest heartbeat that came back as a grant.
     var newestGrant = MonotonicInstant.distantPast
     /// The issue time of this host's newest heartbeat that came back as all-lost.
@@ -105,6 +105,11 @@ struct PeerRecord: BitwiseCopyable {
     /// Whether it was heard within Tn, or within the shorter time that follows a notice.
     func isHeard(at now: MonotonicInstant, _ timing: Timing) -> Bool {
         now - heardAt < silenceLimit(at: now, timing)
+    }
+
+    /// Whether a grant for its newest heartbeat could still give it a lease ([LEASE-M]).
+    func isWithinGrace(at now: MonotonicInstant, _ timing: Timing) -> Bool {
+        now - heardAt < removalWait(at: now, timing)
     }
 
     /// The issue time of this host's newest heartbeat that came back as a grant or as all-lost.
@@ -194,6 +199,7 @@ struct PeerRecord: BitwiseCopyable {
         let isNewRun =
             new.incarnation.nonce != slot.incarnation.nonce
             || new.incarnation.number != slot.incarnation.number
+        if isNewRun { runSeenAt = now }
         if new.phase == .joining && (isNewRun || slot.phase != .joining) { joiningSince = now }
         slot = new
         guard meet(new.incarnation) else { return false }
@@ -243,7 +249,6 @@ extension PeerRecord: StateCodable {
         coder.code(&netOK)
         coder.code(&wasReportedUnheard)
         coder.code(&gaveNotice)
-        coder.code(&newestEcho)
         coder.code(&newestGrant)
         coder.code(&newestAllLost)
         coder.code(&allLostEpoch)
@@ -270,6 +275,7 @@ extension PeerRecord: StateCodable {
         coder.code(&freshSince)
         coder.code(&armed)
         coder.code(&formAroundSeenAt, blank: .distantPast)
+        coder.code(&runSeenAt)
         coder.code(&joiningSince)
         coder.code(&wasReportedStale)
         coder.code(&copy)

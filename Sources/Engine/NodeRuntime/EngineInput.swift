@@ -11,8 +11,8 @@ public enum EngineInput: BitwiseCopyable, Sendable {
     case carriersObserved(allUp: Bool)
     /// Whether every configured ping target answers ([FAULT-3]).
     case pingTargetsObserved(allAnswer: Bool)
-    /// Whether any guest runs on this host.
-    case guestsObserved(running: Bool)
+    /// Whether any guest runs on this host, and whether it is proved to be empty of the pool's VMs.
+    case guestsObserved(running: Bool, isEmpty: Bool = false)
     /// Whether the guests are proved stopped in a self-fence.
     case guestsStopped(proven: Bool)
     /// An operator's request; the answer carries the same ticket.

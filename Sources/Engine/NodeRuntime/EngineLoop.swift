@@ -222,8 +222,6 @@ public struct EngineLoop<
     public borrowing func withTransport<Result>(_ body: (borrowing Transport) -> Result) -> Result {
         body(transport)
     }
-    /// The links, for the shell that watches their descriptor.
-    public borrowing func withLinks<Result>(_ body: (borrowing Links) -> Result) -> Result { body(links) }
 
     // MARK: evidence
 
@@ -337,8 +335,8 @@ public struct EngineLoop<
             linkState.carriers = allUp
         case .pingTargetsObserved(let allAnswer):
             linkState.pingTargets = allAnswer
-        case .guestsObserved(let running):
-            engine.guestsObserved(running: running, now: now, into: &orders)
+        case .guestsObserved(let running, let isEmpty):
+            engine.guestsObserved(running: running, isEmpty: isEmpty, now: now, into: &orders)
         case .guestsStopped(let proven):
             engine.guestsStopped(proven: proven, now: now, into: &orders)
         case .requested(let request, let ticket):

@@ -78,8 +78,8 @@ public struct FlightRecorder: ~Copyable {
             case .incarnationPersisted(let record, let succeeded):
                 encoder.write(record, succeeded: succeeded, now, &writer, to: &bytes)
             case .watchdogOpened(let outcome): encoder.write(outcome, now, &writer, to: &bytes)
-            case .guestsObserved(let running):
-                encoder.writeGuests(running: running, now, &writer, to: &bytes)
+            case .guestsObserved(let running, let isEmpty):
+                encoder.writeGuests(running: running, isEmpty: isEmpty, now, &writer, to: &bytes)
             case .guestsStopped(let proven):
                 encoder.writeGuestsStopped(proven: proven, now, &writer, to: &bytes)
             case .requested(let request, _): encoder.write(request, now, &writer, to: &bytes)

@@ -24,9 +24,9 @@ public enum FailureKind: String, Hashable, Sendable, CaseIterable {
     case power
     /// B loses its path to the statefile and must fence itself.
     ///
-    /// This applies in a pool of two, or with `on-storage-loss = "fence"`.
+    /// This applies with `on-storage-loss = "fence"`.
     case storage
-    /// B loses its path to the statefile in a pool of three or more that keeps such a host.
+    /// B loses its path to the statefile and lives on a peer's word; one host of two does so for L.
     case vouched
     /// The network cable of B is pulled: B sees no carrier, and the others hear each other.
     case network
@@ -88,8 +88,9 @@ private struct StepTimes {
     var afterPower: [FailureStep] {
         // B's last write landed at most r + a before the failure. The others see it up to r + a later.
         let firstSight = (earliest: TimeSpan.zero - interval - round, latest: interval + round)
-        let proposedLatest =
-            max(unheard.latest + seen, firstSight.latest + timing.networkTimeout + tick) + tick
+        // The others vouch for B until its lease must be over.
+        let proposedEarliest = timing.grace - timing.heartbeatInterval
+        let proposedLatest = max(tick * 2 + seen, firstSight.latest + tick) + timing.grace + tick
         let certified = FailureStep(
             "B is certified dead, and the restart of its VMs is ordered",
             "DEAD-1",
@@ -98,8 +99,8 @@ private struct StepTimes {
         )
         return [
             unheard,
-            FailureStep("a view without B is proposed", "FAULT-1", unheard.earliest, proposedLatest),
-            FailureStep("it is decided and adopted", "VIEW-2a", unheard.earliest, proposedLatest + ballot),
+            FailureStep("a view without B is proposed", "FAULT-1", proposedEarliest, proposedLatest),
+            FailureStep("it is decided and adopted", "VIEW-2a", proposedEarliest, proposedLatest + ballot),
             certified,
         ]
     }
@@ -163,23 +164,18 @@ private struct StepTimes {
     }
 
     var afterNetwork: [FailureStep] {
-        // B's slot tells of its lost carrier, so the rows need only show that nobody hears it ([FAULT-11]).
-        // Otherwise the graph must be unchanged for Tn, and every row newer than its last change. Each row
-        // that is read may change it once more. The wait never exceeds 3 Tn.
-        let settledEarliest = unheard.earliest
-        let lastChange = unheard.latest + seen
-        let settledLatest = min(
-            lastChange + timing.networkTimeout + seen,
-            unheard.latest + timing.partitionWaitLimit
-        )
+        // B's slot tells of its lost carrier, so it is removed after D ([FAULT-11]). That counts from
+        // Tn before the last change of the rows.
+        let settledEarliest = timing.certainlyDead - timing.heartbeatInterval
+        let settledLatest = timing.certainlyDead + tick * 3 + seen
         let decided = settledLatest + tick + ballot
         // B sees a slot with a later epoch in its next round and reads the ballot blocks in the one after it.
         let known = decided + interval + round * 3 + tick
         return [
             unheard,
             FailureStep(
-                "the partition is settled: a view without B is proposed",
-                "FAULT-2",
+                "B has had no carrier for D: a view without B is proposed",
+                "FAULT-11",
                 settledEarliest,
                 settledLatest
             ),

@@ -162,8 +162,6 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case halfIsMajority
         /// [LEASE-Q] The lease does not end after Tm.
         case majorityUnlimited
-        /// [LEASE-Q] Grants do not count, so a stall that ends unevenly resets hosts.
-        case onlyAllLostCounts
         /// [INC-2] A clone waits only for D, although its original may live in a majority.
         case cloneIgnoresMajority
         /// [INC-2] A run that takes over from another machine dates that life's promises by its own start.
@@ -250,8 +248,24 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case poolEndsCount
         /// [FAULT-10] A notice counts as a proof of death.
         case noticeIsProof
-        /// [FAULT-11] A lost carrier ends the wait although the other hosts' links have just failed too.
-        case lostLinksAlone
+        /// [FAULT-1] A silent host is removed after Tn, while its lease may still run.
+        case removedWithinLease
+        /// [FAULT-2] A host that has lost only its heartbeats is removed without the wait.
+        case channelLimitSkipped
+        /// [FAULT-2] The wait for a host's heartbeats also counts while no host has any.
+        case limitCountsInHold
+        /// [FAULT-4] One host of two stays without storage for ever.
+        case pairWaitsForEver
+        /// [LEAVE-5] A host withdraws although it may run VMs of the pool.
+        case withdrawsWithGuests
+        /// [LEAVE-5] A host withdraws without recording its number as spent.
+        case withdrawalUnrecorded
+        /// [RESTART-1] A host lengthens its watchdog before a view marks it.
+        case restartUnmarked
+        /// [RESTART-2] The D of a marked host is not longer.
+        case restartNotInD
+        /// [RESTART-3] A host clears its mark while its watchdog still has the long timeout.
+        case markClearedEarly
 
         // MARK: Managers
 

@@ -94,7 +94,7 @@ extension View: StateCodable {
         coder.code(&epoch)
         coder.code(&state)
         coder.code(&configuration)
-        coder.code(&featureLevel)
+        coder.code(&levelAndMark)
         coder.code(&master, blank: HostIndex(0))
         coder.code(&entries)
     }

@@ -196,6 +196,8 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
     /// The owner lists itself while none of its heartbeat ports has a carrier ([FAULT-11]).
     public var hears: PerHost<IncarnationNumber>
     /// Per host: the incarnation number vouched for; `.none` for not vouched.
+    ///
+    /// The owner lists itself while it would withdraw instead of resetting ([LEAVE-5]).
     public var vouches: PerHost<IncarnationNumber>
     /// Per host that left the view: the age of the newest grant or all-lost echo to it.
     public var grantAges: PerHost<GrantAge>

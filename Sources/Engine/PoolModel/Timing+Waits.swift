@@ -14,14 +14,8 @@ extension Timing {
     public var storageRetryInterval: TimeSpan { grace / 6 }
     /// How often all ballot blocks are read while no ballot is in progress ([VIEW-1]).
     public var ballotReadInterval: TimeSpan { storageTimeout / 2 }
-    /// How long after its last good round a host needs no majority, with `stayThroughStall` ([LEASE-M]).
-    public var stallWaiver: TimeSpan { grace * 3 }
-    /// How far apart a stall of the storage may begin or end on different hosts ([LEASE-M]).
-    public var unevenStallWindow: TimeSpan { max(networkTimeout, .seconds(30)) }
-    /// Under XAPI, how long a host may lack the storage that another host has ([FAULT-4]).
-    ///
-    /// One host of two loses its lease at the same time.
-    public var stallLimit: TimeSpan { stallWaiver + grace }
+    /// With less of its lease left, a host without storage sends a heartbeat at every tick ([LEASE-M]).
+    public var shortLease: TimeSpan { grace / 4 }
     /// The longest time for which joins wait until XAPI has seen a death: three default polls ([XAPI-5]).
     public static var deathShowingLimit: TimeSpan { .seconds(60) }
     /// How long the network must work before netOK turns true.

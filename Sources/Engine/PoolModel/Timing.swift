@@ -51,6 +51,12 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
     /// Tm, unless the operator sets another: how long a majority outlives its other leases ([LEASE-Q]).
     public static let standardMajorityLease = TimeSpan.seconds(120)
 
+    /// L, unless the operator sets another: how long a host may lack one of its two channels ([FAULT-2]).
+    public static let standardChannelLimit = TimeSpan.seconds(90)
+
+    /// A: how much longer the watchdog waits during a planned restart of the daemon ([RESTART-1]).
+    public static let standardRestartAllowance = TimeSpan.seconds(60)
+
     /// The largest Tm that can be set.
     public static let longestMajorityLease = TimeSpan.seconds(3600)
 
@@ -102,7 +108,7 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
     }
     /// How long one statefile I/O may take before it counts as failed.
     public var ioDeadline: TimeSpan { min(storageTimeout - roundInterval * 2, roundInterval * 2) }
-    /// How soon a restarted daemon must have done its first round.
+    /// How soon the daemon must have done its first round after a crash.
     public var restartBudget: TimeSpan { min(watchdog - feedPeriod, storageTimeout) }
 
     /// How long a statefile row must stay unchanged to show that its host is not a live member ([INC-2]).

@@ -99,6 +99,8 @@ public struct View: BitwiseCopyable, Equatable, Sendable {
     public var featureLevel: UInt16
     /// Who restarts VMs; nil in view 0.
     public var master: HostIndex?
+    /// The host that may use a longer W, because its daemon is being restarted ([RESTART-1]).
+    public var restarting: HostIndex?
     /// One row for each host of the table.
     public var entries: PerHost<ViewEntry>
 
@@ -119,6 +121,18 @@ public struct View: BitwiseCopyable, Equatable, Sendable {
     public var members: HostSet { entries.hosts { $0.standing == .member } }
     /// The hosts left out and not certified dead by the proposer.
     public var removed: HostSet { entries.hosts { $0.standing == .removed } }
+
+    /// The feature level in the low byte, and the restarting host's row plus one in the high byte.
+    ///
+    /// A program without [RESTART-1] takes a mark for a level that it does not speak.
+    public var levelAndMark: UInt16 {
+        get { featureLevel | UInt16(restarting.map { $0.row + 1 } ?? 0) << 8 }
+        set {
+            let mark = Int(newValue >> 8)
+            restarting = (1...HostIndex.limit).contains(mark) ? HostIndex(mark - 1) : nil
+            featureLevel = restarting == nil ? newValue : newValue & 0xFF
+        }
+    }
 
     /// The rows that no host of the pool has.
     public var vacant: HostSet { entries.hosts { $0.isVacant } }

@@ -6,7 +6,8 @@ import PoolModel
 ///     offset  size  field                meaning
 ///     0       8     epoch
 ///     8       4     configuration id
-///     12      2     feature level
+///     12      1     feature level
+///     13      1     restarting           row + 1; 0 for none
 ///     14      1     state                `PoolState`
 ///     15      1     master               row; 255 for none
 ///     16      13 n  entries              for each row, in order:
@@ -28,7 +29,7 @@ enum ViewFormat {
     ) {
         writer.write(view.epoch.rawValue, to: &bytes)
         writer.write(view.configuration, to: &bytes)
-        writer.write(view.featureLevel, to: &bytes)
+        writer.write(view.levelAndMark, to: &bytes)
         writer.write(view.state.rawValue, to: &bytes)
         writer.write(view.master?.rawValue ?? .max, to: &bytes)
         for row in 0..<hostCount {
@@ -50,7 +51,8 @@ enum ViewFormat {
     ) -> Bool {
         view.epoch = Epoch(reader.readUInt64(from: bytes))
         view.configuration = reader.readUInt32(from: bytes)
-        view.featureLevel = reader.readUInt16(from: bytes)
+        view.levelAndMark = reader.readUInt16(from: bytes)
+        guard view.restarting?.row ?? 0 < hostCount else { return false }
         guard let state = PoolState(rawValue: reader.readUInt8(from: bytes)) else { return false }
         view.state = state
         let master = reader.readUInt8(from: bytes)

@@ -55,6 +55,9 @@ package struct LabSetup {
             .map { "\($0)=\"\($1)\"" }.sorted()
     }
 
+    /// How long a host may lack one path under the profile `fast`, so that a demo or a storm moves on.
+    package static let fastLimitSeconds = 6
+
     /// The arguments of `holdfast` on the first host.
     package var create: [String] {
         // [FAULT-7] and [FAULT-8]
@@ -65,6 +68,7 @@ package struct LabSetup {
             "policy.removal-limit=\(limit)", "policy.self-fence-limit=\(limit)",
             "policy.crash-limit=\(crashLimit)",
         ]
+        if plan.profile == "fast" { shared.append("policy.path-loss-limit=\(LabSetup.fastLimitSeconds)s") }
         for link in plan.heartbeatLinks where plan.hasPingTarget {
             shared.append(
                 "heartbeat.network.\(link.poolName).ping-target=\(NetworkPlan(plan).pingTarget(on: link))"

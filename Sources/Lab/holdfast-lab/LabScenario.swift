@@ -74,6 +74,13 @@ struct LabScenario {
             "·",
             "VMs on lab1: \(lost.isEmpty ? "none" : lost.joined(separator: ", ")); master: \(master)"
         )
+        if outcome == .restarted, kind == .storage || kind == .network, plan.profile == "fast" {
+            let limit = LabSetup.fastLimitSeconds
+            timeline.note(
+                "·",
+                "lab1 has its other path, so the pool waits \(limit) s for a repair (by default 90 s)"
+            )
+        }
         try drill.session.apply(fault)
         switch outcome {
         case .restarted:
@@ -172,6 +179,9 @@ struct LabScenario {
         let starts = plan.driver == .libvirt ? max(1, orders) : 1
         let start = (starts > 1 ? "\(starts) x " : "") + "\(Int(plan.guestSeconds)) s"
         let bound = (watch.certainlyDeadSeconds ?? 11) + Double(starts) * plan.guestSeconds
+        if plan.profile != "fast", kind == .storage || kind == .network {
+            return (90 + bound, "policy.path-loss-limit + D + \(start)")
+        }
         guard plan.statefile == .iscsi else { return (bound, "D + \(start)") }
         let removal = timeline.first([.decision]) { $0.text.contains("left out") } ?? 0
         return (removal + bound, "removal + D + \(start)")

@@ -85,14 +85,9 @@ final class HostProbes: Sendable {
         storage.longestMilliseconds =
             (report.paths.compactMap(\.longestLatencyMicroseconds).max() ?? 0) / 1000
         storage.deadlineMilliseconds = settings.timing.derived.ioDeadline.inMilliseconds
-        var servers: [SocketAddress] = []
-        switch try? StatefileAddress(report.path) {
-        case .iscsi(let address):
-            servers = address.portals
-            storage.pathCount = address.portals.count
-        case .nfs(let address):
-            servers = [SocketAddress(address.server, defaultPort: 2049)].compactMap { $0 }
-            storage.pathCount = 1
+        let address = try? StatefileAddress(report.path)
+        switch address {
+        case .iscsi, .nfs: storage.pathCount = address?.servers.count
         case .path(let path):
             // A look at a file on a dead server would hang.
             guard report.isLive else { break }
@@ -101,7 +96,7 @@ final class HostProbes: Sendable {
             if storage.transport == "block", !stack.isMultipath(path) { storage.pathCount = 1 }
         case .rados, nil: break
         }
-        let interfaces = servers.compactMap { $0.routeSource.flatMap { own?.port(having: $0.bytes) } }
+        let interfaces = own?.interfaces(towards: address?.servers ?? []) ?? []
         storage.ports = Set(interfaces.flatMap { PhysicalPorts.below($0) }).sorted()
         return storage
     }

@@ -74,7 +74,9 @@ struct StepSentence {
         case .round(let round): return of(round, now: now)
         case .links(let allUp):
             return allUp ? "links: all well" : "links: a carrier or ping target is missing"
-        case .guests(let running): return running ? "guests run here" : "no guest runs here"
+        case .guests(let running, let isEmpty):
+            return running
+                ? isEmpty ? "only guests outside the pool run here" : "guests run here" : "no guest runs here"
         case .guestsStopped(let proven):
             return proven
                 ? "every guest is proved stopped" : "it could not be proved that every guest stopped"
@@ -109,6 +111,8 @@ struct StepSentence {
         case .viewShown(let epoch): "note that XAPI has acted on view \(epoch)"
         case .fenceForToolstack: "fence this host: XAPI has failed"
         case .shutDown: "stop the guests: the system is shut down by force [LEAVE-3]"
+        case .restart(let isWanted):
+            "\(isWanted ? "prepare" : "call off") a restart of the daemon [RESTART-1]"
         case .linksLost(let areLost):
             "note that \(areLost ? "no" : "a") heartbeat port has a carrier [FAULT-11]"
         case .configure(let change): "put the pool configuration \(change.id) in force"

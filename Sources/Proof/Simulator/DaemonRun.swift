@@ -44,7 +44,11 @@ final class DaemonRun {
     var isStoppingGuests = false
     var guestLedger = GuestLedger(mayHaveInherited: false)
     /// What the engine last heard about guests.
-    var reportedGuests = false
+    var reportedGuests = (running: false, isEmpty: false)
+    /// An operator or a change of the configuration has asked for a restart.
+    var isRestartPlanned = false
+    /// The manager has reported to this run.
+    var hasHeardManager = false
     var lastTicket: UInt64 = 0
     var lastAnswer: EngineAnswer?
 
@@ -151,6 +155,12 @@ struct StorageStanding: BitwiseCopyable, Sendable {
     var logins: UInt8 = 0
     /// The I/O that is in flight, in the world's pool.
     var current: Int?
+    /// When that I/O is given up, in simulated nanoseconds; 0 while no event is scheduled for that.
+    var deadline: Int64 = 0
+    /// A request was given up, and its session with it.
+    var needsSession = false
+    /// A request of the new session gets no answer in time.
+    var missesDeadline = false
     /// A round was requested while it was frozen.
     var isDue = false
     /// Whether the I/O succeeded, if it completed while the thread was frozen.

@@ -93,6 +93,8 @@ package enum Happening: BitwiseCopyable, Sendable {
     case formerEndForgiven
     /// The host joins despite its hold-out, because no member is alive.
     case holdOutGaveWay
+    /// The host gives its membership up without a reset.
+    case withdrawing(SelfFenceReason)
     /// The statefile is not, or no longer, what the pool wrote.
     case readBackMismatch(StatefileDoubt)
     /// The read-back timeout is too long.

@@ -79,6 +79,8 @@ final class SimulatedHost {
     var file: PersistedIncarnation?
     /// The file was written on this machine, not copied to it.
     var isFileOwn = true
+    /// In a world without managers, it is known to run no VM of the pool ([LEAVE-5]).
+    var isEmptied = false
     var isFileSpoilt = false
     var persistFails = false
     var persistsFail = false

@@ -39,6 +39,7 @@ extension World {
         case .holdOutGaveWay:
             host.selfFencesInRow = 0
             note(.holdOutGaveWay, on: host)
+        case .withdrawing(let reason): note(.withdrawing(reason), on: host)
         case .otherLife(let other): note(.otherLife(other.incarnation.number), on: host)
         case .proposing, .ballotLost, .peerUnheard, .peerHeard, .peerSlotStale, .peerSlotFresh,
             .livingOnVouches,
@@ -65,7 +66,7 @@ extension World {
         case .watchdogRefused: note(.watchdogRefused, on: host)
         case .started, .phaseChanged, .viewAdopted, .certified, .mastershipChanged, .storageLost,
             .storageBack,
-            .waitingToJoin, .selfFence, .otherLife, .formerEndForgiven, .holdOutGaveWay:
+            .waitingToJoin, .selfFence, .otherLife, .formerEndForgiven, .holdOutGaveWay, .withdrawing:
             preconditionFailure("heard in hear(_:from:)")
         }
     }
@@ -83,6 +84,7 @@ extension World {
         )
         checkAdoption(view, by: host)
         host.view = view
+        if view.restarting != nil { hasPlannedRestarts = true }
         host.certified = host.certified.intersection(view.removed)
         host.waitsFor = nil
     }

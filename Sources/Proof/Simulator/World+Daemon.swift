@@ -79,8 +79,9 @@ extension World {
     /// Reports to the engine whether guests run on the host.
     func reportGuests(_ host: SimulatedHost) {
         guard let run = host.run else { return }
-        run.reportedGuests = mayRunGuests(host)
-        run.engineLink.post(.guestsObserved(running: run.reportedGuests), by: .bridge)
+        let (running, isEmpty) = guestsSeen(on: host)
+        run.reportedGuests = (running, isEmpty)
+        run.engineLink.post(.guestsObserved(running: running, isEmpty: isEmpty), by: .bridge)
     }
 
     /// Updates the carrier state that the daemon sees.

@@ -36,7 +36,13 @@ extension World {
     package func crashDaemon(_ host: Int) { crash(hosts[host]) }
 
     /// A person restarts the daemon (maintenance is over, or an upgrade).
-    package func restartDaemon(_ host: Int) { restart(hosts[host]) }
+    package func restartDaemon(_ host: Int) { planRestart(hosts[host]) }
+
+    /// A person calls the restart of the daemon off.
+    package func keepDaemon(_ host: Int) {
+        guard request(.restart(false), of: host) != nil else { return }
+        hosts[host].run?.isRestartPlanned = false
+    }
 
     /// Threads of the daemon are frozen for the given time; clock, guests and watchdog keep running.
     package func freeze(_ host: Int, for length: TimeSpan, _ threads: HostThreads = .all) {

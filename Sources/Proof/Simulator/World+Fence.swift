@@ -12,6 +12,8 @@ extension World {
         }
         if !shared.isDeviceOpen { checkOpening(host) }
         host.watchdog.timeout = host.watchdogReadBack ?? timeout
+        // The event of a longer timeout would come too late.
+        (host.watchdog.epoch, host.watchdog.isScheduled) = (host.watchdog.epoch &+ 1, false)
         host.watchdog.isArmed = true
         shared.isDeviceOpen = true
         restartCountdown(host)

@@ -79,6 +79,7 @@ extension World {
 
     /// Starts unprotected guests on a host, or stops its guests, and notifies the daemon.
     package func setGuests(_ host: Int, running: Bool) {
+        hosts[host].isEmptied = !running
         guard hosts[host].isUp else { return }
         if running { hosts[host].guests |= 1 << 63 } else { killGuests(hosts[host]) }
         // A host with an armed watchdog has a lease, and may run others at any time.

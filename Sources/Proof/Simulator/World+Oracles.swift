@@ -148,6 +148,11 @@ extension World {
         switch permit.ground {
         case .left:
             if host.guests != 0 { broken("LEAVE-1", "\(host.index) disarmed as left while guests run") }
+        case .withdrawn:
+            if host.guests != 0 { broken("LEAVE-5", "\(host.index) withdraws while guests run") }
+            if host.file?.mark != .spent, host.file != nil, !host.isFileSpoilt {
+                broken("LEAVE-5", "\(host.index) withdraws, and its file does not say spent")
+            }
         case .poolDisabled:
             if host.view.state != .disabled {
                 broken("LEAVE-2", "\(host.index) disarmed, but its view is not disabled")

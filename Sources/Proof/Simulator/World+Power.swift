@@ -171,10 +171,32 @@ extension World {
         restart(host)
     }
 
+    /// Restarts the daemon once its engine has prepared that ([RESTART-1]).
+    func planRestart(_ host: SimulatedHost) {
+        guard let run = host.run else { return restart(host) }
+        guard !run.isRestartPlanned else { return }
+        run.isRestartPlanned = true
+        followRestart(host, host.runNumber)
+    }
+
+    private func followRestart(_ host: SimulatedHost, _ number: UInt32, isAsked: Bool = false) {
+        guard host.runNumber == number, let run = host.run, run.isRestartPlanned else { return }
+        let isAsked = isAsked || request(.restart(true), of: host) != nil
+        guard host.run === run else { return }
+        guard run.isFrozen(.engine, at: time) || !run.engineLoop.status().mayRestart else {
+            return restart(host)
+        }
+        at(now + .milliseconds(50)) { [row = host.index.row] in
+            $0.followRestart($0.hosts[row], number, isAsked: isAsked)
+        }
+    }
+
     func restart(_ host: SimulatedHost) {
         guard host.daemonRuns || host.rehearsal != nil else { return }
+        let isPrepared = host.run?.isRestartPlanned == true && host.view.restarting == host.index
         daemonEnds(host)
-        let manners = settings.hosts.daemonRestartTime
+        let manners =
+            (isPrepared ? settings.hosts.plannedRestartTime : nil) ?? settings.hosts.daemonRestartTime
         let delay = random.span(manners.lowerBound, manners.upperBound)
         queue.schedule(.daemonStarts, at: time + delay.nanoseconds, host: host.place, run: host.runNumber)
     }

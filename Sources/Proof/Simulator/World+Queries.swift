@@ -112,6 +112,7 @@ extension World {
     /// Whether every host is a member with working storage, one is master, and no change is open ([LIVE-1]).
     package var isWhole: Bool {
         agrees(on: poolHosts) && !poolHosts.contains { hosts[$0.row].isStorageLost } && areChangesDone
+            && !hosts.contains { $0.run?.isRestartPlanned == true || $0.view.restarting != nil }
     }
 
     /// Runs until the pool is whole; false when it is not by then.
@@ -127,7 +128,9 @@ extension World {
     }
 
     /// How long a healed pool may take to become whole again.
-    package var convergenceBound: TimeSpan { settings.convergenceBound }
+    package var convergenceBound: TimeSpan {
+        settings.convergenceBound + (hasPlannedRestarts ? settings.restartBound : .zero)
+    }
 
     /// The entries of the trace on a host, or on all, for which `matches` holds.
     package func entries(on host: Int? = nil, where matches: (Happening) -> Bool) -> [TraceEntry] {

@@ -28,15 +28,7 @@ extension World {
             return
         }
         run.shared.round = .underWay
-        if settings.storage.givesUp {
-            queue.schedule(
-                .roundDeadline,
-                at: time + host.clock.worldLength(of: host.timing.ioDeadline),
-                host: host.place,
-                run: host.runNumber,
-                item: Int(run.shared.request.id & 0x7FFF_FFFF)
-            )
-        }
+        run.storage.deadline = 0
         let step = run.round.begin(
             run.shared.request,
             into: run.shared.result,
@@ -118,14 +110,55 @@ extension World {
     /// Sends an I/O on its way to the disk.
     private func travel(_ index: Int, _ host: SimulatedHost) {
         let latency = random.span(settings.storage.latency.lowerBound, settings.storage.latency.upperBound)
+        let opening = openSession(host)
+        setDeadline(of: host, after: opening)
         switch host.path {
         case .healthy:
-            let delay = latency + failOver(index, of: host)
+            let isLate = host.run.map { exchange(&$0.storage.missesDeadline, with: false) } == true
+            let delay = opening + (isLate ? host.timing.ioDeadline * 2 : latency) + failOver(index, of: host)
             queue.schedule(.ioReachesDisk, at: time + delay.nanoseconds, host: host.place, item: index)
         case .stalled: hold(index, host)
         case .erroring:
             queue.schedule(.ioCompletes, at: time + latency.nanoseconds, host: host.place, item: index)
         }
+    }
+
+    /// How long a new session takes after a request was given up; each of its requests has a deadline too.
+    private func openSession(_ host: SimulatedHost) -> TimeSpan {
+        guard host.path == .healthy, let run = host.run, exchange(&run.storage.needsSession, with: false)
+        else {
+            return .zero
+        }
+        var (taken, answered) = (TimeSpan.zero, 0)
+        let (range, limit) = (settings.storage.latency, host.timing.ioDeadline)
+        while answered < settings.storage.sessionRequests {
+            let latency = random.span(range.lowerBound, range.upperBound)
+            guard latency <= limit else {
+                // The I/O gets its deadline from the start of the request that fails, and misses it.
+                run.storage.missesDeadline = true
+                break
+            }
+            (taken, answered) = (taken + latency, answered + 1)
+        }
+        return taken
+    }
+
+    /// Gives the next I/O its deadline.
+    private func setDeadline(of host: SimulatedHost, after delay: TimeSpan) {
+        guard settings.storage.givesUp, let run = host.run else { return }
+        let isScheduled = run.storage.deadline != 0
+        run.storage.deadline = time + delay.nanoseconds + host.clock.worldLength(of: host.timing.ioDeadline)
+        if !isScheduled { scheduleDeadline(host, run) }
+    }
+
+    private func scheduleDeadline(_ host: SimulatedHost, _ run: DaemonRun) {
+        queue.schedule(
+            .roundDeadline,
+            at: run.storage.deadline,
+            host: host.place,
+            run: host.runNumber,
+            item: Int(run.shared.request.id & 0x7FFF_FFFF)
+        )
     }
 
     private func hold(_ index: Int, _ host: SimulatedHost) {
@@ -323,6 +356,7 @@ extension World {
     func roundDeadline(_ host: SimulatedHost, round: Int32) {
         guard let run = host.run, run.shared.round == .underWay else { return }
         guard Int32(run.shared.request.id & 0x7FFF_FFFF) == round else { return }
+        guard run.storage.deadline <= time else { return scheduleDeadline(host, run) }
         if run.storage.frozenUntil > time {
             run.storage.hasWaitingDeadline = run.storage.waitingAnswer == nil
             return
@@ -333,7 +367,7 @@ extension World {
     func giveUp(_ host: SimulatedHost, _ run: DaemonRun) {
         guard let index = run.storage.current else { return }
         let isWrite = operations[index].isWrite
-        run.storage.current = nil
+        (run.storage.current, run.storage.needsSession, run.storage.deadline) = (nil, true, 0)
         abandon(index)
         let step =
             isWrite

@@ -61,6 +61,8 @@ package final class World {
     var scripts: [@Sendable (World) -> Void] = []
     /// How often everything was repaired; a fault that is still to begin does not outlive that.
     var repairCount = 0
+    /// A view has marked a host for a restart.
+    var hasPlannedRestarts = false
     /// The clauses reached by finished runs and by the world's own components; see `reached`.
     var passed = ClauseSet()
     /// Every death certificate that any host issued.

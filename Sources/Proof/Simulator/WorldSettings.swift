@@ -7,6 +7,8 @@ package struct StorageManners: Sendable {
     package var latency = TimeSpan.seconds(0.0003)...TimeSpan.seconds(0.004)
     /// A worker gives an I/O up at its deadline (iSCSI); otherwise it waits for the call (a block device).
     package var givesUp = true
+    /// How many requests a new session takes, after one was given up: 12 over NFS, 10 over iSCSI.
+    package var sessionRequests = 12
     /// The longest delay of a write whose writer abandoned it or died.
     package var latestLanding = TimeSpan.seconds(2)
     /// One in this many such writes lands; 0 means never, 1 always.
@@ -69,6 +71,10 @@ package struct HostManners: Sendable {
     package var bootTime = TimeSpan.seconds(2)...TimeSpan.seconds(6)
     /// From a daemon's crash to its next start.
     package var daemonRestartTime = TimeSpan.seconds(0.1)...TimeSpan.seconds(0.5)
+    /// The same for a restart with the long watchdog ([RESTART-1]); nil for `daemonRestartTime`.
+    package var plannedRestartTime: ClosedRange<TimeSpan>?
+    /// In a world without managers, the hosts that never run a VM of the pool ([LEAVE-5]).
+    package var empty = HostSet()
     /// How long a synced write to the own file takes.
     package var persistTime = TimeSpan.seconds(0.001)...TimeSpan.seconds(0.02)
     /// How long stopping the guests takes.
@@ -130,5 +136,10 @@ package struct WorldSettings: Sendable {
     package var convergenceBound: TimeSpan {
         hosts.bootTime.upperBound * 2 + timing.networkTimeout * 10 + timing.certainlyDead * 3
             + storage.latestLanding + network.latestArrival + (hostCount > 2 ? majorityLease : .zero)
+    }
+
+    /// What planned restarts add to that: one that has failed, and the turns of the others ([RESTART-2]).
+    package var restartBound: TimeSpan {
+        Timing.standardRestartAllowance * 2 + (hosts.plannedRestartTime?.upperBound ?? .zero) * hostCount
     }
 }

@@ -13,7 +13,6 @@ struct RealPorts: ~Copyable {
 
     private var left: UDPTransport
     private var right: UDPTransport
-    private var links: CarrierMonitor
     private var poller: Poller
     private let waker: Waker
     private var statefile: StatefileLoop<BootClock, DeviceStatefile<BlockDevice>, HMACAuthenticator>
@@ -26,7 +25,6 @@ struct RealPorts: ~Copyable {
     init(key: PoolKey, directory: String) throws {
         let waker = try Waker()
         let poller = try Poller(waker: waker)
-        let links = try CarrierMonitor(networks: [["lo"]])
         var left = try RealPorts.transport("127.0.40.1")
         let right = try RealPorts.transport("127.0.40.2")
         guard let port = right.boundPort(of: 0), let address = SocketAddress("127.0.40.2", defaultPort: port)
@@ -38,7 +36,6 @@ struct RealPorts: ~Copyable {
         statefile = try RealPorts.statefile(key: key, directory: directory)
         self.waker = waker
         self.poller = poller
-        self.links = links
         self.left = left
         self.right = right
         request.slot = Slot(emptyFor: HostIndex(0))
@@ -78,7 +75,7 @@ struct RealPorts: ~Copyable {
         return try UDPTransport([NetworkEndpoint(name: address, bind: bind, peers: [:])])
     }
 
-    /// Uses each port once: sends a datagram, checks the links, wakes the poller and runs a round.
+    /// Uses each port once: sends a datagram, wakes the poller and runs a round.
     mutating func turn() -> Bool {
         buffer.withBytes(in: 0..<600) { bytes in _ = left.send(bytes, to: RealPorts.peer, over: 0) }
         waker.wake()
@@ -86,7 +83,6 @@ struct RealPorts: ~Copyable {
         buffer.withMutableBytes { bytes in
             while right.receive(into: &bytes) != nil { received += 1 }
         }
-        _ = links.observe()
         request.id += 1
         request.slot?.sequence = request.id
         statefile.perform(request, into: result)

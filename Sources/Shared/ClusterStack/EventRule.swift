@@ -88,7 +88,7 @@ package struct EventRule: Sendable {
     /// A loss counts once it has lasted for G, when the host lives on its peers' word alone.
     private mutating func storageLosses(_ status: EngineStatus) -> [StackEvent] {
         let (members, grace) = (status.view.members, status.timing.grace)
-        var lost = HostSet()
+        var (lost, isGeneral) = (HostSet(), false)
         if status.isStorageLive {
             for host in members {
                 let peer = status.peers[host]
@@ -102,14 +102,19 @@ package struct EventRule: Sendable {
             // Peers that lost the storage at the same time still grant for Ts, and a grant lasts for G.
             let grantsEnd = round + status.timing.roundInterval + status.timing.storageTimeout + grace
             if status.leaseGround != .vouched {
-                lost = members
+                // A host that has died in the meantime has not lost its storage.
+                for host in members where host == status.own || status.peers[host].isHeard {
+                    lost.insert(host)
+                }
+                isGeneral = true
             } else if status.takenAt > grantsEnd {
                 lost = HostSet(status.own)
             }
         }
         let new = lost.subtracting(memory.withoutStorage)
         memory.withoutStorage = memory.withoutStorage.union(lost)
-        return lost == members && !new.isEmpty ? [.storageLost(nil)] : new.map { .storageLost($0) }
+        return (isGeneral || lost == members) && !new.isEmpty
+            ? [.storageLost(nil)] : new.map { .storageLost($0) }
     }
 
     private mutating func lockMoves(_ status: EngineStatus) -> [StackEvent] {

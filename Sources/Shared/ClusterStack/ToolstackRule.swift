@@ -8,8 +8,32 @@ package struct ToolstackRule: Sendable {
     private let fences: Bool
     private var restarts: [MonotonicInstant] = []
 
+    /// The view in which XAPI last answered, and since when another life holds the master lock.
+    private var answeredIn: View?
+    private var lockMovedAt: MonotonicInstant?
+
+    /// How long a new coordinator waits for a live host, and restarts no VM: `ha_monitor_startup_timeout`.
+    private static let coordinatorWait = TimeSpan.seconds(1800)
+
     /// `attempts` restarts are allowed within a day; after that, `fences` selects xhad's behaviour.
     package init(attempts: Int, fences: Bool) { (self.attempts, self.fences) = (attempts, fences) }
+
+    /// XAPI has answered a check that began in `view`.
+    package mutating func checkPassed(in view: View) { (answeredIn, lockMovedAt) = (view, nil) }
+
+    /// Whether a new coordinator waits for this host's dead XAPI, while the VMs of a lost host are down.
+    package mutating func blocksCoordinator(own: HostIndex, in view: View, now: MonotonicInstant) -> Bool {
+        guard let former = answeredIn, let master = view.master, master != own,
+            former.master != master || former.entries[master].number != view.entries[master].number
+        else { return false }
+        lockMovedAt = lockMovedAt ?? now
+        return now - (lockMovedAt ?? now) < Self.coordinatorWait
+            && former.members.union(former.removed).contains { host in
+                let entry = view.entries[host]
+                return entry.standing == .absent
+                    ? entry.reason != .left : entry.number != former.entries[host].number
+            }
+    }
 
     /// `hasSuccessor` means that another member could take the lock now.
     package mutating func checkFailed(isMaster: Bool, hasSuccessor: Bool, now: MonotonicInstant) -> Remedy {

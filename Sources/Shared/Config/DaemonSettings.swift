@@ -73,8 +73,10 @@ package struct HeartbeatNetwork: Sendable, Equatable {
     package var name = ""
     /// This host's address on the network.
     package var bind: AddressAndPort
-    /// The physical ports below it, whose carrier determines netOK.
+    /// The physical ports below it that the operator has named; their carrier determines netOK.
     package var interfaces: [String] = []
+    /// No ports are named, so those count that are below the address at the moment.
+    package var findsPorts = false
     /// An address that answers ICMP echo while the network works.
     package var pingTarget: NetworkAddress?
     /// Where the other hosts are, by their names in the host table.
@@ -145,6 +147,8 @@ package struct PolicySettings: Sendable, Equatable {
     package var onEvenPartition = EvenPartitionPolicy.hold
     /// How long a storage-lost host is kept ([FAULT-4]).
     package var storageLossLimit = TimeSpan.forever
+    /// How long a host may lack its heartbeats, or one host of two its storage ([FAULT-2], [FAULT-4]).
+    package var channelLimit = Timing.standardChannelLimit
     /// [FAULT-7]: removals within an hour; 0 for no limit.
     package var removalLimit = 3
     /// [FAULT-8]: self-fences in a row; 0 for no limit.

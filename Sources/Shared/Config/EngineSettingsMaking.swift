@@ -63,6 +63,7 @@ extension DaemonSettings {
         settings.onStorageLoss = policy.onStorageLoss
         settings.onEvenPartition = policy.onEvenPartition
         settings.storageLossLimit = policy.storageLossLimit
+        settings.channelLimit = policy.channelLimit
         if let xapi {
             settings.hasMasterLock = true
             settings.enableTimeout = xapi.enableTimeout

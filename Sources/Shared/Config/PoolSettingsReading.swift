@@ -119,15 +119,14 @@ extension HeartbeatSettings {
         table.close()
         guard let shared else { return }
         port = shared.port
-        let ports = try? OwnPorts()
         networks = shared.networks.compactMap { network in
             var peers = network.addresses.compactMapValues { AddressAndPort($0, defaultPort: shared.port) }
             guard let bind = peers.removeValue(forKey: own) else { return nil }
-            let found = ports?.port(having: bind.address.bytes).map { PhysicalPorts.below($0) } ?? []
             return HeartbeatNetwork(
                 name: network.name,
                 bind: bind,
-                interfaces: named.value(network.name) == nil ? found : named.texts(network.name),
+                interfaces: named.texts(network.name),
+                findsPorts: named.value(network.name) == nil,
                 pingTarget: network.pingTarget.flatMap { NetworkAddress($0) },
                 peers: peers,
                 owner: own

@@ -169,6 +169,12 @@ extension PolicySettings {
                     "or \"never\"; a shorter one would fence a host that its peers can still vouch for"
                 ) ?? .forever
         }
+        channelLimit =
+            table.timeSpan(
+                "path-loss-limit",
+                in: TimeSpan.seconds(5)...TimeSpan.seconds(86_400),
+                "how long a host stays that has lost only its heartbeats, or one of two only its storage"
+            ) ?? Timing.standardChannelLimit
         removalLimit = table.integer(
             "removal-limit",
             default: 3,

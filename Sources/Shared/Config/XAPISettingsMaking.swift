@@ -64,25 +64,24 @@ extension DaemonSettings {
         policy = PolicySettings(reading: choices)
         // XAPI starts VMs on every live host. So a host stays without storage only if the operator says so.
         let saysStay = choices.value("on-storage-loss") != nil && policy.onStorageLoss == .stay
-        if !saysStay, choices.value("storage-loss-limit") == nil {
-            policy.storageLossLimit = timing.derived.stallLimit
+        if choices.value("path-loss-limit") == nil, case .xapi(let timeout) = timing.choice {
+            policy.channelLimit = timeout
         }
-        if policy.onStorageLoss == .stay { policy.onStorageLoss = .stayThroughStall }
+        if !saysStay, choices.value("storage-loss-limit") == nil {
+            policy.storageLossLimit = policy.channelLimit
+        }
         flight = FlightSettings(reading: root.table("flight-recorder"))
         for reader in [pool, table, root] { reader.close() }
         self.xapi = xapi
     }
 
-    /// Adds what only this host knows: its weights, and the ports below its management network.
+    /// Adds what only this host knows: its weights, and the ports below its networks.
     mutating func adaptToDom0() {
         let weights = (try? StackSession.weights.read())?.values.compactMap { Int($0) } ?? []
         host.weight = UInt16(clamping: weights.reduce(Int(host.weight), +))
-        // A bond of Open vSwitch is no interface of the kernel. The operator can name its ports.
-        guard heartbeat.networks[0].interfaces.isEmpty, let port = xapi?.physicalInterface,
-            (try? OwnPorts())?.names.contains(port) == true
-        else { return }
-        let bonded = SmallFile.firstLine(of: "/sys/class/net/\(port)/bonding/slaves") ?? port
-        heartbeat.networks[0].interfaces = bonded.split(separator: " ").map(String.init)
+        for index in heartbeat.networks.indices {
+            heartbeat.networks[index].findsPorts = heartbeat.networks[index].interfaces.isEmpty
+        }
     }
 }
 

@@ -203,6 +203,8 @@ package struct GuestsCommand: AdminCommand {
     package static let name = "guests"
     /// Whether any guest runs, is being started, or may be running.
     package var running: Bool
+    /// Guests run, but none is a VM of the pool or uses a disk of one ([LEAVE-5]); nil for false.
+    package var hasOnlyOthers: Bool?
     /// What this host's slot is to say of the manager; nil leaves it as it is.
     package var beat: ManagerBeat?
     /// The manager has written its record area since it last reported, so the other hosts are told.

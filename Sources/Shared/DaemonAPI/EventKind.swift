@@ -69,6 +69,8 @@ package enum EventKind: String, Sendable, CaseIterable {
     case guestsStopped = "guests-stopped"
     /// An operator asked for something.
     case operatorRequest = "operator-request"
+    /// This host has given its membership up without a reset, because it has no VM of the pool.
+    case withdrawn
     /// This host stays out by itself.
     case heldOut = "held-out"
     /// The statefile cannot be opened or used.
@@ -184,6 +186,7 @@ package enum EventKind: String, Sendable, CaseIterable {
         case .watchdogFailed: "d4cf03c539434b3089f174ea7ff5e10f"
         case .guestsStopped: "4f2bccb95b9c46069ed90e6f3a88bf7b"
         case .operatorRequest: "9344d90586604b2fb97de1a58f280e0d"
+        case .withdrawn: "7b0c5e2a91f34d6c8a57e3d1b4f0296e"
         case .heldOut: "d41feb76281a4ad29e8d70cebd5c94f6"
         case .statefileError: "8989d2e27fd64f999ee512f09416d6a2"
         case .statefileMove: "b0e4d1f7c6a94b2f9d3c5a7e18f2604d"

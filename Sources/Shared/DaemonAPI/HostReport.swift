@@ -27,6 +27,8 @@ package struct HostReport: Codable, Sendable, Equatable {
     package var isHeard = false
     /// Slot changed within Ts + r.
     package var isStorageLive = false
+    /// It has been unable to give or take a lease without the storage for some time; nil for false.
+    package var cannotPromise: Bool?
     /// Whether it reports its network links as healthy.
     package var netOK = false
     /// Whether it reports guests.

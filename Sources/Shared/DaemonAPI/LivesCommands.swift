@@ -32,6 +32,8 @@ package struct IncarnationsReport: Codable, Sendable, Equatable {
         /// The boot id of its newest life, and its self-fences in a row; nil from an earlier version.
         package var boot: String?
         package var selfFences: Int?
+        /// It had no VM of the pool, so it may be running on with others ([LEAVE-5]); nil for false.
+        package var mayHaveWithdrawn: Bool?
 
         package init(name: String, row: Int) { (self.name, self.row) = (name, row) }
     }
@@ -59,9 +61,11 @@ package struct IncarnationsReport: Codable, Sendable, Equatable {
 extension IncarnationsReport.Host {
     /// Whether a decided view removed this life because it failed, and no later life was seen.
     ///
-    /// It is false for a host that was leaving, had left, was disabled or ran unguarded.
+    /// It is false for a host that was leaving, had left, was disabled, ran unguarded, or was empty.
     package var hasFailed: Bool {
-        guard !isMember, newestNumber == number, phase == .member else { return false }
+        guard !isMember, newestNumber == number, phase == .member, mayHaveWithdrawn != true else {
+            return false
+        }
         switch reason {
         case .silent, .partitioned, .storageLost: return true
         case .askedOut, .left, .knownDead, .formedWithout, nil: return false

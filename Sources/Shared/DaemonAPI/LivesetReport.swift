@@ -45,6 +45,8 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     package var generation = ""
     /// How often `pool recover` has given the pool a new statefile; nil for never.
     package var recoveries: Int?
+    /// A self-fence or the watchdog has ended this host's former boot; nil for false.
+    package var wasFenced: Bool?
     /// By row: what the slots say of the managers.
     package var beats: [ManagerBeat?]?
     /// A service that restarts now would wait for a portal of the statefile; nil if it would not.

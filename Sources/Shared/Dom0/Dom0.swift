@@ -9,6 +9,8 @@ package enum Dom0 {
     package static let extrasName = "holdfast.toml"
     /// The pool secret; XAPI does not change it while HA is on.
     package static let poolSecret = "/etc/xensource/ptoken"
+    /// Where syslog keeps what daemons log; XCP-ng stores no journal.
+    package static let daemonLog = "/var/log/daemon.log"
     package static let xapiSocket = "/var/lib/xcp/xapi"
     package static let healthCheck = "/opt/xensource/libexec/xapi-health-check"
     package static let systemctl = "/usr/bin/systemctl"

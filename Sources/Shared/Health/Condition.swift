@@ -65,7 +65,14 @@ package struct Condition: Codable, Hashable, Sendable {
     }
 
     /// What to do, as whole sentences; empty if the message says it.
-    package var remedy: String { fill(kind.remedy, subject.name) }
+    package var remedy: String {
+        fill((details["xapi"] == nil ? nil : kind.xapiRemedy) ?? kind.remedy, subject.name)
+    }
+
+    /// The same condition, with the remedy for a pool below XAPI.
+    var underXAPI: Condition {
+        kind.xapiRemedy == nil ? self : Condition(code, subject, details.merging(["xapi": "true"]) { $1 })
+    }
 
     /// The message and the remedy, for a reader who sees nothing else.
     package var alertText: String { remedy.isEmpty ? message() : "\(message()). \(remedy)" }

@@ -12,6 +12,8 @@ extension Condition {
         package let consequence: String
         /// A `MessageTemplate` for `Condition.remedy`.
         package let remedy: String
+        /// It replaces `remedy` below XAPI.
+        package let xapiRemedy: String?
         /// It replaces the usual headline if this is the gravest condition.
         package let headline: Headline?
         /// Nil if it is not alerted; every critical condition is.
@@ -23,6 +25,7 @@ extension Condition {
             _ message: String = "{message}",
             consequence: String,
             remedy: String,
+            xapiRemedy: String? = nil,
             headline: Headline? = nil,
             alert: Alert? = nil
         ) {
@@ -31,6 +34,7 @@ extension Condition {
             self.message = message
             self.consequence = consequence
             self.remedy = remedy
+            self.xapiRemedy = xapiRemedy
             self.headline = headline
             self.alert = alert ?? (severity == .critical ? .general : nil)
         }

@@ -17,12 +17,14 @@ extension Condition {
         case cannotFailOver = "cannot-fail-over"
         case watchdogNotArmed = "watchdog-not-armed"
         case noLease = "no-lease"
+        case noLeaseHelp = "no-lease-help"
         case oneHost = "one-host"
         case twoHosts = "two-hosts"
         case mixedVersions = "mixed-versions"
         case unknown
         // The other hosts.
         case hostUnguarded = "host-unguarded"
+        case heartbeatsLost = "heartbeats-lost"
         case hostUnheard = "host-unheard"
         case heartbeatsLate = "heartbeats-late"
         case hostDeaf = "host-deaf"
@@ -72,6 +74,9 @@ extension Condition {
         case oneNetwork = "one-network"
         case sharedPort = "shared-port"
         case oneCable = "one-cable"
+        case bridgeSTP = "bridge-stp"
+        case slowLACP = "slow-lacp"
+        case bondUnmonitored = "bond-unmonitored"
         case smallMTU = "small-mtu"
         case smallPathMTU = "small-path-mtu"
         case mtuNotMeasured = "mtu-not-measured"
@@ -94,6 +99,7 @@ extension Condition {
         case noMlock = "no-mlock"
         case noSysrq = "no-sysrq"
         case noGuestCgroup = "no-guest-cgroup"
+        case noMachineProof = "no-machine-proof"
         case sameMachineID = "same-machine-id"
         case noPretimeout = "no-pretimeout"
         case noCrashKernel = "no-crash-kernel"
@@ -249,6 +255,14 @@ extension Condition.Kind {
             remedy: ""
         ),
         Self(
+            .noLeaseHelp,
+            .critical,
+            "{host} cannot help the pool through an outage of the storage: {cause}",
+            consequence:
+                "If the storage is away for more than a few seconds, every host with VMs may be reset.",
+            remedy: "Repair what the message on {host} names."
+        ),
+        Self(
             .oneHost,
             .error,
             "the pool has only one host",
@@ -287,10 +301,20 @@ extension Condition.Kind {
             remedy: "Reboot {host} when its VMs may stop."
         ),
         Self(
+            .heartbeatsLost,
+            .error,
+            "{host} reaches the statefile, but is not heard over the network",
+            consequence:
+                "Its VMs keep running. The host that is cut off is fenced after policy.path-loss-limit, or sooner if "
+                + "its ports have no carrier.",
+            remedy: "Check the cables and the firewall for the heartbeat's UDP port.",
+            alert: Alert(.condition, after: .zero)
+        ),
+        Self(
             .hostUnheard,
             .error,
             "{host} is not heard over the network",
-            consequence: "The pool is divided, and a host will be fenced unless it is holding.",
+            consequence: "If it has lost its storage too, it is fenced within seconds.",
             remedy:
                 "Check the power and the network of {host}, and the firewall for the heartbeat's UDP port."
         ),
@@ -384,7 +408,7 @@ extension Condition.Kind {
             .xapiFailed,
             .critical,
             consequence: "XAPI cannot start or stop VMs on that host.",
-            remedy: ""
+            remedy: "Run 'xe-toolstack-restart' there."
         ),
         Self(
             .xapiUnreachable,
@@ -417,6 +441,9 @@ extension Condition.Kind {
             "the statefile {path} cannot be used by any host: {error}",
             consequence: "Nobody is fenced for it, and nothing is restarted until it is back.",
             remedy: "Repair the storage. If the statefile is lost for good, run 'holdfast pool recover'.",
+            xapiRemedy:
+                "Repair the heartbeat SR. If it is lost for good, run 'xe pool-ha-disable', then 'xe pool-ha-enable' "
+                + "with another SR.",
             alert: Alert(
                 .statefileLost,
                 end: (.statefileBack, "the statefile {path} is back"),
@@ -441,6 +468,8 @@ extension Condition.Kind {
             "{host} has lost its storage",
             consequence: "It gets no VMs, and depends on its peers.",
             remedy: "Repair the path from {host} to the storage.",
+            xapiRemedy:
+                "Repair the path from {host} to the heartbeat SR; 'xe pbd-list' shows its connections.",
             alert: Alert(
                 .hostStorageLost,
                 end: (.hostStorageBack, "{host} reaches the statefile again"),
@@ -588,7 +617,9 @@ extension Condition.Kind {
             .error,
             "a heartbeat link of {host} is down or its ping target does not answer",
             consequence: "It would be on the losing side if the network split.",
-            remedy: "Check the cables and switch ports of the heartbeat networks."
+            remedy: "Check the cables and switch ports of the heartbeat networks.",
+            xapiRemedy:
+                "Check the cables and switch ports; 'xe pif-list params=device,carrier' shows the links."
         ),
         Self(
             .linkUnproved,
@@ -636,8 +667,28 @@ extension Condition.Kind {
             .oneCable,
             .warning,
             "all heartbeats and the statefile use port {port}",
-            consequence: "A fault of that cable fences the host. A fault of its switch can fence every host.",
+            consequence:
+                "A long fault of that cable fences the host, and one of its switch every host with VMs.",
             remedy: "Add a heartbeat network on another port and switch."
+        ),
+        Self(
+            .bridgeSTP,
+            .warning,
+            consequence:
+                "A link that drops for a second is blocked for half a minute, which can fence the host.",
+            remedy: "Turn STP off on that bridge: 'nmcli con mod NAME bridge.stp no', or 'bridge_stp off'."
+        ),
+        Self(
+            .slowLACP,
+            .warning,
+            consequence: "A member that stops forwarding is used for up to 90 s, which can fence the host.",
+            remedy: "Set lacp_rate=fast on the bond and on the switch."
+        ),
+        Self(
+            .bondUnmonitored,
+            .warning,
+            consequence: "The bond keeps using a card that has lost its link, which can fence the host.",
+            remedy: "Set miimon=100 on the bond."
         ),
         Self(
             .smallMTU,
@@ -775,6 +826,13 @@ extension Condition.Kind {
             remedy:
                 "On a host with cgroup v2, set fencing.guest-cgroup in holdfast.toml; for libvirt it is "
                 + "/sys/fs/cgroup/machine.slice."
+        ),
+        Self(
+            .noMachineProof,
+            .warning,
+            consequence:
+                "After a power cut of the whole pool, this host waits for 'holdfast host confirm-dead'.",
+            remedy: "Give the board a UUID, or name a file that differs in a clone in host.hardware-id-file."
         ),
         Self(
             .sameMachineID,

@@ -15,7 +15,8 @@ extension StatusReport {
         // While high availability is off, nothing is promised that could be checked.
         let managers = isHAOff ? managers.filter { $0.code != .notChecked } : managers
         // The manager of a host outside the pool has an old picture.
-        return (hosts + own + (phase == .member || isHAOff ? managers : [])).ranked
+        let all = hosts + own + (phase == .member || isHAOff ? managers : [])
+        return (isUnderXAPI == true ? all.map(\.underXAPI) : all).ranked
     }
 }
 
@@ -71,6 +72,11 @@ private struct HostConditions {
         if !report.fencing.isArmed {
             let error = report.fencing.error ?? "no device was opened"
             found.append(Condition(.watchdogNotArmed, own, ["error": error]))
+        }
+        for host in report.hosts
+        where host.standing == .member && host.isStorageLive && host.cannotPromise == true {
+            let cause = (host.isOwn ? report.statefile.quarantine : nil) ?? "'holdfast status' there says why"
+            found.append(Condition(.noLeaseHelp, .host(host.name), ["cause": cause]))
         }
         if report.lease.ground == .none { found.append(Condition(.noLease, own)) }
         if let sentence = report.lease.majoritySentence {
@@ -134,6 +140,9 @@ private struct HostConditions {
             let subject = Condition.Subject.host(host.name)
             if host.phase == .unguarded { return Condition(.hostUnguarded, subject) }
             if host.phase == .left, report.isHAOff { return nil }
+            if !host.isHeard, host.isStorageLive, !report.hold, !report.isHAOff, report.phase == .member {
+                return Condition(.heartbeatsLost, subject)
+            }
             if !host.isHeard { return Condition(.hostUnheard, subject) }
             if !host.isStorageLive, report.statefile.isLive { return Condition(.storageLost, subject) }
             guard report.phase == .member, !report.isHAOff else { return nil }

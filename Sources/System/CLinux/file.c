@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/syscall.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -122,6 +123,11 @@ int hf_truncate(int fd, uint64_t size) {
 }
 
 int hf_rename(const char *from, const char *to) { return rename(from, to) < 0 ? -errno : 0; }
+int hf_exchange(const char *one, const char *other) {
+    /* The glibc of XCP-ng has no renameat2(). */
+    return syscall(SYS_renameat2, AT_FDCWD, one, AT_FDCWD, other, RENAME_EXCHANGE) < 0 ? -errno : 0;
+}
+int hf_cut(int fd, int64_t length) { return ftruncate(fd, length) < 0 ? -errno : 0; }
 int hf_unlink(const char *path) { return unlink(path) < 0 ? -errno : 0; }
 int hf_make_directory(const char *path, unsigned mode) { return mkdir(path, (mode_t)mode) < 0 ? -errno : 0; }
 int hf_remove_directory(const char *path) { return rmdir(path) < 0 ? -errno : 0; }

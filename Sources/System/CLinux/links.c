@@ -2,10 +2,12 @@
 #include "clinux_network.h"
 
 #include <errno.h>
+#include <linux/ethtool.h>
 #include <linux/if.h>
 #include <linux/if_link.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
+#include <linux/sockios.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -22,10 +24,27 @@ int hf_link_mtu(const char *name) {
     return result;
 }
 
+uint64_t hf_permanent_address(const char *name) {
+    union {
+        struct ethtool_perm_addr head;
+        uint8_t room[sizeof(struct ethtool_perm_addr) + 32];
+    } answer = {.head = {.cmd = ETHTOOL_GPERMADDR, .size = 32}};
+    struct ifreq request = {.ifr_data = &answer};
+    snprintf(request.ifr_name, sizeof request.ifr_name, "%s", name);
+    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd < 0) return 0;
+    bool is_ethernet = ioctl(fd, SIOCETHTOOL, &request) == 0 && answer.head.size == 6;
+    close(fd);
+    uint64_t address = 0;
+    for (int index = 0; is_ethernet && index < 6; index++) address = address << 8 | answer.head.data[index];
+    return address;
+}
+
 int hf_link_watch_open(void) {
     int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
     if (fd < 0) return -errno;
-    struct sockaddr_nl address = {.nl_family = AF_NETLINK, .nl_groups = RTMGRP_LINK};
+    struct sockaddr_nl address = {.nl_family = AF_NETLINK, 
+                                  .nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR};
     int size = 512 * 1024;
     setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &size, sizeof size);
     if (bind(fd, (struct sockaddr *)&address, sizeof address) < 0) {

@@ -1,5 +1,4 @@
 import CLinux
-import NodeRuntime
 
 /// The state of one physical port, according to the kernel.
 package enum PortState: UInt8, BitwiseCopyable, Sendable {
@@ -21,9 +20,9 @@ package enum PortState: UInt8, BitwiseCopyable, Sendable {
 /// is enough. Missing and unused ports are ignored.
 ///
 /// The kernel reports a lost carrier at once, so nothing is polled. Netlink belongs to this network
-/// namespace, whereas /sys/class/net may show another one. The engine thread owns this value and watches
-/// `descriptor`. After `init`, nothing allocates or blocks.
-package struct CarrierMonitor: LinkPort, ~Copyable {
+/// namespace, whereas /sys/class/net may show another one. Its owner watches
+/// `descriptor`.
+package struct CarrierMonitor: ~Copyable {
     private struct Port {
         var network: Int
         var name: InlineArray<16, UInt8>
@@ -72,7 +71,7 @@ package struct CarrierMonitor: LinkPort, ~Copyable {
         changes = Array(repeating: hf_link_change(), count: CarrierMonitor.changeLimit)
     }
 
-    /// Readable when links changed.
+    /// Readable when links or addresses have changed.
     package var descriptor: Int32 { socket.number }
 
     /// The ports' states once all are known, in the order in which they were named; nil before.

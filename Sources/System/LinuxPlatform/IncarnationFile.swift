@@ -23,7 +23,12 @@ package struct IncarnationFile: Sendable {
 
     /// Uses the file `incarnation` in `directory`, and writes `binding` with each record.
     package init(directory: String, binding: IncarnationBinding? = nil) {
-        file = OwnFile(directory: directory, name: "incarnation", kind: "holdfast-incarnation 1")
+        file = OwnFile(
+            directory: directory,
+            name: "incarnation",
+            kind: "holdfast-incarnation 1",
+            keepsSpare: true
+        )
         self.binding = binding
     }
 
@@ -71,6 +76,15 @@ package struct IncarnationFile: Sendable {
             if let hardware = binding.hardware { pairs.append((key: "hardware", value: hardware)) }
         }
         try file.write(pairs)
+    }
+
+    /// Writes this boot's record again, with the present proof of the machine and a spare.
+    package func renew(in boot: BootID) {
+        guard let (record, former) = try? readBound(), record.boot == boot, let binding, let former,
+            (former.host, former.pool) == (binding.host, binding.pool),
+            binding.hardware != nil || former.hardware == nil
+        else { return }
+        try? write(record)
     }
 
     private static func word(_ mark: IncarnationMark) -> String {

@@ -98,7 +98,9 @@ package struct LinuxWatchdogPort: WatchdogPort, ~Copyable, Sendable {
     /// The timeout of the open device after it was set; nil when none is open.
     private mutating func changeTimeout(to timeout: TimeSpan) throws(WatchdogError) -> TimeSpan? {
         do throws(WatchdogError) {
-            return try device?.setTimeout(timeout)
+            let readBack = try device?.setTimeout(timeout)
+            if readBack != nil { report.note(facts: device?.facts, error: nil) }
+            return readBack
         } catch {
             report.note(facts: nil, error: error)
             return try device?.readTimeout()

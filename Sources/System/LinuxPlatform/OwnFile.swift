@@ -15,7 +15,11 @@ package struct OwnFile: Sendable {
     /// The largest file that is read.
     static let limit = 1 << 16
 
-    package init(directory: String, name: String, kind: String) {
+    private let keepsSpare: Bool
+
+    /// With `keepsSpare`, the file can be replaced on a full disk.
+    package init(directory: String, name: String, kind: String, keepsSpare: Bool = false) {
+        self.keepsSpare = keepsSpare
         self.directory = directory
         self.name = name
         self.kind = kind
@@ -54,7 +58,8 @@ package struct OwnFile: Sendable {
         bytes += Array("crc32c = \(OwnFile.checksum(of: bytes))\n".utf8)
         precondition(bytes.count <= OwnFile.limit, "an own file is small")
         do throws(SystemError) {
-            try WholeFile.write([bytes], as: name, in: directory)
+            guard keepsSpare else { return try WholeFile.write([bytes], as: name, in: directory) }
+            try WholeFile.swap(in: bytes, as: name, in: directory)
         } catch {
             throw .cannotWrite(error, path: path)
         }

@@ -39,16 +39,6 @@ package struct ProcessIdentity: Hashable, Sendable {
         )
     }
 
-    /// How long ago `pid` was made, to 10 ms; nil if there is no such process.
-    package static func age(of pid: Int32) -> TimeSpan? {
-        guard let ticks = state(of: pid)?.startTicks,
-            let uptime = SmallFile.firstLine(of: "/proc/uptime")?.split(separator: " ").first,
-            let seconds = Double(uptime)
-        else { return nil }
-        // /proc counts 100 ticks a second, whatever the kernel's own rate is.
-        return .milliseconds(max(Int((seconds * 100).rounded()) - Int(ticks), 0) * 10)
-    }
-
     /// The running processes with this command name.
     package static func all(named name: String) throws(SystemError) -> [ProcessIdentity] {
         try Folder.names(in: "/proc").compactMap { entry in

@@ -24,6 +24,33 @@ package enum WholeFile {
             _ = unsafe hf_unlink(temporary)
             throw error
         }
+        try sync(directory)
+    }
+
+    /// Like `write`, but a file of up to one block needs no free space once it has been written.
+    ///
+    /// It overwrites a spare file, and swaps the two. A file system that copies on write needs space anyway.
+    package static func swap(in bytes: [UInt8], as name: String, in directory: String) throws(SystemError) {
+        let (path, spare) = (directory + "/" + name, directory + "/." + name + ".spare")
+        try overwrite(spare, with: bytes)
+        guard unsafe hf_exchange(spare, path) != 0 else { return try sync(directory) }
+        // The file is new, or the file system cannot swap.
+        let renamed = unsafe hf_rename(spare, path)
+        guard renamed == 0 else { throw SystemError("rename", path, result: renamed) }
+        try sync(directory)
+        try? overwrite(spare, with: bytes)
+    }
+
+    private static func overwrite(_ path: String, with bytes: [UInt8]) throws(SystemError) {
+        let file = try Descriptor.open(path, [.write, .create])
+        try SmallFile.writeAll(bytes, to: file.number, path: path)
+        let cut = hf_cut(file.number, Int64(bytes.count))
+        guard cut == 0 else { throw SystemError("ftruncate", path, result: cut) }
+        let synced = hf_fsync(file.number)
+        guard synced == 0 else { throw SystemError("fsync", path, result: synced) }
+    }
+
+    private static func sync(_ directory: String) throws(SystemError) {
         let folder = try Descriptor.open(directory, [.read, .directory])
         let synced = hf_fsync(folder.number)
         guard synced == 0 else { throw SystemError("fsync", directory, result: synced) }

@@ -57,7 +57,7 @@ struct StatusTests {
         Weakness(words: "heartbeat network storage-a") { $0.networks[0].error = "eth0 has no carrier" },
         Weakness(words: "lab3 is being stopped") { $0.hosts[2].standing = .removed },
         Weakness(words: "lab2 runs unguarded") { $0.hosts[1].phase = .unguarded },
-        Weakness(words: "lab2 is not heard") { $0.hosts[1].isHeard = false },
+        Weakness(words: "lab2 reaches the statefile, but is not heard") { $0.hosts[1].isHeard = false },
         Weakness(words: "lab3 has lost its storage") { $0.hosts[2].isStorageLive = false },
         Weakness(words: "a heartbeat link of lab3 is down") { $0.hosts[2].netOK = false },
         Weakness(words: "has not joined yet") { ($0.phase, $0.daemonAgeMilliseconds) = (.joining, 60_000) },

@@ -1,3 +1,4 @@
+import Config
 import FoundationEssentials
 import LinuxPlatform
 import LivesetEngine
@@ -57,7 +58,7 @@ struct FormerLifeProofTests {
             FileManager.default.temporaryDirectory.path + "/holdfast-uuid-\(UInt64.random(in: 0 ... .max))"
         #expect(FileManager.default.createFile(atPath: path, contents: Data(text.utf8)))
         defer { try? FileManager.default.removeItem(atPath: path) }
-        #expect((MachineIdentity.hardware(path) != nil) == isUsable)
+        #expect((DaemonSettings.hardwareUUID(in: path) != nil) == isUsable)
     }
 }
 

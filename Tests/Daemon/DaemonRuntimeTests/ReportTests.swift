@@ -1,5 +1,6 @@
 import Config
 import DaemonAPI
+import DaemonRules
 import LivesetEngine
 import PoolModel
 import Statefile
@@ -128,7 +129,7 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
         #expect(report.hosts[1].hears == ["lab1"])
         #expect(report.hosts[2].standing == .removed)
         #expect(report.hosts[2].removedFor == .silent)
-        #expect(report.warnings.map(\.code) == ["no-guest-cgroup", "one-network", "no-link-evidence"])
+        #expect(report.warnings.map(\.code) == ["no-guest-cgroup", "one-network"])
     }
 
     @Test func theManagersReportIsInRows() throws {
@@ -180,14 +181,30 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
         )
     }
 
-    @Test("a host that runs without its statefile refuses a graceful restart")
-    func aRestartWaitsForTheStatefile() {
+    @Test("a restart that waits names the statefile, or the host whose turn it is")
+    func whyARestartWaits() {
         var status = StatusFixture.member()
-        status.isStorageLive = false
-        #expect(GracefulRestart.storageObstacle(status, isArmed: true) != nil)
-        #expect(GracefulRestart.storageObstacle(status, isArmed: false) == nil)
+        let names = ["lab1", "lab2", "lab3"]
+        status.view.restarting = HostIndex((status.own.row + 1) % 3)
         status.isStorageLive = true
-        #expect(GracefulRestart.storageObstacle(status, isArmed: true) == nil)
+        #expect(GracefulRestart.delay(status, hosts: names).contains(names[(status.own.row + 1) % 3]))
+        status.isStorageLive = false
+        #expect(GracefulRestart.delay(status, hosts: names).hasPrefix("the statefile does not answer"))
+    }
+
+    @Test("a host is empty without guests, or while its manager's word on the other guests is fresh")
+    func emptiness() {
+        let now = MonotonicInstant(nanoseconds: 0)
+        var ledger = GuestLedger(mayHaveInherited: true)
+        #expect(!ledger.isEmpty(at: now))
+        ledger.managerReported(running: false)
+        #expect(ledger.isEmpty(at: now))
+        ledger.isCgroupPopulated = true
+        #expect(!ledger.isEmpty(at: now))
+        ledger.managerReported(running: true, hasOnlyOthers: true, now: now)
+        #expect(ledger.isEmpty(at: now + .seconds(5)) && !ledger.isEmpty(at: now + .seconds(7)))
+        ledger.permitted(until: now + .seconds(8))
+        #expect(!ledger.isEmpty(at: now))
     }
 
     @Test func causesAreWrittenInKebabCase() {

@@ -108,7 +108,7 @@ struct StepTests {
         ]
         bench.write { $0.writeBegin(now, &$1, to: &$2) }
         bench.write { $0.writeLinks(allUp: true, now, &$1, to: &$2) }
-        bench.write { $0.writeGuests(running: true, now, &$1, to: &$2) }
+        bench.write { $0.writeGuests(running: true, isEmpty: false, now, &$1, to: &$2) }
         bench.write { $0.writeGuestsStopped(proven: false, now, &$1, to: &$2) }
         bench.write { $0.write(record, succeeded: true, now, &$1, to: &$2) }
         bench.write { $0.write(WatchdogOutcome.failed, now, &$1, to: &$2) }
@@ -116,7 +116,10 @@ struct StepTests {
         for request in requests { bench.write { $0.write(request, now, &$1, to: &$2) } }
         let read = try bench.entries(hostCount: 3).map { "\($0.step)" }
         let expected =
-            ["begin", "links(allUp: true)", "guests(running: true)", "guestsStopped(proven: false)"]
+            [
+                "begin", "links(allUp: true)", "guests(running: true, isEmpty: false)",
+                "guestsStopped(proven: false)",
+            ]
             + ["\(FlightStep.persisted(record, succeeded: true))"]
             + ["\(FlightStep.watchdog(.failed))", "\(FlightStep.watchdog(.opened(readBack: .seconds(4))))"]
             + requests.map { "\(FlightStep.request($0))" }

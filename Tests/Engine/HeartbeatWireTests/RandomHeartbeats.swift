@@ -24,7 +24,9 @@ struct RandomHeartbeats {
             state: [.enabling, .active, .disabled].randomElement(using: &random) ?? .active
         )
         view.configuration = UInt32(truncatingIfNeeded: number())
-        view.featureLevel = UInt16(truncatingIfNeeded: number())
+        view.featureLevel = UInt16(UInt8(truncatingIfNeeded: number()))
+        view.restarting =
+            Bool.random(using: &random) ? HostIndex(Int(random.next() % UInt64(hostCount))) : nil
         view.master = Bool.random(using: &random) ? HostIndex(Int(random.next() % UInt64(hostCount))) : nil
         for row in 0..<hostCount {
             view.entries[HostIndex(row)] = ViewEntry(

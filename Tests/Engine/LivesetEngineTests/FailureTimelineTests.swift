@@ -21,6 +21,7 @@ struct FailureTimelineTests {
         timing: Timing
     ) throws -> (world: World, seen: [TimeSpan?]) {
         let world = World(seed: seed, hosts: hosts, timing: timing)
+        for host in 0..<hosts where kind == .storage { world.configure(host) { $0.onStorageLoss = .fence } }
         #expect(world.runUntilWhole(atMost: timing.certainlyDead * 4), Comment(rawValue: world.report))
         // The failure comes at any point of a round and of a heartbeat.
         world.run(for: timing.networkTimeout * 3 + .milliseconds(Int(seed) * 37))

@@ -8,7 +8,11 @@ import Testing
 struct LeaseHoleTests {
     /// A pool of two whose host 1 loses its storage and stalls between its last check and the feed.
     private func stallBeforeFeed(seed: UInt64, sysrqBroken: Bool, stop: TimeSpan) throws -> World {
-        let world = try Scenario.whole(seed: seed, hosts: 2) { $0.tracesChatter = true }
+        let world = try Scenario.whole(seed: seed, hosts: 2) {
+            $0.tracesChatter = true
+        } configure: {
+            $0.onStorageLoss = .fence
+        }
         world.cutStorage(of: 1)
         if sysrqBroken { world.breakSysrq(1) }
         // The check that comes last before the lease ends.

@@ -4,44 +4,12 @@ import Testing
 @testable import LivesetEngine
 
 private let timing = Timing(.fast)
-private func host(_ row: Int) -> HostIndex { HostIndex(row) }
 private func at(_ seconds: Double) -> MonotonicInstant {
     MonotonicInstant(nanoseconds: 0) + .seconds(seconds)
 }
 
-/// Records of `echoes.count` hosts whose newest echoes answer heartbeats composed at these seconds.
-private func peers(echoes: [Double?]) -> [PeerRecord] {
-    echoes.enumerated().map { row, echo in
-        var record = PeerRecord(host: host(row))
-        if let echo { record.newestEcho = at(echo) }
-        return record
-    }
-}
-
 @Suite("LEASE-S, LEASE-M, LEASE-A")
 struct LeaseRuleTests {
-    private func vouched(
-        _ members: Int,
-        echoes: [Double?],
-        granted: Double,
-        policy: StorageLossPolicy = .stay,
-        left: HostSet = HostSet()
-    ) -> MonotonicInstant {
-        var rule = LeaseRule()
-        let all = HostSet(first: members)
-        rule.follow(members: all, isStorageLost: true)
-        rule.follow(members: all.subtracting(left), isStorageLost: true)
-        rule.takeVouches(
-            peers: peers(echoes: echoes),
-            members: all.subtracting(left),
-            granted: at(granted),
-            policy: policy,
-            timing: timing,
-            now: at(10)
-        )
-        return rule.until
-    }
-
     @Test("LEASE-S runs G from the issue of the round's write")
     func storage() {
         var rule = LeaseRule()
@@ -52,32 +20,14 @@ struct LeaseRuleTests {
         #expect(rule.ground == .storage)
     }
 
-    @Test("LEASE-M: of three, both peers must echo: the older echo counts")
-    func vouchedOfThree() {
-        #expect(vouched(3, echoes: [nil, 9, 8], granted: 9) == at(12))
-        #expect(vouched(3, echoes: [nil, 9, nil], granted: 9) == .distantPast)
+    @Test("LEASE-M runs G from the issue of the heartbeat that was granted")
+    func grant() {
+        var rule = LeaseRule()
+        rule.takeGrant(issuedAt: .distantPast, grace: timing.grace)
+        #expect(!rule.hasStarted)
+        rule.takeGrant(issuedAt: at(7), grace: timing.grace)
+        #expect(rule.until == at(11) && rule.ground == .vouched)
     }
-
-    @Test("LEASE-M: the grant bounds the lease as well as the echoes")
-    func grantBounds() {
-        #expect(vouched(3, echoes: [nil, 9.5, 9.4], granted: 7) == at(11))
-    }
-
-    @Test("LEASE-M: one of two has no majority")
-    func vouchedOfTwo() { #expect(vouched(2, echoes: [nil, 9], granted: 9) == .distantPast) }
-
-    @Test("H18: hosts that left the view since storage was lost count for the majority")
-    func departuresCount() {
-        #expect(vouched(3, echoes: [nil, 9, nil], granted: 9, left: HostSet(host(2))) == at(13))
-    }
-
-    @Test("on-storage-loss = fence drops LEASE-M")
-    func policyFence() {
-        #expect(vouched(3, echoes: [nil, 9, 9], granted: 9, policy: .fence) == .distantPast)
-    }
-
-    @Test("equal echoes count each for itself")
-    func equalEchoes() { #expect(vouched(5, echoes: [nil, 9, 9, 9, nil], granted: 9) == at(13)) }
 
     @Test("LEASE-A: the oldest of the newest echoes; too old gives nothing")
     func allLost() {
@@ -90,24 +40,6 @@ struct LeaseRuleTests {
         #expect(!late.hasStarted)
     }
 
-    @Test("H19: after LEASE-A a grant alone carries a host of two over the skewed return")
-    func waived() {
-        var rule = LeaseRule()
-        rule.follow(members: HostSet(first: 2), isStorageLost: true)
-        #expect(!rule.couldUseGrant(at: at(10), members: HostSet(first: 2), policy: .stay, timing))
-        rule.takeAllLost(oldest: at(10), isAlone: false, now: at(10), grace: timing.grace)
-        #expect(rule.couldUseGrant(at: at(20), members: HostSet(first: 2), policy: .stay, timing))
-        rule.takeVouches(
-            peers: peers(echoes: [nil, 20]),
-            members: HostSet(first: 2),
-            granted: at(20),
-            policy: .stay,
-            timing: timing,
-            now: at(20)
-        )
-        #expect(rule.until == at(24))
-        #expect(!rule.couldUseGrant(at: at(41), members: HostSet(first: 2), policy: .stay, timing))
-    }
 }
 
 @Suite("echoes map to issue times")

@@ -37,7 +37,9 @@ struct OutcomeScenarioTests {
         for seed in Scenario.seeds {
             let world = try Scenario.whole(seed: seed, hosts: 2)
             if hangs { world.cutStorage(of: victim) } else { world.failStorage(of: victim) }
-            world.run(for: world.timing.certainlyDead + .seconds(6))
+            world.run(for: Timing.standardChannelLimit - .seconds(3))
+            #expect(world.fenceCount == 0, Comment(rawValue: world.report))
+            world.run(for: world.timing.certainlyDead + .seconds(9))
             Scenario.keeps(world)
             #expect(world.fenced == HostSet(HostIndex(victim)), Comment(rawValue: world.report))
             #expect(world.agrees(on: HostSet(HostIndex(1 - victim))), Comment(rawValue: world.report))
@@ -159,7 +161,7 @@ struct OutcomeScenarioTests {
             )
             let master = try #require(world.actingMaster)
             world.cutLinks(between: 0, and: 1)
-            world.run(for: .seconds(60))
+            world.run(for: Timing.standardChannelLimit + .seconds(20))
             Scenario.keeps(world)
             #expect(world.fenceCount >= 1, Comment(rawValue: world.report))
             #expect(world.fenced == HostSet(HostIndex(1 - master)), Comment(rawValue: world.report))
@@ -170,7 +172,7 @@ struct OutcomeScenarioTests {
     func partitionByWeight(seed: UInt64) throws {
         let world = try Scenario.whole(seed: seed, hosts: 4)
         for left in [0, 1] { for right in [2, 3] { world.cutLinks(between: left, and: right) } }
-        world.run(for: .seconds(60))
+        world.run(for: Timing.standardChannelLimit + .seconds(20))
         Scenario.keeps(world)
         #expect(world.fenced == Scenario.set(2, 3), Comment(rawValue: world.report))
         Scenario.becomesWhole(world)
@@ -181,7 +183,7 @@ struct OutcomeScenarioTests {
         for seed in Scenario.seeds {
             let world = try Scenario.whole(seed: seed, hosts: hosts)
             world.cutLink(from: 0, to: 1)
-            world.run(for: .seconds(40))
+            world.run(for: Timing.standardChannelLimit + .seconds(20))
             Scenario.keeps(world)
             #expect(world.fenced.count == 1, Comment(rawValue: world.report))
             #expect(world.fenced.isSubset(of: Scenario.set(0, 1)))

@@ -27,7 +27,8 @@ struct FailureTablesTests {
             }
             let row =
                 "| \(lines[0][place].what) | \(lines[0][place].clause) | \(cells.joined(separator: " | ")) |"
-            #expect(Self.page.contains(row), "docs/TIMING.md lacks: \(row)")
+            let isThere = Self.page.contains(row)
+            #expect(isThere, "docs/TIMING.md lacks: \(row)")
         }
     }
 
@@ -38,9 +39,11 @@ struct FailureTablesTests {
             for kind in FailureKind.allCases {
                 let line = FailureTimeline(kind, timing: timing, roundTime: .milliseconds(25))
                 guard let restart = line.restart else { continue }
-                let bound = timing.certainlyDead + timing.roundInterval * 3
+                // A host without a carrier is kept for D, and then it resets and says so.
+                let bound =
+                    timing.certainlyDead + (kind == .network ? timing.grace : timing.roundInterval * 3)
                 #expect(restart.latest <= bound, "\(kind) under \(choice)")
-                #expect(choice != .fast || bound <= timing.certainlyDead + .seconds(2))
+                #expect(choice != .fast || kind == .network || bound <= timing.certainlyDead + .seconds(2))
             }
         }
     }

@@ -62,7 +62,8 @@ struct RandomRecords {
             state: [.enabling, .active, .disabled].randomElement(using: &random) ?? .active
         )
         view.configuration = random.next()
-        view.featureLevel = random.next()
+        view.featureLevel = UInt16(random.next() as UInt8)
+        view.restarting = Bool.random(using: &random) ? host() : nil
         view.master = Bool.random(using: &random) ? host() : nil
         for row in 0..<hostCount {
             let standing = [HostStanding.absent, .member, .removed].randomElement(using: &random) ?? .member

@@ -26,7 +26,7 @@ struct PoolSearchTests {
             reached.formUnion(search.reached)
         }
         let wanted: [Clause] = [
-            .dead1Sight, .dead2Certified, .dead3Certified, .leaseMEchoes, .leaseAAll, .view1Decided,
+            .dead1Sight, .dead2Certified, .dead3Certified, .leaseMLease, .leaseAAll, .view1Decided,
             .view5Member, .view6ByTime, .join1Adopted, .join1OpeningFailed, .leave1Written, .fault1Silent,
             .fault2OwnSide, .fault3HoldBegun, .lease2FirstRound, .inc1Kept, .leaseQTaken, .dead1Majority,
         ]

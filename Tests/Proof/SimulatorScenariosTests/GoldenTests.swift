@@ -8,7 +8,7 @@ import Testing
     .enabled(if: Slow.runs, "\(Slow.reason)")
 )
 struct GoldenTests {
-    @Test("every scenario", arguments: ["matrix", "hosts", "operators", "lives"])
+    @Test("every scenario", arguments: ["matrix", "hosts", "operators", "lives", "uptime"])
     func goldens(folder: String) throws {
         for path in try ScenarioFolder.paths(in: folder) {
             let playback = try ScenarioFolder.scenario(path).play()
@@ -21,7 +21,7 @@ struct GoldenTests {
 
     @Test(
         "no golden trace is left without its scenario",
-        arguments: ["matrix", "hosts", "operators", "lives"]
+        arguments: ["matrix", "hosts", "operators", "lives", "uptime"]
     )
     func strays(folder: String) throws {
         let names = try FileManager.default.contentsOfDirectory(

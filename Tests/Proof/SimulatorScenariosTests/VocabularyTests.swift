@@ -9,6 +9,7 @@ struct VocabularyTests {
     /// What is no fault, or is said with other words: by its name, with the reason.
     private static let unsaid = [
         "limitFences": "an expectation says how many may fence",
+        "keepDaemon": "the daemon itself calls a restart off; a template plays that",
         "request": "an operator's wish, with a sentence for each",
         "cutAllStorage": "cut storage of all", "failAllStorage": "fail storage of all",
         "healAllStorage": "plug storage of all", "cutAllNetwork": "cut network of all",
@@ -59,6 +60,7 @@ struct VocabularyTests {
         let path = "Sources/Proof/Simulator/WorldSettings.swift"
         let own: Set = [
             "seed", "hostCount", "timing", "storage", "network", "hosts", "tracesChatter", "convergenceBound",
+            "restartBound",
         ]
         let names = try Self.names(after: "package var ", in: path).subtracting(own)
         try #require(names.count > 20)
@@ -96,7 +98,7 @@ struct VocabularyTests {
         let sentences = try ScenarioFolder.text(of: path)
         // Only fence agents, loops and XAPI's scripts send these, and `holdfast-sim` runs them.
         let sentByPrograms = [
-            "confirmRemovedOff", "configure", "configured", "linksLost", "viewShown",
+            "confirmRemovedOff", "configure", "configured", "linksLost", "viewShown", "restart",
         ]
         for request in requests where !sentByPrograms.contains(request) {
             let isSaid = Words.request.pairs.contains { "\($0.value)" == request }

@@ -49,7 +49,9 @@ struct ChangedTimesTests {
 
     @Test("with the same times the device is not touched before there is a lease [LEASE-2]")
     func same() throws {
-        let world = try pool(.standard)
+        let world = try CalmPool.make { ($0.timing, $0.hosts.keepsDescriptor) = (Timing(.standard), true) }
+        world.crashDaemon(1)
+        world.run(for: .seconds(5))
         let openings = world.entries(on: 1) { if case .watchdogOpened = $0 { true } else { false } }
         #expect(openings.count == 1, Comment(rawValue: world.report))
         #expect(world.isWhole && world.fenceCount == 0)

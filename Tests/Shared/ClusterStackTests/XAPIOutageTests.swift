@@ -17,20 +17,31 @@ struct XAPIOutageTests {
     }
 
     @Test(arguments: [(2, 60.0), (3, 20), (3, 60), (5, 120)], UInt64(1)...6)
-    func aCutOfThreeTenthsOfTFencesNobody(given: (hosts: Int, timeout: Double), seed: UInt64) throws {
+    func aCutOfFiveSixthsOfTFencesNobody(given: (hosts: Int, timeout: Double), seed: UInt64) throws {
         let pool = try settledPool(hosts: given.hosts, timeout: given.timeout, seed: seed)
         pool.world.cutNetwork(of: Int(seed) % given.hosts)
-        pool.run(for: .seconds(given.timeout * 0.3))
+        pool.run(for: .seconds(given.timeout * 5 / 6))
         pool.world.healEverything()
         pool.run(for: .seconds(given.timeout * 2))
         #expect(pool.violation == nil && pool.isWhole && pool.world.fenceCount == 0)
     }
 
+    @Test(arguments: [2, 3], UInt64(1)...6)
+    func elevenSecondsWithoutBothPathsFenceNobody(hosts: Int, seed: UInt64) throws {
+        let pool = try settledPool(hosts: hosts, seed: seed)
+        pool.world.cutNetwork(of: Int(seed) % hosts)
+        pool.world.cutStorage(of: Int(seed) % hosts)
+        pool.run(for: .seconds(11))
+        pool.world.healEverything()
+        pool.run(for: .seconds(120))
+        #expect(pool.violation == nil && pool.isWhole && pool.world.fenceCount == 0)
+    }
+
     @Test(arguments: [0, 2], UInt64(1)...6)
-    func aLastingCutIsReportedWithinT(host: Int, seed: UInt64) throws {
+    func aLastingCutIsReportedAfterTAndD(host: Int, seed: UInt64) throws {
         let pool = try settledPool(seed: seed)
         pool.world.cutNetwork(of: host)
-        #expect(pool.run(for: .seconds(59.5)) { $0.world.view(of: 1).liveness.count == 2 })
+        #expect(pool.run(for: .seconds(100)) { $0.world.view(of: 1).liveness.count == 2 })
     }
 
     @Test(arguments: [(2, 0), (2, 1), (3, 0), (3, 2), (5, 1)], UInt64(1)...3)

@@ -32,7 +32,7 @@ import Testing
     @Test func hostsAreSortedAndDefaultsAreThoseOfXhad() throws {
         let found = try settings(text)
         #expect(found.xapi?.hosts == [Self.peer, Self.own] && found.host.name == Self.own)
-        #expect(found.timing.choice == .xapi(.seconds(30)) && found.policy.onStorageLoss == .stayThroughStall)
+        #expect(found.timing.choice == .xapi(.seconds(30)) && found.policy.channelLimit == .seconds(30))
         #expect(found.timing.majorityLease == .seconds(30))
         #expect(found.xapi?.bootTimeout == .seconds(90) && found.xapi?.checkTimeout == .seconds(10))
         #expect(found.heartbeat.networks.map { "\($0.bind)" } == ["10.0.0.1:694"])
@@ -40,7 +40,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ("", TimeSpan.seconds(28)), ("on-storage-loss = \"fence\"", .seconds(28)),
+        ("", TimeSpan.seconds(30)), ("on-storage-loss = \"fence\"", .seconds(30)),
         ("on-storage-loss = \"stay\"", .forever), ("storage-loss-limit = \"never\"", .forever),
         ("storage-loss-limit = \"5min\"", .seconds(300)),
     ])

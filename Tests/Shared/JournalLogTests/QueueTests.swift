@@ -66,7 +66,10 @@ private func drained(_ queue: LogQueue) -> String {
         )
         #expect(
             written.journalFields(identifier: "holdfastd")
-                == ["MESSAGE=two lines ", "PRIORITY=5", "SYSLOG_IDENTIFIER=holdfastd", "EPOCH=3 X=1"]
+                == [
+                    "MESSAGE=two lines ", "PRIORITY=5", "SYSLOG_IDENTIFIER=holdfastd", "SYSLOG_FACILITY=3",
+                    "EPOCH=3 X=1",
+                ]
         )
     }
 

@@ -8,6 +8,8 @@ struct AuditReport: Codable {
     var unstartable: [String] = []
     /// The members whose checks are missing.
     var unanswered: [String] = []
+    /// Which outage a host survives: one sentence for each layout.
+    var survival: [String]?
     var findings: [ConditionReport] = []
     /// How many findings were left out, because they are acknowledged or ignored.
     var ignoredCount = 0
@@ -38,6 +40,7 @@ struct AuditReport: Codable {
                 lines += remedies.filter { !$0.isEmpty }.map { "  remedy: " + $0 } + [""]
             }
         }
+        lines += (survival ?? []).map { "outages: " + $0 }
         let counts = Condition.Severity.allCases.map { severity in
             "\(severity.rawValue) \(findings.count { $0.severity == severity })"
         }

@@ -38,6 +38,25 @@ struct PoolAudit {
         conditions += Condition.ofAutostarts(results.compactMapValues { $0.libvirt?.autostarted }, vms: vms)
     }
 
+    /// What each host survives; hosts with the same layout share a sentence.
+    func survival(_ limits: OutageLimits) -> [String] {
+        let sentences = hosts.compactMap { host in
+            results[host.name].map { audit in
+                let ports = audit.networks.map(\.ports)
+                let layout = Survival(
+                    networks: ports,
+                    storage: audit.storage.ports,
+                    hostCount: hosts.count,
+                    limits: limits
+                )
+                return (host: host.name, text: layout.sentence)
+            }
+        }
+        let texts = sentences.map(\.text).uniqued
+        guard texts.count > 1 else { return texts }
+        return texts.map { text in sentences.filter { $0.text == text }.map(\.host).listed + ": " + text }
+    }
+
     /// Whether the statefile's Ceph pool still serves after these failures, or the loss of any one OSD.
     func cephConditions(failuresToTolerate: Int) -> [Condition] {
         let found = hosts.compactMap { results[$0.name]?.ceph }

@@ -59,8 +59,9 @@ struct PoolCheck: ParsableCommand {
         var found = check.conditions
         if let hosts {
             report.unanswered = hosts.unanswered
-            found += try connection.ask(.daemon, StatusCommand()).conditions(with: managers.conditions)
-                .filter { $0.code != .softdogAllowed }
+            let status = try connection.ask(.daemon, StatusCommand())
+            report.survival = status.outageLimits.map(hosts.survival)
+            found += status.conditions(with: managers.conditions).filter { $0.code != .softdogAllowed }
             found += hosts.conditions
             for level in try connection.ask(.manager, FenceListCommand()).levels where !level.isVerified {
                 let details = ["agents": level.agents.joined(separator: " + "), "level": "\(level.level)"]

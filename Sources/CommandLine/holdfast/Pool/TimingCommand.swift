@@ -187,8 +187,9 @@ struct TimingTable: Codable {
         let title =
             switch kind {
             case .power: "The power plug of host B is pulled:"
-            case .storage: "B alone loses its storage (two hosts, or on-storage-loss = \"fence\"):"
-            case .vouched: "B alone loses its storage (three hosts or more): it keeps running"
+            case .storage: "B alone loses its storage (on-storage-loss = \"fence\"):"
+            case .vouched:
+                "B alone loses its storage and keeps running (in a pool of two, for path-loss-limit):"
             case .network: "The network cable of B is pulled:"
             }
         return title + "\n" + table.text(ink)

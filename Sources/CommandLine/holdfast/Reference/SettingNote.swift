@@ -71,6 +71,10 @@ struct SettingNote {
             "policy.storage-loss-limit",
             "A host without the statefile is fenced after this time; at least 10s."
         ),
+        Self(
+            "policy.path-loss-limit",
+            "A host that has lost only its heartbeats, or one of two only its storage, is fenced after this time."
+        ),
         Self("policy.removal-limit", "After this many removals in an hour a host stays out; 0 for no limit."),
         Self(
             "policy.self-fence-limit",

@@ -122,11 +122,11 @@ struct HostSetup {
 
     /// What the operator confirms.
     static func proposal(_ settings: DaemonSettings) -> [String] {
-        let device = settings.fencing.watchdog
+        let (device, own) = (settings.fencing.watchdog, try? OwnPorts())
         let wait = TimeText.span(settings.timing.derived.certainlyDead.inMilliseconds)
         let networks = settings.heartbeat.networks.map { network in
-            let ports =
-                network.interfaces.isEmpty ? "" : " over " + network.interfaces.joined(separator: ", ")
+            let found = network.ports(among: own) ?? []
+            let ports = found.isEmpty ? "" : " over " + found.joined(separator: ", ")
             return "  network    \(network.name): \(network.bind)\(ports)"
         }
         return ["  host       \(settings.host.name)", "  statefile  \(settings.statefile.path)"] + networks
@@ -134,7 +134,16 @@ struct HostSetup {
                 "  watchdog   \(device)\(WatchdogSysfs(device).identity.map { " (\($0))" } ?? "")",
                 "  VMs        driver \(settings.manager.driver.rawValue), \(settings.manager.memoryMiB) MiB of memory",
                 "  timing     \(settings.timing.words): VMs restart about \(wait) after their host dies",
-            ] + migration(settings)
+                "  outages    \(Survival(settings, own: own).sentence)",
+            ] + migration(settings) + warnings(settings, own).map { "  warning    " + $0 }
+    }
+
+    private static func warnings(_ settings: DaemonSettings, _ own: OwnPorts?) -> [String] {
+        let interfaces =
+            settings.heartbeat.networks.compactMap { $0.interface(among: own) }
+            + (own?.interfaces(towards: settings.statefile.source.address.servers) ?? [])
+        return interfaces.flatMap { PhysicalPorts.hazards(below: $0) }.map(\.description).uniqued
+            + (settings.machineProof == nil ? [settings.missingMachineProof] : [])
     }
 
     private static func migration(_ settings: DaemonSettings) -> [String] {

@@ -89,8 +89,17 @@ struct Status: ParsableCommand {
         answer.overview = overview
         answer.conditions = ConditionReport.all(of: conditions)
         try output.show(answer) { ink in
-            let first = OverviewText(overview: overview, report: report, ink: ink)
-            let details = StatusText(report: answer.report, conditions: conditions, ink: ink)
+            let named = report.isUnderXAPI == true ? report.withHostLabels : nil
+            let first = OverviewText(
+                overview: named.map { Overview($0, pool.picture) } ?? overview,
+                report: named ?? report,
+                ink: ink
+            )
+            let details = StatusText(
+                report: named ?? answer.report,
+                conditions: named.map(pool.picture.conditions) ?? conditions,
+                ink: ink
+            )
             return (verbose ? first.verdict + ["", details.text] : first.lines).joined(separator: "\n")
         }
     }

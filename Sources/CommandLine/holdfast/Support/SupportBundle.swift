@@ -1,6 +1,7 @@
 import ArgumentParser
 import Config
 import DaemonAPI
+import Dom0
 import FoundationEssentials
 import Glibc
 import LinuxPlatform
@@ -34,8 +35,21 @@ struct SupportBundle: ParsableCommand {
     @Option(help: ArgumentHelp("Write the files into this new folder, and no archive.", valueName: "dir"))
     var directory: String?
 
-    @Option(help: ArgumentHelp("The configuration of this host.", valueName: "file"), completion: .file())
-    var config = DaemonSettings.defaultFile
+    @Option(
+        name: .customLong("config"),
+        help: ArgumentHelp(
+            "The configuration of this host. (default: \(DaemonSettings.defaultFile), or XAPI's xhad.conf)",
+            valueName: "file"
+        ),
+        completion: .file()
+    )
+    var namedConfig: String?
+
+    private var config: String {
+        let isUnderXAPI =
+            !SmallFile.exists(DaemonSettings.defaultFile) && SmallFile.exists(Dom0.configuration)
+        return namedConfig ?? (isUnderXAPI ? Dom0.configuration : DaemonSettings.defaultFile)
+    }
 
     @Option(help: "How many days of the journal to include, 1 to 365.")
     var days = 7
@@ -122,8 +136,10 @@ struct SupportBundle: ParsableCommand {
             }
         }
         // The configuration may be the problem, so it is not required to be valid.
-        let toml = text(config)
         let settings = try? DaemonSettings(contentsOf: config)
+        let isUnderXAPI = settings?.xapi != nil || config == Dom0.configuration
+        let tomlFile = isUnderXAPI ? Dom0.extras(beside: config) : config
+        let toml = text(tomlFile)
         func path(_ key: String) -> String? { Redaction.path(of: key, in: toml ?? "") }
         var redaction = Redaction()
         let keyFile = settings?.keyFile ?? path("host-key-file") ?? "/etc/holdfast/host.key"
@@ -132,7 +148,7 @@ struct SupportBundle: ParsableCommand {
         }
         redaction.learn(chapFile: text(settings?.statefile.source.chapFile ?? path("chap-file")) ?? "")
         var bundle = Gathering(folder: folder, redaction: redaction)
-        let source = toml == nil ? "\(config) cannot be read" : "\(config), without comments and secrets"
+        let source = toml == nil ? "\(tomlFile) cannot be read" : "\(tomlFile), without comments and secrets"
         try bundle.keep("holdfast.toml", Array(Redaction.configuration(toml ?? "").utf8), from: source)
         if let pool = settings?.pool {
             let text = Redaction.configuration(pool.settings.toml)
@@ -140,6 +156,11 @@ struct SupportBundle: ParsableCommand {
         }
         try gatherReports(&bundle, hasValidConfiguration: settings != nil)
         try gatherSystem(&bundle)
+        if isUnderXAPI {
+            try bundle.file("xhad.conf", config)
+            let logs = ["", ".1"].map { Dom0.daemonLog + $0 }.filter(SmallFile.exists).reversed()
+            try bundle.command("daemon.log", ["grep", "-ah", "holdfast", "/dev/null"] + logs)
+        }
         let state = settings?.paths.stateDirectory ?? path("state-directory") ?? "/var/lib/holdfast"
         try bundle.command("state-directory.txt", ["ls", "-lR", "--full-time", state])
         for name in ((try? Folder.names(in: state + "/flight")) ?? []).sorted()

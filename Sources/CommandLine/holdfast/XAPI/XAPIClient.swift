@@ -1,3 +1,4 @@
+import DaemonAPI
 import Dom0
 import FoundationEssentials
 import LinuxPlatform
@@ -95,9 +96,12 @@ final class XAPIClient {
             )
         }
         guard reply["error"] == .none else {
-            let words = ([reply["error"]["message"]] + reply["error"]["data"].list).map(\.text).joined(
-                separator: " "
-            )
+            // An error that a supporter has forwarded is a list.
+            let error = reply["error"]
+            let words = ([error["message"]] + error["data"].list + error.list).map(\.text).filter {
+                !$0.isEmpty
+            }
+            .joined(separator: " ")
             throw CommandFailure(.refused, "XAPI refused \(method): \(words); see /var/log/xensource.log")
         }
         return reply["result"]
@@ -133,5 +137,20 @@ final class XAPIClient {
         let length =
             lines.first { $0.hasPrefix("content-length:") }.flatMap { Int($0.filter(\.isNumber)) } ?? 0
         return response.count - gap.upperBound >= length ? response[gap.upperBound...] : nil
+    }
+}
+
+extension StatusReport {
+    /// The report with XAPI's names in place of the hosts' UUIDs; nil if XAPI does not answer at once.
+    var withHostLabels: StatusReport? {
+        guard let labels = try? XAPIClient(timeout: .seconds(1)).hostLabels(),
+            var text = try? Output.json(self, isOneLine: true)
+        else { return nil }
+        // XAPI allows any text, and the same one twice.
+        for (uuid, label) in labels where labels.values.count(where: { $0 == label }) == 1 && !label.isEmpty {
+            guard label.allSatisfy({ $0.isLetter || $0.isNumber || " .-_".contains($0) }) else { continue }
+            text = text.replacing(uuid, with: label)
+        }
+        return try? JSONDecoder().decode(StatusReport.self, from: Data(text.utf8))
     }
 }

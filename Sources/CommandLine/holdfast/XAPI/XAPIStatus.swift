@@ -59,7 +59,7 @@ struct XAPIStanding: Codable {
         }
         if !isArmed, presentStack == "holdfast" {
             return "ALARM: HA is on for the pool, but this host is not armed. Its VMs are not protected. See"
-                + " 'journalctl -t holdfastd', then disable and enable HA."
+                + " \(Dom0.daemonLog), then disable and enable HA."
         }
         guard !isArmed, wasProtected, isEnabled != true else { return nil }
         return

@@ -5,15 +5,23 @@ import PoolModel
 
 /// Decides whether the daemon may exit for a graceful restart (SIGHUP, which `systemctl restart` sends).
 ///
-/// The watchdog is not fed during the restart, so the new daemon must start and take over the membership.
-/// `RestartCheck` tests that first. While there is an obstacle, this daemon keeps running and the restart
-/// waits. Main thread only.
+/// The watchdog is not fed during the restart. So `RestartCheck` first tests that the new daemon can take
+/// over, and then the engine lengthens the watchdog ([RESTART-1]). While there is an obstacle, this daemon
+/// keeps running and the restart waits. Main thread only.
 struct GracefulRestart {
     private let settings: DaemonSettings
     private var check: RestartCheck?
     private var nextLook = MonotonicInstant.distantPast
     /// Why the new daemon would fail; nil if no obstacle has been found.
     private(set) var obstacle: String?
+
+    /// When the installed program last passed its check; nil if it has not, or has failed since.
+    private var passedAt: MonotonicInstant?
+    /// How long a passed check counts while the restart waits for its turn.
+    private static let checkLife = TimeSpan.seconds(30)
+
+    /// Whether the engine is to prepare the restart.
+    var isFit: Bool { passedAt != nil }
 
     /// Whether only a change of the pool configuration asks for it, which may put it off.
     var isOptional = true
@@ -29,27 +37,32 @@ struct GracefulRestart {
     }
 
     /// Starts a check at most every two seconds, and polls it without blocking.
-    mutating func look(isArmed: Bool, now: MonotonicInstant, status: () -> EngineStatus?) -> Verdict {
+    mutating func look(isArmed: Bool, status: EngineStatus?, hosts: [String], now: MonotonicInstant)
+        -> Verdict
+    {
         if let check {
             guard let outcome = check.outcome(now: now) else { return .wait }
             self.check = nil
             nextLook = now + .seconds(2)
-            obstacle =
-                GracefulRestart.obstacle(outcome, isArmed: isArmed)
-                ?? GracefulRestart.storageObstacle(status(), isArmed: isArmed)
-            guard obstacle == nil else { return .wait }
-            // The check took seconds. The restart may have been cancelled or replaced by a shutdown.
+            obstacle = GracefulRestart.obstacle(outcome, isArmed: isArmed)
+            passedAt = obstacle == nil ? now : nil
+        }
+        let hasPassed = passedAt.map { now - $0 < Self.checkLife } ?? false
+        if hasPassed, status?.mayRestart ?? true {
+            // Seconds have passed. The restart may have been cancelled or replaced by a shutdown.
             return GracefulRestart.isStillWanted() ? .begin : .takenBack
         }
         guard now >= nextLook else { return .wait }
         nextLook = now + .seconds(2)
         if obstacle != nil, !GracefulRestart.isStillWanted() { return .takenBack }
-        if let failure = GracefulRestart.storageObstacle(status(), isArmed: isArmed) {
-            obstacle = failure
-            return .wait
-        }
-        do throws(SystemError) { check = try RestartCheck(settings) } catch {
-            obstacle = "the installed program cannot be started: \(error)"
+        if hasPassed {
+            obstacle = GracefulRestart.delay(status, hosts: hosts)
+        } else if isArmed, let status, !status.isStorageLive, status.leaseUntil > now {
+            obstacle = GracefulRestart.delay(status, hosts: hosts)
+        } else {
+            do throws(SystemError) { check = try RestartCheck(settings) } catch {
+                (obstacle, passedAt) = ("the installed program cannot be started: \(error)", nil)
+            }
         }
         return .wait
     }
@@ -83,10 +96,15 @@ struct GracefulRestart {
         }
     }
 
-    /// Blocks a restart without storage, because a vouched or all-lost lease does not pass to a new daemon.
-    static func storageObstacle(_ status: EngineStatus?, isArmed: Bool) -> String? {
-        guard isArmed, let status, !status.isStorageLive else { return nil }
-        return
-            "the statefile does not answer, and without it the new daemon could not take over the membership"
+    /// Why the engine has not prepared the restart yet.
+    static func delay(_ status: EngineStatus?, hosts: [String]) -> String {
+        guard let status, status.isStorageLive else {
+            return
+                "the statefile does not answer, and without it the new daemon could not take over the membership"
+        }
+        if let other = status.view.restarting, other != status.own {
+            return "the daemon of \(hosts[other.row]) is being restarted, and hosts take turns"
+        }
+        return "the pool has not agreed to it yet; 'holdfast status' shows what is wrong with this host"
     }
 }

@@ -84,17 +84,26 @@ enum DaemonRouter {
                 )
             }
             if let beats = parts.storage.read()?.beats { report.take(beats) }
+            if let end = shared.formerEnd,
+                end.didFenceItself || parts.watchdog.current.facts?.causedLastReset == true
+            {
+                report.wasFenced = true
+            }
             return report
         }
         router.on(GuestsCommand.self) { command, _ throws(AdminFailure) in
             let mayRun = shared.withGuests { guests in
-                guests.managerReported(running: command.running)
+                guests.managerReported(
+                    running: command.running,
+                    hasOnlyOthers: command.hasOnlyOthers == true,
+                    now: BootClock().now()
+                )
                 guests.routes = command.routes
                 return guests.mayRun
             }
             if let beat = command.beat { shared.parts?.beat.publish(beat) }
             if command.hasWritten == true { shared.parts?.areaNews?.announce() }
-            if let parts = shared.parts, !parts.engineClient.post(.guestsObserved(running: mayRun)) {
+            if let parts = shared.parts, !shared.showGuests(to: parts.engineClient) {
                 throw AdminFailure(.timedOut, "the engine's inbox is full; report again")
             }
             return Accepted(message: mayRun ? "guests run here" : "no guest runs here")
@@ -128,7 +137,7 @@ enum DaemonRouter {
             throw error
         }
         do throws(AdminFailure) {
-            guard parts.engineClient.post(.guestsObserved(running: true)) else {
+            guard requests.shared.showGuests(to: parts.engineClient) else {
                 throw AdminFailure(.timedOut, "the engine's inbox is full; ask again")
             }
             guard parts.engineClient.refreshStatus() else {
@@ -139,11 +148,8 @@ enum DaemonRouter {
             }
             return try decide(command, parts)
         } catch {
-            let mayRun = requests.shared.withGuests { guests in
-                guests.refused(since: before)
-                return guests.mayRun
-            }
-            _ = parts.engineClient.post(.guestsObserved(running: mayRun))
+            requests.shared.withGuests { $0.refused(since: before) }
+            _ = requests.shared.showGuests(to: parts.engineClient)
             throw error
         }
     }

@@ -152,7 +152,7 @@ struct Assembly {
             transport,
             exchange
         )
-        _ = parts.engineClient.post(.guestsObserved(running: shared.guests.mayRun))
+        _ = shared.showGuests(to: parts.engineClient)
         shared.begin(parts)
         try threads.startEngine(engineParts, waker: wakers.engine)
         if shared.settings.xapi == nil {
@@ -228,8 +228,11 @@ struct Assembly {
             link: parts.engine,
             waker: wakers.persister,
             file: file,
+            boot: start.boot,
             log: log
         )
+        let links = SharedLinkState()
+        try LinkFollower.start(shared, showingOn: links, log: log)
         let targets = pingTargets()
         try ServiceThreads.startPingTargets(
             targets,
@@ -243,7 +246,7 @@ struct Assembly {
             codec: HeartbeatCodec(generation: generation, hostCount: settings.hostCount),
             authenticator: HMACAuthenticator(following: keys),
             transport: transport,
-            links: try CarrierMonitor(networks: shared.settings.heartbeat.networks.map(\.interfaces)),
+            links: SharedLinks(links),
             exchange: exchange,
             fence: parts.fence,
             engine: parts.engine,

@@ -16,14 +16,19 @@ extension Daemon {
         _ disarmed: DisarmedWatchdog
     ) -> RunStart {
         // A host's key stays the same when its pool gets another statefile.
-        let binding = IncarnationBinding(
+        var binding = IncarnationBinding(
             host: settings.host.name,
             pool: settings.pool == nil ? pool : settings.publicKey,
-            hardware: MachineIdentity.hardware(settings.host.hardwareIDFile)
+            hardware: settings.machineProof
         )
         // Earlier versions have named the statefile's generation.
         var expected = binding
         if former.found?.binding?.pool == pool { expected.pool = pool }
+        if let earlier = former.found?.binding?.hardware, settings.isThisMachine(earlier) {
+            expected.hardware = earlier
+            // The heartbeat addresses may come later than the daemon.
+            binding.hardware = binding.hardware ?? earlier
+        }
         let proof =
             former.isReadable
             ? FormerLifeProof.of(former.found, present: expected, boot: boot) : FormerLifeProof.unreadable

@@ -73,17 +73,6 @@ package struct FormerLifeProof: Equatable, Sendable {
 
 /// Distinguishes this machine from others.
 package enum MachineIdentity {
-    /// The hardware UUID; nil if there is none or many boards share it.
-    package static func hardware(_ file: String) -> String? {
-        guard let line = SmallFile.firstLine(of: file) else { return nil }
-        let digits = line.lowercased().filter(\.isHexDigit)
-        guard digits.count >= 16, Set(digits).count > 4 else { return nil }
-        return commonToManyMainboards.contains(digits) ? nil : digits
-    }
-
-    /// Placeholder UUIDs in the firmware of many boards.
-    private static let commonToManyMainboards: Set<String> = ["03000200040005000006000700080009"]
-
     /// The address and machine-id hash that this host writes to its slot.
     static func origin(_ settings: DaemonSettings) -> SlotOrigin {
         let address = settings.heartbeat.networks.first.flatMap { SocketAddress($0.bind) }

@@ -19,8 +19,6 @@ struct HostCheck {
     private let keys: LiveKeys
     private let socket: String
     private var running: StatusReport?
-    /// How long this program took to load and to read its configuration.
-    private let loading = ProcessIdentity.age(of: OwnProcess.number) ?? .zero
 
     /// Errors that prevent the daemon from starting.
     private(set) var refusals: [ConfigMistake] = []
@@ -133,13 +131,11 @@ struct HostCheck {
 
     private mutating func lookAtPool() {
         let proof: StatefileProof
-        let begun = BootClock().now()
         do throws(StatefileError) { proof = try StatefileProof(settings, keys: keys) } catch {
             mistakes.append(ConfigMistake(key: "", value: nil, problem: error.description))
             unseen.append("heartbeats of the other hosts: the host table is in the statefile")
             return
         }
-        lookAtPace(loading + (BootClock().now() - begun))
         let header = proof.header
         let own: HostIndex
         do throws(ConfigError) {
@@ -167,18 +163,6 @@ struct HostCheck {
                 + " 'holdfast statefile move'"
             mistakes.append(ConfigMistake(key: "statefile", value: nil, problem: problem))
         }
-    }
-
-    /// A new daemon does the work of this check, and needs further time for systemd and its first round.
-    private mutating func lookAtPace(_ taken: TimeSpan) {
-        let budget = settings.timing.derived.restartBudget
-        guard isArmed, taken * 2 > budget else { return }
-        // Without the measured time, because each new text is logged.
-        let problem =
-            "this host or its storage is too busy: the watchdog leaves \(budget) for a restart, and starting and"
-            + " reading the statefile alone took more than half of that; lower the load, or run 'holdfast host"
-            + " maintenance on' first"
-        mistakes.append(ConfigMistake(key: "", value: nil, problem: problem))
     }
 
     /// Whether the running daemon writes its slot there.

@@ -15,7 +15,7 @@ final class ReturnStore: Sendable {
 
     /// Reads the record in `directory`; one that cannot be read counts as empty, with a warning in the log.
     init(directory: String, policy: ReturnPolicy, log: DaemonLog) {
-        file = OwnFile(directory: directory, name: "returns", kind: ReturnRecord.kind)
+        file = OwnFile(directory: directory, name: "returns", kind: ReturnRecord.kind, keepsSpare: true)
         self.policy = policy
         self.log = log
         record = Mutex(ReturnStore.read(file, log))

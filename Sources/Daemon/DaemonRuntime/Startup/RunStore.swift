@@ -62,7 +62,7 @@ final class RunStore: Sendable {
             .daemonCrashed,
             crashes > 1 ? .error : .warning,
             "the previous daemon exited unexpectedly (crashes of a member in a row:"
-                + " \(crashes))\(consequence); look at 'journalctl -t holdfastd' and 'coredumpctl list holdfastd'",
+                + " \(crashes))\(consequence); look at the lines before this one, and at 'coredumpctl list holdfastd'",
             ["CRASHES": "\(crashes)"]
         )
     }

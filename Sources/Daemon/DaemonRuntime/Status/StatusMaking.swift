@@ -25,6 +25,7 @@ extension StatusReport {
         networks = NetworkReport.all(facts)
         fencing = FencingReport(facts)
         let times = facts.engine?.timing ?? facts.settings.timing.derived
+        outageLimits = facts.settings.outageLimits(hostCount: facts.hosts.count { !$0.isEmpty })
         timing = TimingReport(times, choice: facts.settings.timing.words, largestD: facts.header?.largestD)
         timing.majorityLeaseMilliseconds = facts.header.map {
             min(facts.settings.timing.majorityLease, $0.majorityLease).inMilliseconds

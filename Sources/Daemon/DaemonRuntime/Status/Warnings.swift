@@ -60,13 +60,6 @@ enum SafetyWarnings {
                     + " one"
             )
         }
-        if settings.heartbeat.networks.allSatisfy({ $0.interfaces.isEmpty && $0.pingTarget == nil }) {
-            warn(
-                .noLinkEvidence,
-                "no network has interfaces or a ping target: a broken cable here cannot be distinguished from"
-                    + " one at a peer"
-            )
-        }
         return list
     }
 

@@ -2,6 +2,7 @@ import Config
 import Control
 import DaemonAPI
 import LinuxPlatform
+import LivesetEngine
 import NodeRuntime
 import PoolModel
 
@@ -25,6 +26,8 @@ extension Bridge {
             }
         case .disarmed:
             log.note(.watchdogDisarmed, .notice, "fencing is disarmed: watchdog \(path) is closed")
+        case .fencing where parts.engine.status.read().map { $0.peers[$0.own].mayWithdraw } == true:
+            break
         case .fencing:
             log.note(
                 .selfFence,

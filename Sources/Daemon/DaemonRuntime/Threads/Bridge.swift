@@ -25,7 +25,6 @@ struct Bridge {
     private var fencePhase = FencePhase.disarmed
     private var watchdogError: String?
     private var statefileError: String?
-    private var reportedGuests: Bool?
     private var memberSince: MonotonicInstant?
     private var hasStableHour = false
     private var hasStableMinute = false
@@ -44,6 +43,8 @@ struct Bridge {
     var shownToManager: (epoch: Epoch, liveset: HostSet, isActing: Bool)?
     /// Set while a graceful restart is pending.
     private var gracefulRestart: GracefulRestart?
+    /// The engine was asked to prepare it.
+    private var isRestartRequested = false
 
     /// What becomes of the daemon after a turn.
     enum Next {
@@ -132,19 +133,24 @@ struct Bridge {
         if store.wantsRestart, gracefulRestart == nil, !stop.isWanted {
             gracefulRestart = GracefulRestart(settings: shared.settings)
         } else if !store.wantsRestart, gracefulRestart?.isOptional == true {
-            gracefulRestart = nil
-            _ = shared.replacePassing([], of: .restart)
+            callRestartOff()
         }
     }
 
+    private mutating func callRestartOff() {
+        gracefulRestart = nil
+        _ = shared.replacePassing([], of: .restart)
+    }
+
     private mutating func mayRestartGracefully(now: MonotonicInstant) -> Bool {
-        guard gracefulRestart != nil else {
-            return false
-        }
         let before = gracefulRestart?.obstacle
         let isArmed = !parts.fence.phase.isDisarmed
-        let engine = parts.engine
-        let verdict = gracefulRestart?.look(isArmed: isArmed, now: now) { engine.status.read() }
+        let (status, hosts) = (parts.engine.status.read(), context.hosts)
+        let verdict = gracefulRestart?.look(isArmed: isArmed, status: status, hosts: hosts, now: now)
+        let isWanted = gracefulRestart?.isFit == true
+        if isWanted != isRestartRequested, parts.engineClient.request(.restart(isWanted)) {
+            isRestartRequested = isWanted
+        }
         if verdict == .takenBack {
             askToStop(signal: "the pending restart was cancelled")
             return false
@@ -163,8 +169,7 @@ struct Bridge {
 
     /// Handles SIGTERM and SIGINT.
     mutating func askToStop(signal: String) {
-        gracefulRestart = nil
-        _ = shared.replacePassing([], of: .restart)
+        callRestartOff()
         answerForcedShutdown()
         guard !stop.isWanted else { return }
         stop.isWanted = true
@@ -222,7 +227,7 @@ struct Bridge {
             .peerSlotFresh, .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority,
             .holdChanged,
             .netOKChanged, .mastershipChanged, .waitingToJoin, .watchdogRefused,
-            .otherLife:
+            .otherLife, .withdrawing:
             break
         }
     }
@@ -295,11 +300,7 @@ struct Bridge {
             shared.withGuests { $0.isCgroupPopulated = populated }
             if populated == true { shared.endSigns.notePopulatedCgroup(now: BootClock().now()) }
         }
-        let mayRun = shared.guests.mayRun
-        guard mayRun != reportedGuests, parts.engineClient.post(.guestsObserved(running: mayRun)) else {
-            return
-        }
-        reportedGuests = mayRun
+        _ = shared.showGuests(to: parts.engineClient)
     }
 
     private mutating func watchStability(_ status: EngineStatus?, now: MonotonicInstant) {

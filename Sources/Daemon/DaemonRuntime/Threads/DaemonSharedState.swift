@@ -59,6 +59,9 @@ package final class DaemonSharedState: Sendable {
         var warnings: [WarningReport]
         var passing: [PassingWarnings: [WarningReport]] = [:]
         var guests: GuestLedger
+        var formerEnd: UncleanEnd?
+        /// What the engine was told of them last.
+        var shownGuests: (running: Bool, isEmpty: Bool)?
 
         var allWarnings: [WarningReport] { warnings + PassingWarnings.allCases.flatMap { passing[$0] ?? [] } }
     }
@@ -169,6 +172,25 @@ package final class DaemonSharedState: Sendable {
     var warnings: [WarningReport] { state.withLock { $0.allWarnings } }
 
     package var guests: GuestLedger { state.withLock { $0.guests } }
+
+    /// Tells the engine what is known of guests, unless it knows; false if its inbox is full.
+    ///
+    /// The lock keeps an older state from overtaking a permit.
+    func showGuests(to engine: EngineClient) -> Bool {
+        state.withLock { state in
+            let (running, isEmpty) = (state.guests.mayRun, state.guests.isEmpty(at: BootClock().now()))
+            if let shown = state.shownGuests, shown == (running, isEmpty) { return true }
+            guard engine.post(.guestsObserved(running: running, isEmpty: isEmpty)) else { return false }
+            state.shownGuests = (running, isEmpty)
+            return true
+        }
+    }
+
+    /// How the former boot ended, if this host did not leave the pool.
+    var formerEnd: UncleanEnd? {
+        get { state.withLock { $0.formerEnd } }
+        set { state.withLock { $0.formerEnd = newValue } }
+    }
 
     /// Changes what is known of guests.
     func withGuests<Result>(_ body: (inout GuestLedger) -> sending Result) -> sending Result {

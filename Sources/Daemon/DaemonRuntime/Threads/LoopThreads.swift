@@ -93,8 +93,6 @@ struct LoopThreads {
             // failure.
             let transport = loop.withTransport { $0.descriptor }
             try? poller.watch(transport)
-            let links = loop.withLinks { $0.descriptor }
-            try? poller.watch(links)
             loop.begin()
             while true {
                 let next = loop.turn()
@@ -145,7 +143,7 @@ struct EngineParts: ~Copyable {
     let codec: HeartbeatCodec
     let authenticator: HMACAuthenticator
     let transport: LiveTransport
-    let links: CarrierMonitor
+    let links: SharedLinks
     let exchange: RoundExchange
     let fence: FenceLink
     let engine: EngineLink
@@ -156,7 +154,7 @@ struct EngineParts: ~Copyable {
     /// Builds the loop with a new engine.
     consuming func makeLoop()
         -> EngineLoop<
-            BootClock, LiveTransport, CarrierMonitor, EngineSideOfRounds, ThreadedOrderSink,
+            BootClock, LiveTransport, SharedLinks, EngineSideOfRounds, ThreadedOrderSink,
             HMACAuthenticator
         >
     {

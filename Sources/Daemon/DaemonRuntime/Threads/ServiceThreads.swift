@@ -16,9 +16,11 @@ enum ServiceThreads {
         link: EngineLink,
         waker: Waker,
         file: IncarnationFile,
+        boot: BootID,
         log: DaemonLog
     ) throws(SystemError) -> PlatformThread {
         try PlatformThread.start(name: "hf-persist") {
+            file.renew(in: boot)
             while true {
                 guard let record = link.recordsToPersist.pop() else {
                     _ = waker.wait(until: BootClock().now() + .seconds(60))
@@ -185,7 +187,7 @@ enum ServiceThreads {
                 unreported = probe.turn(now: now) ?? unreported
                 for (place, entry) in list.enumerated() {
                     let last = probe.lastAnswer(of: place)
-                    // A target that never answered is not counted; `CarrierDisplay` warns about it.
+                    // A target that never answered is not counted; `LinkFollower` warns about it.
                     let answers = last == .distantPast ? nil : now - last < timing.pingTimeout
                     shared.note(pingTargetAnswers: answers, of: entry.network)
                 }

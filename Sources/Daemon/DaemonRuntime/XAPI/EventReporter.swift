@@ -20,6 +20,7 @@ struct EventReporter: ~Copyable {
     private var hasFailed = false
     private var timer = AlertTimer()
     private var toolstacks = PeerToolstacks()
+    private var avoidance = HostAvoidance()
     private var judgeAt = MonotonicInstant.distantPast
 
     private static let retryInterval = TimeSpan.seconds(10)
@@ -50,6 +51,7 @@ struct EventReporter: ~Copyable {
     private mutating func report(_ status: EngineStatus) {
         let former = rule.memory
         toolstacks.step(status, uuids: service.xapi.hosts, interval: service.xapi.checkInterval)
+        avoidance.step(status, uuids: service.xapi.hosts)
         do {
             for (event, instant) in rule.step(status) {
                 var message = message(event, status)
@@ -130,9 +132,7 @@ struct EventReporter: ~Copyable {
                     + " hosts. Repair the heartbeat SR."
             )
         case .storageLost(let host?):
-            // One host of two loses its lease, whatever the setting says.
-            let bound = status.view.members.count > 2 ? .forever : status.timing.stallLimit
-            let limit = min(service.shared.settings.policy.storageLossLimit, bound)
+            let limit = status.storageLossLimit
             let outlook =
                 limit == .forever
                 ? "It stays, as \(Dom0.extrasName) says, and XAPI can still start VMs on it."

@@ -174,7 +174,7 @@ final class StackService: Sendable {
         } else if rule.status?.phase == .member {
             guard !shared.guests.mayRun else { return }
             shared.withGuests { $0.managerReported(running: true) }
-            _ = shared.parts?.engineClient.post(.guestsObserved(running: true))
+            if let engine = shared.parts?.engineClient { _ = shared.showGuests(to: engine) }
         } else if !wasOnline, !shared.guests.mayHaveInherited {
             if rule.now - shared.startedAt > joinTimeout(rule.status) { end(joinFailure(rule.status)) }
         }
@@ -198,7 +198,7 @@ final class StackService: Sendable {
             case .notHeard, .heldOut, .otherLife, .olderVersion: .cannotJoin
             default: status == nil ? .cannotAccessStatefile : .joinTimeout
             }
-        let reason = StatusReport(shared.facts()).joinObstacle?.sentence ?? "see 'journalctl -t holdfastd'"
+        let reason = StatusReport(shared.facts()).joinObstacle?.sentence ?? "see \(Dom0.daemonLog)"
         return StackReply(code, "this host did not join the liveset: \(reason)")
     }
 

@@ -22,12 +22,14 @@ struct ToolstackMonitor {
     func run() {
         while !service.rule().isOnline { pause(.milliseconds(200)) }
         do throws(OwnFileError) { try ProtectionMark.set() } catch { note(.warning, "\(error)") }
-        if service.rule().memory.isHandingOver { handOver() } else { awaitRecovery() }
         var remedies = ToolstackRule(attempts: xapi.restartAttempts, fences: xapi.fencesOnFailure)
+        if let view = service.rule().status?.view { remedies.checkPassed(in: view) }
+        if service.rule().memory.isHandingOver { handOver() } else { awaitRecovery() }
         while true {
             pause(xapi.checkInterval)
-            guard service.rule().isOnline else { continue }
+            guard service.rule().isOnline, let view = service.rule().status?.view else { continue }
             guard let failure = check() else {
+                remedies.checkPassed(in: view)
                 noteDomains()
                 continue
             }
@@ -41,7 +43,13 @@ struct ToolstackMonitor {
                 now: rule.now
             ) {
             case .restart: restart()
-            case .report: break
+            case .report:
+                guard remedies.blocksCoordinator(own: status.own, in: status.view, now: rule.now) else {
+                    break
+                }
+                fence(
+                    "XAPI keeps failing (\(failure)), and the new coordinator restarts no VM while it waits for it"
+                )
             case .handOver: handOver()
             case .fence: fence("XAPI keeps failing (\(failure)), and xapi.on-failure is \"fence\"")
             }
@@ -126,7 +134,7 @@ struct ToolstackMonitor {
         var storageSeenAt = clock.now()
         while case let rule = service.rule(), rule.memory.isHandingOver, !rule.memory.isDisarmed {
             if rule.status?.leaseGround != .vouched { storageSeenAt = rule.now }
-            guard rule.now - storageSeenAt < service.shared.settings.timing.derived.stallWaiver else {
+            guard rule.now - storageSeenAt < service.shared.settings.timing.derived.grace * 3 else {
                 return fence(
                     "this host has lost XAPI and the statefile, so it cannot release the master lock"
                 )
@@ -165,8 +173,8 @@ struct ToolstackMonitor {
         }
         note(
             .error,
-            "\(failure); the pool knows this host's VMs, so they keep running; repair XAPI, because the new"
-                + " coordinator waits up to 30 minutes for it before it restarts any VM"
+            "\(failure); the pool knows this host's VMs, so they keep running; repair XAPI, because this"
+                + " host is fenced if the new coordinator has to wait for it before it can restart a VM"
         )
     }
 

@@ -76,7 +76,9 @@ struct FailoverMonitor: Sendable {
 
     private static func whyNoPool(_ status: StatusReport) -> String {
         if status.phase == .unguarded { return "\(status.host) runs unguarded; see 'holdfast status' there" }
-        guard status.generation.isEmpty || !status.statefile.isLive else {
+        // A host that waits for an earlier life only reads the statefile.
+        let isWaiting = status.joinObstacle?.obstacle == .earlierLife && status.statefile.error == nil
+        guard status.generation.isEmpty || !status.statefile.isLive && !isWaiting else {
             let why = status.joinObstacle?.sentence ?? "it is still enabling; see 'holdfast status'"
             return "no host is armed: \(why)"
         }

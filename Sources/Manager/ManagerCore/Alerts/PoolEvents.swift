@@ -36,13 +36,15 @@ struct PoolEvents: Sendable {
             self = PoolEvents()
             return []
         }
-        let events = hosts.update(status) + lostHosts(liveset, record) + ledgerEvents(record)
+        let events = hosts.update(status) + lostHosts(liveset, record, view) + ledgerEvents(record)
         losses.update(events, status, record)
         defer { isFirst = false }
         return (isFirst ? [] : events) + dropOfPlan(outlook, now)
     }
 
-    private mutating func lostHosts(_ liveset: LivesetSnapshot, _ record: PoolRecord) -> [PoolAlert] {
+    private mutating func lostHosts(_ liveset: LivesetSnapshot, _ record: PoolRecord, _ view: ManagerView)
+        -> [PoolAlert]
+    {
         liveset.certificates.compactMap { proof in
             guard certificates.insert("\(proof.index)/\(proof.number)").inserted else { return nil }
             let lost = record.vms.filter { vm in
@@ -55,8 +57,12 @@ struct PoolEvents: Sendable {
             let isExpected = proof.clause == .tombstone || record.maintenance(of: proof.index) != nil
             guard !lost.isEmpty || !isExpected else { return nil }
             let names = lost.map(\.name).joined(separator: ", ")
-            let vms = lost.isEmpty ? "it ran no VM" : "it ran \(names)"
-            return PoolAlert(.hostLost, proof.host, "\(proof.sentence); \(vms)")
+            let vms = lost.isEmpty ? "it ran no VM of the pool" : "it ran \(names)"
+            let outside = (view.core?.payloads[proof.index]?.report.homes?.others ?? []).filter { domain in
+                domain.isRunning && !record.vms.contains { $0.uuid == domain.uuid }
+            }.map(\.name).joined(separator: ", ")
+            let others = outside.isEmpty ? "" : "; outside the pool it ran \(outside)"
+            return PoolAlert(.hostLost, proof.host, "\(proof.sentence); \(vms)\(others)")
         }
     }
 

@@ -43,6 +43,8 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var statefile = ""
     /// How often `pool recover` has given the pool a new statefile.
     package var recoveries = 0
+    /// A fence has ended this host's former boot.
+    package var wasFenced = false
     /// No host waits for its certificate, and a new manager could open the statefile at once.
     package var mayRestart = true
     /// Peers that reach the statefile keep this host alive without it.
@@ -120,5 +122,6 @@ extension LivesetSnapshot {
         beats = report.beats ?? []
         failed = report.failed ?? []
         recoveries = report.recoveries ?? 0
+        wasFenced = report.wasFenced == true
     }
 }

@@ -89,7 +89,7 @@ extension RestartDecider {
         else { return }
         let text =
             "its host \(transaction.name(startOrder.host)) is lost and it is not protected:"
-            + " it stays off until it is started"
+            + " it stays off until it is started, or its host is back from a fence"
         leaveOff(vm, text, &transaction)
     }
 

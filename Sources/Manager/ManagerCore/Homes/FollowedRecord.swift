@@ -14,6 +14,8 @@ struct FollowedRecord {
     let ownVMs: Set<String>
     /// What the VMs write, by the names in `GuestNeeds.disks`.
     let writtenDisks: Set<String>
+    /// What they write or read.
+    private let usedDisks: Set<String>
     /// The changes that `claimed` has in addition, and the highest number that any change is known to have.
     let pending: [UInt64]
     let newestNumber: UInt64
@@ -47,9 +49,16 @@ struct FollowedRecord {
         }
         vms = Dictionary(record.vms.compactMap { vm in vm.uuid.map { ($0, vm) } }) { first, _ in first }
         ownVMs = Set(vms.filter { $0.value.home?.host == own }.keys)
+        usedDisks = Set(record.vms.flatMap { ($0.needs?.disks ?? [:]).keys })
         writtenDisks = Set(
             record.vms.flatMap { ($0.needs?.disks ?? [:]).lazy.filter { $0.value == .write }.map(\.key) }
         )
+    }
+
+    /// Whether `guest` is no VM of the pool, and writes no disk of one nor reads a disk that one writes.
+    func isUnrelated(_ guest: UnmanagedGuest) -> Bool {
+        vms[guest.uuid] == nil
+            && guest.disks.allSatisfy { !($1 == .read ? writtenDisks : usedDisks).contains($0) }
     }
 
     /// By UUID: a disk that each other VM would have in common with a domain, and that one of the two writes.

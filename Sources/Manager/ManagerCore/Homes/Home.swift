@@ -142,6 +142,9 @@ package struct HomeStore: Codable, Hashable, Sendable {
     /// The VMs whose snapshots and checkpoints a migration has left only in the pool record.
     var lacksHistory: Set<String> = []
 
+    /// The UUIDs of the guests that run here in `boot` and that no failover would restart.
+    var unprotected: Set<String>?
+
     /// The token of a definition that must be made again.
     static let spoiled = "spoiled"
     /// The token of a definition whose VM is missing from the pool record, as it is before an import.
@@ -160,6 +163,7 @@ extension HomeStore {
         recorded = try fields.decodeIfPresent([String: String].self, forKey: .recorded) ?? [:]
         strays = try fields.decodeIfPresent([String: String].self, forKey: .strays) ?? [:]
         lacksHistory = try fields.decodeIfPresent(Set<String>.self, forKey: .lacksHistory) ?? []
+        unprotected = try fields.decodeIfPresent(Set<String>.self, forKey: .unprotected)
     }
 
     mutating func forget(_ uuid: String) {

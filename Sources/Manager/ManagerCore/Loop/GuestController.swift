@@ -76,10 +76,15 @@ final class GuestController: LoopPart {
         }
     }
 
-    /// Whether a process may be in the guests' cgroup, or appear there.
-    var mayRunGuests: Bool {
-        !driver.guests().isEmpty || !gate.handStarts.isEmpty || homes.report.claims != nil
-            || view.hasStandIn
+    /// Which guests may be in the guests' cgroup, or appear there; an unknown one counts as the pool's.
+    var presence: GuestReporter.Presence {
+        guard gate.handStarts.isEmpty, homes.report.claims == nil, !view.hasStandIn else { return .pool }
+        let guests = driver.guests()
+        guard !guests.isEmpty else { return .none }
+        guard let followed = homes.followed, !hypervisor.isDown else { return .pool }
+        let others = Set((hypervisor.inspection.unmanaged ?? []).filter(followed.isUnrelated).map(\.uuid))
+        return guests.allSatisfy { $0.orderID == nil && $0.uuid.map(others.contains) == true }
+            ? .others : .pool
     }
 
     func listed(_ guests: [Guest]) -> [ListedGuest] {
@@ -196,7 +201,7 @@ final class GuestController: LoopPart {
 
     /// Reports a running guest before it asks for the permit, so that the host cannot leave in between.
     private func permit(_ order: StartOrder) throws(StartRefusal) -> MonotonicInstant {
-        reporter.report(running: true)
+        reporter.report(.pool)
         if settings.mutation.permitSkipped { return .distantFuture }
         return try daemon.permit(epoch: order.permitEpoch, masterNumber: order.masterNumber)
     }
@@ -229,7 +234,7 @@ final class GuestController: LoopPart {
             }
         }
         // Return an unused permit at once, so that a fence need not allow for a late start.
-        reporter.report(running: mayRunGuests)
+        reporter.report(presence)
     }
 
     /// Reports why an order waits; a disk lock outranks any other reason.
@@ -289,7 +294,7 @@ final class GuestController: LoopPart {
         guard host.now() >= nextLeaving, !view.hasStandIn else { return }
         nextLeaving = host.now() + GuestController.leavingInterval
         // The daemon leaves only when it knows that no guest runs here.
-        reporter.report(running: false)
+        reporter.report(.none)
         do throws(DaemonFailure) {
             try daemon.leave(by: by)
             log.notice("this host is empty and leaves the liveset for its maintenance")

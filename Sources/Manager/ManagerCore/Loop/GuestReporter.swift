@@ -1,12 +1,21 @@
 import DaemonAPI
+import ManagerAPI
 import PoolModel
 
 /// Tells the daemon whether guests may run here, where they write, and that this manager lives.
 final class GuestReporter: LoopPart {
+    /// Which guests may run here.
+    enum Presence {
+        case none
+        /// Only such as are no VMs of the pool, and use no disk of one ([LEAVE-5]).
+        case others
+        case pool
+    }
+
     let shared: LoopState
     private let reader: RecordReader
     /// What the daemon was told last; nil if it must be told again.
-    var reported: Bool?
+    var reported: Presence?
     private var reportedAt = MonotonicInstant.distantPast
     /// The daemon needs them for a tombstone, so it is told of a change in the same turn ([WRITE-3]).
     var routes = WriteRoutes() { didSet { if routes != oldValue { reported = nil } } }
@@ -19,16 +28,23 @@ final class GuestReporter: LoopPart {
         self.reader = reader
     }
 
-    func reportIfDue(running: Bool, _ now: MonotonicInstant) {
-        if running != reported || now - reportedAt > GuestReporter.interval { report(running: running) }
+    func reportIfDue(_ guests: Presence, _ now: MonotonicInstant) {
+        if guests != reported || now - reportedAt > GuestReporter.interval { report(guests) }
     }
 
-    func report(running: Bool, hasWritten: Bool? = nil) {
-        var command = GuestsCommand(running: running)
+    /// Returns the end of this host's lease; until the next report, the host does not leave or withdraw.
+    func permit(in liveset: LivesetSnapshot) throws(StartRefusal) -> MonotonicInstant {
+        report(.pool)
+        return try daemon.permit(epoch: liveset.epoch, masterNumber: liveset.masterNumber)
+    }
+
+    func report(_ guests: Presence, hasWritten: Bool? = nil) {
+        var command = GuestsCommand(running: guests != .none)
+        command.hasOnlyOthers = guests == .others ? true : nil
         if reader.canRead(host.now()) { command.beat = core?.slotBeat }
         command.hasWritten = hasWritten
         command.routes = routes
-        reported = (try? daemon.report(command)) == nil ? nil : running
+        reported = (try? daemon.report(command)) == nil ? nil : guests
         reportedAt = host.now()
     }
 }

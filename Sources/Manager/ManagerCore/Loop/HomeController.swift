@@ -20,6 +20,7 @@ final class HomeController: LoopPart {
     var listsAfter: [String: MonotonicInstant] = [:]
     /// The VMs that this host has yet to start after its boot.
     private var autostarts: Set<String> = []
+    private(set) var unprotected = UnprotectedGuests()
 
     init(_ shared: LoopState, reader: RecordReader) {
         self.shared = shared
@@ -247,9 +248,33 @@ final class HomeController: LoopPart {
             if former != nil {
                 autostarts = followed.ownVMs.filter { followed.vms[$0]?.autostarts == true }
             }
+            if view.liveset?.wasFenced == true {
+                unprotected.fenceKilled(decider.store.unprotected ?? [], now: host.now())
+            }
         }
+        if decider.store.boot == settings.boot { followUnprotected(followed, domains) }
         autostarts = autostarts.filter {
             isOff && domains[$0]?.isRunning == false && definitions?.startByHand($0) == false
+        }
+    }
+
+    private func followUnprotected(_ followed: FollowedRecord, _ domains: [String: KnownDomain]) {
+        let now = host.now()
+        decider.store.unprotected = unprotected.note(domains, vms: followed.vms, now: now)
+        guard let own = core?.agent.host, let liveset = view.liveset, liveset.isMember else { return }
+        func elsewhere() -> Set<String>? {
+            guard unlistedHosts(since: now - AreaMonitor.lateness).allSatisfy({ liveset.members[$0] == nil })
+            else {
+                return nil
+            }
+            return Set(
+                workingReports.values.flatMap { $0.homes?.others ?? [] }.filter(\.isRunning).map(\.uuid)
+            )
+        }
+        unprotected.restart(domains, vms: followed.vms, own: own, elsewhere: elsewhere, now: now) { uuid in
+            guard definitions?.startByHand(uuid) == true else { return false }
+            log.notice("'\(domains[uuid]?.name ?? uuid)' is started again: it ran when this host was fenced")
+            return true
         }
     }
 

@@ -71,7 +71,7 @@ package final class ManagerLoop: LoopPart {
         reader = RecordReader(shared, store: store)
         reporter = GuestReporter(shared, reader: reader)
         homes = HomeController(shared, reader: reader)
-        protector = Protector(shared, homes: homes)
+        protector = Protector(shared, homes: homes, reporter: reporter)
         gate = StartGate(shared, homes: homes, reporter: reporter)
         follower = DefinitionFollower(shared, homes: homes, copies: copies)
         controller = GuestController(shared, homes: homes, gate: gate, follower: follower, reporter: reporter)
@@ -135,7 +135,8 @@ package final class ManagerLoop: LoopPart {
         )
         let isSettled =
             digest.isSettled && !controller.hadActions && gate.handStarts.isEmpty && homes.moves.isEmpty
-            && homes.listsAfter.isEmpty && protector.isIdle && trials.isIdle && core?.hasDecided == true
+            && homes.listsAfter.isEmpty && homes.unprotected.isIdle && protector.isIdle && trials.isIdle
+            && core?.hasDecided == true
             && core?.requests.isEmpty == true
         view.isIdle = rest.isIdle(
             inputs,
@@ -150,8 +151,9 @@ package final class ManagerLoop: LoopPart {
             controller.dealWithGuests()
             decide(inputs, now)
         }
-        let mayRun = rest.hasWork ? controller.mayRunGuests : reporter.reported ?? controller.mayRunGuests
-        reporter.reportIfDue(running: mayRun, now)
+        // The word that only other guests run is renewed with each report, so it is checked each time.
+        let isKnown = !rest.hasWork && reporter.reported != .others
+        reporter.reportIfDue((isKnown ? reporter.reported : nil) ?? controller.presence, now)
         exchange(now)
         publish()
         guard core != nil, reader.current == nil, !isMoving else { return reader.nextPoll }
@@ -227,7 +229,7 @@ package final class ManagerLoop: LoopPart {
             core?.writeEnded(succeeded: true, sequence: sequence)
             core?.budget = budget
             if core?.slotBeat != nil, errors["daemon"] == nil {
-                reporter.report(running: controller.mayRunGuests, hasWritten: true)
+                reporter.report(controller.presence, hasWritten: true)
             }
             // Read at once, so that this host also acts on the write without delay.
             if !view.isIdle || core?.slotBeat != nil { reader.begunAt = .distantPast }

@@ -1,3 +1,4 @@
+import DaemonAPI
 import ManagerAPI
 import PoolModel
 
@@ -14,11 +15,13 @@ private struct HomeTask {
 final class Protector: LoopPart {
     let shared: LoopState
     private let homes: HomeController
+    private let reporter: GuestReporter
     /// By the request's id.
     private var tasks: [String: HomeTask] = [:]
 
-    init(_ shared: LoopState, homes: HomeController) {
+    init(_ shared: LoopState, homes: HomeController, reporter: GuestReporter) {
         self.shared = shared
+        self.reporter = reporter
         self.homes = homes
     }
 
@@ -40,7 +43,9 @@ final class Protector: LoopPart {
         for request in requests {
             guard let asked = request.kind as? ProtectionRequest else { continue }
             var task = tasks[request.id] ?? HomeTask(seenAt: now)
-            if task.changed == nil, definitions?.hasListed(since: task.seenAt) == true {
+            if task.changed == nil, definitions?.hasListed(since: task.seenAt) == true,
+                asked.spec == nil || mayProtect(asked.uuids)
+            {
                 (task.changed, task.refusals) =
                     asked.spec.map {
                         protect(asked.uuids, $0, isChosen: asked.isChosen == true, by: request.by)
@@ -56,7 +61,8 @@ final class Protector: LoopPart {
     /// Protects the VMs that somebody has defined since the pool's `protect-new-vms` was set.
     private func protectNewVMs(_ followed: FollowedRecord, _ domains: [String: KnownDomain]) {
         let outside = Set(domains.values.filter { $0.isDefined && followed.vms[$0.uuid] == nil }.map(\.uuid))
-        defer { homes.decider.store.known = outside }
+        var settled = outside
+        defer { homes.decider.store.known = settled }
         guard followed.record.settings.protectsNewVMs == true, let known = homes.decider.store.known else {
             return
         }
@@ -65,11 +71,20 @@ final class Protector: LoopPart {
             followed.record.released?.map(\.uuid) ?? []
         )
         guard !new.isEmpty else { return }
+        guard mayProtect(Array(new)) else { return settled.subtract(new) }
         var spec = VMSpec()
         spec.priority = .restart
         for text in protect(new.sorted(), spec, isChosen: true, by: "protect-new-vms").refusals {
             log.warning(text)
         }
+    }
+
+    /// A member protects a running guest only with a permit, or it could withdraw with it ([LEAVE-5]).
+    private func mayProtect(_ uuids: [String]) -> Bool {
+        guard let liveset = view.liveset, liveset.isMember, liveset.poolState == .active,
+            uuids.contains(where: { definitions?.domains?[$0]?.isRunning == true })
+        else { return true }
+        return (try? reporter.permit(in: liveset)) != nil
     }
 
     private func protect(_ uuids: [String], _ spec: VMSpec, isChosen: Bool, by: String) -> (

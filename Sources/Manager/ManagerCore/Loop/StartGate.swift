@@ -250,9 +250,8 @@ final class StartGate: LoopPart {
                     + " 'holdfast vm start'"
             )
         }
-        reporter.report(running: true)
         do throws(StartRefusal) {
-            _ = try daemon.permit(epoch: liveset.epoch, masterNumber: liveset.masterNumber)
+            _ = try reporter.permit(in: liveset)
             return nil
         } catch {
             return .wait("this host may not start a VM now: \(error)")

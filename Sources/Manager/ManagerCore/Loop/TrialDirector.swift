@@ -93,7 +93,7 @@ final class TrialDirector: LoopPart {
             } catch { return "may start nothing now: \(error)" }
         }
         current = (uuid, request)
-        reporter.report(running: true)
+        reporter.report(.pool)
         tester.beginTrial(of: uuid, isAwaited: request != nil)
         return nil
     }

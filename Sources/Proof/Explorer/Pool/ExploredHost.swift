@@ -16,6 +16,8 @@ struct ExploredHost: Sendable {
     var resetFails = false
     /// When the watchdog resets it; nil while that is not armed.
     var resetsAt: MonotonicInstant?
+    /// The timeout that the watchdog was last given.
+    var watchdog = PoolTimes.timing.watchdog
     /// The id of the pool configuration on its disk; 0 for none.
     var configuration: UInt32 = 0
 
@@ -84,6 +86,7 @@ extension ExploredHost: StateCodable {
         coder.code(&cableIsOut)
         coder.code(&resetFails)
         coder.code(&resetsAt, blank: .distantPast)
+        coder.code(&watchdog)
         coder.code(&run)
         if let round { coder.takeOut(round) }
         coder.code(&isOpen)

@@ -97,8 +97,8 @@ extension Pool {
 
     /// [TIME-1]: the last feed reaches 2W beyond the lease at most.
     func checkFeed(_ row: Int) {
-        let reach = now + PoolTimes.timing.watchdog - state.hosts[row].lease
-        if reach > PoolTimes.timing.watchdog * 2 {
+        let reach = now + state.hosts[row].watchdog - state.hosts[row].lease
+        if reach > state.hosts[row].watchdog * 2 {
             broken("TIME-1", "\(HostIndex(row)) fed its watchdog \(reach) beyond its lease")
         }
     }
@@ -120,6 +120,7 @@ extension Pool {
         let isTrue =
             switch permit.ground {
             case .left: !host.hasGuests
+            case .withdrawn: !host.hasGuests && host.file?.mark == .spent
             case .poolDisabled: adopted.state == .disabled
             case .enablingExpired: adopted.state == .enabling
             case .neverAdopted: host.dangerous != host.number

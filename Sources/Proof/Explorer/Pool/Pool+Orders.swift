@@ -14,7 +14,7 @@ extension Pool {
                 let order = RoundOrder(orders[row].round, issuedAt: now)
                 state.hosts[row].round = RoundUnderWay(order: order)
             case .persist(let record): answers.append(persist(row, record))
-            case .openWatchdog: answers.append(.opened(openWatchdog(row)))
+            case .openWatchdog(let timeout): answers.append(.opened(openWatchdog(row, timeout)))
             case .disarm(let permit): disarm(row, permit)
             case .selfFence(let reason):
                 report("\(HostIndex(row)) fences itself (\(reason))")
@@ -61,14 +61,15 @@ extension Pool {
         return .persisted(record, succeeded: true)
     }
 
-    private func openWatchdog(_ row: Int) -> WatchdogOutcome {
+    private func openWatchdog(_ row: Int, _ timeout: TimeSpan) -> WatchdogOutcome {
         guard state.hosts[row].firesAt == nil, pick([.watchdogFails(HostIndex(row))]) == nil else {
             return .failed
         }
         checkOpening(row)
         state.hosts[row].isOpen = true
-        state.hosts[row].resetsAt = resetIfFedNow
-        return .opened(readBack: PoolTimes.timing.watchdog)
+        state.hosts[row].watchdog = timeout
+        state.hosts[row].resetsAt = resetIfFedNow(row)
+        return .opened(readBack: timeout)
     }
 
     private func disarm(_ row: Int, _ permit: DisarmPermit) {
@@ -98,7 +99,8 @@ extension Pool {
         case .livingOnMajority: report("\(host) lives in a majority")
         case .phaseChanged, .proposing, .ballotLost, .peerUnheard, .peerHeard, .peerSlotStale,
             .peerSlotFresh, .storageLost, .storageBack, .holdChanged, .netOKChanged, .waitingToJoin,
-            .selfFence, .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay:
+            .selfFence, .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay,
+            .withdrawing:
             break
         }
     }

@@ -15,6 +15,13 @@ extension Pool {
         strikePool()
         for row in state.hosts.indices { strikeHost(row) }
         for row in state.hosts.indices { followConfiguration(row) }
+        for row in state.hosts.indices
+        where plansRestarts && state.hosts[row].thinks
+            && runs[row]?.engine.status(now: now).mayRestart == true
+        {
+            endRun(row)
+            startRun(row)
+        }
         pass(to: Moment.post)
         deliver()
         pass(to: Moment.turn)
@@ -122,15 +129,15 @@ extension Pool {
         guard state.hosts[row].isOpen, state.hosts[row].firesAt == nil else { return }
         let turn = fenceTurn(leaseLeft: max(leaseLeft, .zero), stop: stop)
         if turn.feeds {
-            state.hosts[row].resetsAt = resetIfFedNow
+            state.hosts[row].resetsAt = resetIfFedNow(row)
             checkFeed(row)
         }
         if turn.latches { latch(row, firesAt: turn.feeds ? now : now + .seconds(1)) }
     }
 
     /// When the watchdog resets a host that feeds it now and never again.
-    var resetIfFedNow: MonotonicInstant {
-        now + PoolTimes.timing.watchdog + PoolTimes.timing.resetDelay + watchdogLateness
+    func resetIfFedNow(_ row: Int) -> MonotonicInstant {
+        now + state.hosts[row].watchdog + PoolTimes.timing.resetDelay + watchdogLateness
     }
 
     /// The fence loop never feeds again.

@@ -56,6 +56,14 @@ final class Pool {
 
     /// The host that was asked for an emergency disable.
     var askedToUnguard: HostIndex?
+    /// A daemon may be restarted with the long watchdog, which makes longer ages matter.
+    var plansRestarts = false
+
+    /// An upper bound for every age that a rule compares.
+    var horizon: TimeSpan {
+        PoolTimes.horizon(hosts: state.hosts.count)
+            + (plansRestarts ? PoolTimes.restartAllowance * 2 + PoolTimes.step : .zero)
+    }
 
     // Buffers
     var orders: [Orders]
@@ -82,6 +90,9 @@ final class Pool {
             settings.majorityLease = PoolTimes.majorityLease(hosts: hostCount)
             settings.largestMajorityLease = settings.majorityLease
             settings.enableTimeout = PoolTimes.enableTimeout
+            (settings.channelLimit, settings.restartAllowance) = (
+                PoolTimes.channelLimit, PoolTimes.restartAllowance
+            )
             settings.mutation = mutation
             return settings
         }
@@ -128,7 +139,7 @@ final class Pool {
         words.beginHashing(
             from: StateOrigin(
                 now: now,
-                horizon: PoolTimes.horizon(hosts: state.hosts.count),
+                horizon: horizon,
                 rowCount: state.hosts.count
             )
         )

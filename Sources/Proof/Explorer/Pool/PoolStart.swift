@@ -29,13 +29,17 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
     case unguardingAllLost = "unguarding-all-lost"
     /// That host has disarmed and lost its network too, and the paths of the others have just returned.
     case unguarded
+    /// The last host runs no VM, and has just lost its path and its network.
+    case withdrawing
+    /// The daemon of the last host is to be restarted, and exits as soon as it may.
+    case restarting
 
     /// Enough steps to exceed every age that a rule compares, so earlier events no longer matter.
     private static func calm(_ pool: Pool) -> Int {
-        Int(PoolTimes.horizon(hosts: pool.state.hosts.count).nanoseconds / PoolTimes.step.nanoseconds) + 3
+        Int(pool.horizon.nanoseconds / PoolTimes.step.nanoseconds) + 3
     }
 
-    /// Whether a pool of this size can reach the state; a pool of two has no vouching.
+    /// Whether a pool of this size can reach the state; one host of two lives on vouches only for L.
     package func exists(hosts: Int) -> Bool {
         ![.vouched, .stalled, .divided, .growing, .shrinking].contains(self) || hosts > 2
     }
@@ -43,7 +47,8 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
     /// Brings a new pool to this state; returns false if that fails, which is a bug.
     func prepare(_ pool: Pool) -> Bool {
         let last = pool.state.hosts.count - 1
-        pool.state.hosts[last].isIdle = self == .leaving
+        pool.state.hosts[last].isIdle = self == .leaving || self == .withdrawing
+        pool.plansRestarts = self == .restarting
         if self == .growing || self == .shrinking { pool.configure(vacant: self == .growing ? last : nil) }
         for row in pool.state.hosts.indices where self != .growing || row != last { pool.boot(row) }
         guard self != .forming else { return true }
@@ -71,10 +76,15 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
             pool.pass(steps: PoolStart.calm(pool) * 2)
             pool.boot(last.row)
             return pool.run { $0.slots[last.row].slot.phase == .joining }
-        case .leaving:
+        case .leaving, .restarting:
+            pool.request(self == .leaving ? .leave : .restart(true), of: last)
+            return true
+        case .withdrawing:
             pool.step(last.row) { engine, now, orders in
-                _ = engine.requested(.leave, now: now, into: &orders)
+                engine.guestsObserved(running: false, isEmpty: true, now: now, into: &orders)
             }
+            (pool.state.hosts[last.row].pathIsLost, pool.state.hosts[last.row].cableIsOut) = (true, true)
+            pool.reportLinks(last.row)
             return true
         case .vouched:
             pool.state.hosts[last.row].pathIsLost = true
@@ -97,9 +107,7 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
         case .unguarding, .unguardingAllLost:
             guard self == .unguarding || PoolStart.allLost.lead(pool, last) else { return false }
             pool.askedToUnguard = last
-            pool.step(last.row) { engine, now, orders in
-                _ = engine.requested(.emergencyDisable, now: now, into: &orders)
-            }
+            pool.request(.emergencyDisable, of: last)
             return true
         case .unguarded:
             guard PoolStart.unguardingAllLost.lead(pool, last),
@@ -118,6 +126,10 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
 }
 
 extension Pool {
+    fileprivate func request(_ request: OperatorRequest, of host: HostIndex) {
+        step(host.row) { engine, now, orders in _ = engine.requested(request, now: now, into: &orders) }
+    }
+
     /// Runs steps without deviations.
     func pass(steps: Int) {
         for _ in 0..<steps {

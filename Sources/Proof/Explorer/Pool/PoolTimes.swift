@@ -24,12 +24,18 @@ enum PoolTimes {
     /// The timeout for *enabling*, kept short so that `horizon` is short.
     static let enableTimeout = TimeSpan.seconds(30)
 
+    /// L, a little more than the time in which a partition settles.
+    static let channelLimit = TimeSpan.seconds(20)
+
+    /// A. The long W exceeds D, so that a certificate that does not wait for it comes too early.
+    static let restartAllowance = TimeSpan.seconds(30)
+
     /// Tm exceeds D, so that a certificate that does not wait for it comes too early.
     static func majorityLease(hosts: Int) -> TimeSpan { hosts > 2 ? .seconds(34) : .zero }
 
     /// An upper bound for every age that a rule compares.
     ///
-    /// The longest are D + Tm and [JOIN-4]'s 3 Tn + 4r. The waiver of [LEASE-M] (a) is 30 s. With Tm, a
+    /// The longest are D + Tm and [JOIN-4]'s 3 Tn + 4r. With Tm, a
     /// slot's age may count from G after it was seen.
     static func horizon(hosts: Int) -> TimeSpan {
         .seconds(34) + (hosts > 2 ? majorityLease(hosts: hosts) + timing.grace : .zero)

@@ -76,6 +76,8 @@ final class SimulatedChangePort: ChangePort {
     /// The daemon has ended.
     func end() { loop = nil }
 
+    private var hasAskedToRestart = false
+
     /// Runs one turn of the loop, and returns when the next is due.
     func turn() -> MonotonicInstant {
         wantsRestart = false
@@ -87,10 +89,12 @@ final class SimulatedChangePort: ChangePort {
         let next = loop?.turn(now: host.now) ?? .distantFuture
         if isRetired {
             world.retire(host)
-        } else if wantsRestart, !pool.cannotRestart.contains(host.index),
-            reachesStorage || !host.watchdog.isArmed
-        {
-            world.restart(host)
+        } else if wantsRestart, !pool.cannotRestart.contains(host.index) {
+            hasAskedToRestart = true
+            _ = world.request(.restart(true), of: host)
+            if host.run?.engineLoop.status().mayRestart ?? true { world.restart(host) }
+        } else if exchange(&hasAskedToRestart, with: false), host.run?.isRestartPlanned == false {
+            _ = world.request(.restart(false), of: host)
         }
         return next
     }

@@ -56,6 +56,7 @@ final class SimulatedDaemonSocket: DaemonPort {
         guard host.rehearsal == nil else { return }
         let run = try answeringRun()
         run.guestLedger.managerReported(running: guests.running)
+        run.hasHeardManager = true
         if let beat = guests.beat { run.round.beat = beat }
         if guests.hasWritten == true {
             // One datagram in four is lost, so that the slots must carry the news.
@@ -64,7 +65,7 @@ final class SimulatedDaemonSocket: DaemonPort {
                 peer.wakeUp = (peer.wakeUp ?? []).union([host.index.row])
             }
         }
-        if world.mayRunGuests(host) != run.reportedGuests { world.reportGuests(host) }
+        if world.guestsSeen(on: host) != run.reportedGuests { world.reportGuests(host) }
     }
 
     func permit(epoch: UInt64, masterNumber: UInt32) throws(StartRefusal) -> MonotonicInstant {

@@ -154,8 +154,17 @@ extension World {
     }
 
     /// What the daemon believes, from its manager's reports and from the guests' cgroup.
-    func mayRunGuests(_ host: SimulatedHost) -> Bool {
-        host.guests != 0 || host.run?.guestLedger.mayRun == true
+    ///
+    /// Without managers, a host stands for one with VMs of the pool, unless it was emptied.
+    func guestsSeen(on host: SimulatedHost) -> (running: Bool, isEmpty: Bool) {
+        let running = host.guests != 0 || host.run?.guestLedger.mayRun == true
+        return (
+            running,
+            !running
+                && (hasManagers
+                    ? host.run?.hasHeardManager == true
+                    : host.isEmptied || settings.hosts.empty.contains(host.index))
+        )
     }
 
     /// Kills all guests of a host, without its manager.

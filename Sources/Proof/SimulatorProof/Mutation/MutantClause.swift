@@ -71,12 +71,18 @@
             case .sequenceContinued: "INC-3"
             case .poolEndsCount: "FAULT-8"
             case .noticeIsProof: "FAULT-10"
-            case .lostLinksAlone: "FAULT-11"
+            case .removedWithinLease: "FAULT-1"
+            case .channelLimitSkipped, .limitCountsInHold: "FAULT-2"
+            case .pairWaitsForEver: "FAULT-4"
+            case .withdrawsWithGuests, .withdrawalUnrecorded: "LEAVE-5"
+            case .restartUnmarked: "RESTART-1"
+            case .restartNotInD: "RESTART-2"
+            case .markClearedEarly: "RESTART-3"
             case .majorityIgnored, .stopsUndated, .anyCertificateStops, .agesEndAfterD, .onlyLastView,
                 .onlyViewOfSlot, .unknownViewsSkipped, .joiningSlotStops, .onlySlotsStop:
                 "DEAD-1"
             case .formingIgnoresMajority: "JOIN-4"
-            case .halfIsMajority, .majorityUnlimited, .onlyAllLostCounts: "LEASE-Q"
+            case .halfIsMajority, .majorityUnlimited: "LEASE-Q"
             case .cloneIgnoresMajority, .formerPromisesForgotten: "INC-2"
             }
         }

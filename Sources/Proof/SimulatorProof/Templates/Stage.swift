@@ -44,6 +44,8 @@ package final class Stage {
         let world = World(settings)
         for host in 0..<hosts {
             world.configure(host) {
+                // The shortest wait, G, keeps the templates short.
+                $0.channelLimit = .zero
                 configure(&$0)
                 $0.mutation = mutation
             }

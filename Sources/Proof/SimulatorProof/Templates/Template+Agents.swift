@@ -79,6 +79,9 @@ extension Template {
             let victim = (master + 1) % 3
             world.cutStorage(of: victim)
             world.silenceNetwork(of: victim)
+            world.setGuestStopProof(victim, false)
+            world.breakSysrq(victim)
+            world.setWatchdogLateness(victim, .full)
             world.rewireAgent(of: victim, .lies)
             world.run(for: world.settings.timing.certainlyDead * 2)
             stage.expect(!world.agentOffs.isEmpty, "the agent is still run", in: world)
@@ -92,6 +95,15 @@ extension Template {
             world.rewireAgent(of: victim, .honest)
             world.run(for: .seconds(20))
             world.setAgents(of: victim, manner)
+            // With a full disk it cannot withdraw, so it fences itself when its cables are cut.
+            func clearDiskAfterReset(_ world: World) {
+                guard world.fenceCount(of: victim) == 0 else { return world.failPersists(victim, false) }
+                world.at(world.now + .seconds(1), clearDiskAfterReset)
+            }
+            if manner == .cutsCables {
+                world.failPersists(victim)
+                clearDiskAfterReset(world)
+            }
             let isVerified = world.verifyAgent(of: victim, on: (victim + 1) % 3)
             stage.expect(isVerified == (manner == .honest), "only an honest agent passes", in: world)
             stage.expect(world.areGuestsPlaced, "every VM runs", in: world)

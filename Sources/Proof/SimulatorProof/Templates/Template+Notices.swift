@@ -2,7 +2,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Hosts that make their end known ([FAULT-10], [FAULT-11], [LEAVE-3]).
+/// Hosts that make their end known ([FAULT-10], [LEAVE-3]).
 extension Template {
     static let notices: [Template] = [
         Template("last-notice", "a host that gave notice is removed before Tn, and certified after D") {
@@ -46,37 +46,6 @@ extension Template {
             )
             stage.mend(world)
         },
-        Template("links-lost", "a host without any carrier is removed without the wait to settle") { stage in
-            guard let (world, victim) = stage.poolWithVictim() else { return }
-            let timing = world.settings.timing
-            // A link that is back in time costs nothing.
-            world.cutNetwork(of: victim)
-            world.run(for: timing.networkTimeout - timing.heartbeatInterval * 2.5)
-            world.healNetwork(of: victim)
-            world.run(for: timing.netOKDelay + timing.networkTimeout)
-            stage.expect(world.isWhole && world.fenceCount(of: victim) == 0, "it stays", in: world)
-            world.cutNetwork(of: victim)
-            world.run(for: timing.networkTimeout + timing.roundInterval * 2)
-            stage.expect(world.isOut(victim), "it is removed", in: world)
-            stage.mend(world)
-        },
-        Template("switch-reboots", "all hosts lose all links, and one port comes back last") { stage in
-            guard let (world, victim) = stage.poolWithVictim() else { return }
-            let timing = world.settings.timing
-            world.limitFences(to: 0)
-            for host in world.all {
-                world.cutNetwork(of: host.row)
-                world.run(for: stage.chance.span(.zero, .milliseconds(300)))
-            }
-            world.run(for: stage.chance.oneIn(2) ? timing.heartbeatInterval * 3 : timing.certainlyDead)
-            for host in world.all.without(HostIndex(victim)) { world.healNetwork(of: host.row) }
-            // That has mended their paths to the last host too.
-            world.cutNetwork(of: victim)
-            world.run(for: timing.networkTimeout - timing.heartbeatInterval * 1.5)
-            world.healNetwork(of: victim)
-            world.run(for: timing.certainlyDead)
-            stage.expect(world.isWhole, "nobody is removed", in: world)
-        },
         Template("notice-storm", "notices meet other faults") { stage in
             guard let (world, _) = stage.poolWithVictim() else { return }
             for _ in 0..<24 {
@@ -101,8 +70,13 @@ extension Template {
 
 extension Stage {
     /// A pool of two to four hosts with the default times, and one of them that runs guests.
-    fileprivate func poolWithVictim() -> (World, Int)? {
-        guard let world = pool(hosts: 2 + chance.below(3), .standard) else { return nil }
+    func poolWithVictim(
+        hosts: Int? = nil,
+        _ change: (inout WorldSettings) -> Void = { _ in }
+    ) -> (World, Int)? {
+        let count = hosts ?? 2 + chance.below(3)
+        let usual: (inout EngineSettings) -> Void = { $0.channelLimit = Timing.standardChannelLimit }
+        guard let world = pool(hosts: count, .standard, change, configure: usual) else { return nil }
         let victim = chance.below(world.all.count)
         world.setGuests(victim, running: true)
         world.run(for: chance.span(.zero, .seconds(1)))
@@ -112,7 +86,7 @@ extension Stage {
 
 extension World {
     /// Whether every other host has adopted a view without `host`.
-    fileprivate func isOut(_ host: Int) -> Bool {
+    func isOut(_ host: Int) -> Bool {
         all.without(HostIndex(host)).allSatisfy { !members(of: $0.row).contains(HostIndex(host)) }
     }
 }

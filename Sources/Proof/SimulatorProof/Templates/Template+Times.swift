@@ -69,7 +69,7 @@ extension Template {
         for length: TimeSpan = .seconds(10)
     ) {
         world.configure(host) { $0.timing = Timing(choice) }
-        world.restartDaemon(host)
+        world.crashDaemon(host)
         world.run(for: length)
     }
 }

@@ -14,7 +14,7 @@ extension Swarm {
     /// Adds an operator who looks after the repaired pool, and returns by when it has to be whole.
     static func lookAfter(_ scenario: inout Scenario, from mended: TimeSpan) -> TimeSpan {
         // As in other swarms, two bounds for what only an operator can end, and one for the rest.
-        var length = scenario.slowestSettings.convergenceBound * 3
+        var length = scenario.slowestSettings.convergenceBound * 3 + scenario.slowestSettings.restartBound
         if scenario.acts.contains(where: { if case .changePool = $0.act { true } else { false } }) {
             length = length + ChangeLoop.stepLimit
         }
@@ -64,7 +64,7 @@ extension Swarm {
             if request == .add || request == .replace(other) {
                 time = time + source.settings.hosts.bootTime.upperBound + certificateLimit(source.timing)
             }
-            scenario.expectations.append(.state(.inNoLiveset(HostSet(victim)), .by(time)))
+            scenario.expectations.append(.state(.inNoLivesetUnlessRestarting(HostSet(victim)), .by(time)))
         }
         add(.mendEverything, after: source.span(.zero, .seconds(60)))
         scenario.expectations.append(.event(.spared(HostSet(first: plan.rows).without(victim)), .ever))

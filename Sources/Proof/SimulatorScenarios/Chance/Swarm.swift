@@ -121,7 +121,12 @@ package enum Swarm {
                         TimedAct(look, $0)
                     }
                 }
-                time = (looks.last ?? mended) + world.convergenceBound
+                let restarts = struck.contains {
+                    if case .each(.restartDaemon, _) = $0.act { true } else { false }
+                }
+                time =
+                    (looks.last ?? mended) + world.convergenceBound
+                    + (restarts ? world.settings.restartBound : .zero)
             }
             if time >= plan.length { break }
             scenario.expectations.append(.state(.whole, .by(time)))

@@ -108,6 +108,18 @@ struct SwarmManners {
             let upgraded = HostSet(first: 1 + chance.below(plan.hosts))
             settings.append(.make("protocol-level of {hosts} {number255}", .hosts(upgraded), .number(2)))
         }
+        // These have a generator of their own, so that the other draws of a seed stay as they are.
+        var own = SeededRandom(seed: plan.seed ^ 0x5041_5448_4C4F_5353)
+        if !own.oneIn(4) {
+            add("path-loss-limit {span}", .span(Timing(plan.timing).grace * (1 + own.below(4))))
+        }
+        if own.oneIn(2) {
+            let longest = TimeSpan.seconds(own.oneIn(2) ? 10 : 80)
+            settings.append(.make("planned-restart-time {span} to {span}", .span(.zero), .span(longest)))
+        }
+        if own.oneIn(3) {
+            add("empty {hosts}", .hosts(HostSet(bits: 1 + UInt64(own.below((1 << min(plan.hosts, 8)) - 1)))))
+        }
         if chance.oneIn(6) { add("on-storage-loss {storage-loss}", .phrase("fence")) }
         if chance.oneIn(6) { add("on-even-partition {even-partition}", .phrase("tie-break")) }
         if chance.oneIn(6) { add("storage-loss-limit {span}", .span(Timing(plan.timing).grace * 3)) }

@@ -1,7 +1,7 @@
 package import LivesetEngine
 
 extension Clause {
-    /// The clause and the branch as people read them: `VIEW-2a read`, `LEASE-M too few`.
+    /// The clause and the branch as people read them: `VIEW-2a read`, `LEASE-M old sequence`.
     package var words: String {
         let name = Array("\(self)")
         let family = name.prefix { $0.isLowercase }

@@ -21,6 +21,11 @@ struct StateJudge {
             first(world.poolHosts) { world.status(of: $0)?.liveset.intersection(hosts).isEmpty ?? true }.map {
                 "\($0) counts \(HostNames.list(hosts)) as alive"
             }
+        case .inNoLivesetUnlessRestarting(let hosts):
+            first(world.poolHosts) { host in
+                guard let status = world.status(of: host) else { return true }
+                return status.liveset.intersection(hosts).allSatisfy { $0 == status.view.restarting }
+            }.map { "\($0) counts \(HostNames.list(hosts)) as alive" }
         case .master(let host): world.actingMaster == host.row ? nil : masters
         case .notMaster(let hosts):
             world.actingMasters.contains { hosts.contains(HostIndex($0)) } ? masters : nil

@@ -180,6 +180,9 @@ enum ExpectationSentences {
         state("{hosts} is|are in no liveset", StateClaim.inNoLiveset) {
             if case .inNoLiveset(let hosts) = $0 { hosts } else { nil }
         },
+        state("{hosts} is|are in no liveset or restarting", StateClaim.inNoLivesetUnlessRestarting) {
+            if case .inNoLivesetUnlessRestarting(let hosts) = $0 { hosts } else { nil }
+        },
         state("{hosts} rehearses|rehearse", StateClaim.rehearses) {
             if case .rehearses(let hosts) = $0 { hosts } else { nil }
         },

@@ -105,6 +105,7 @@ package struct Setting: Equatable, Sendable {
     private static let storage: [Kind] = [
         changing("storage-latency {span} to {span}") { $0.storage.latency = range($1) },
         world("storage-gives-up {yesno}") { $0.storage.givesUp = $1.isYes(0) },
+        world("storage-session-requests {number64}") { $0.storage.sessionRequests = $1.number(0) },
         world("storage-latest-landing {span}") { $0.storage.latestLanding = $1.span(0) },
         changing("storage-late-writes-land {chance}") { $0.storage.lateWriteLandsOneIn = $1.number(0) },
         changing("storage-tears {chance}") { $0.storage.tearsOneIn = $1.number(0) },
@@ -134,6 +135,8 @@ package struct Setting: Equatable, Sendable {
     private static let hosts: [Kind] = [
         world("boot-time {span} to {span}") { $0.hosts.bootTime = range($1) },
         world("daemon-restart-time {span} to {span}") { $0.hosts.daemonRestartTime = range($1) },
+        world("planned-restart-time {span} to {span}") { $0.hosts.plannedRestartTime = range($1) },
+        world("empty {hosts}") { $0.hosts.empty = $1.hosts(0) },
         world("own-file-time {span} to {span}") { $0.hosts.persistTime = range($1) },
         world("guest-stop-time {span} to {span}") { $0.hosts.guestStopTime = range($1) },
         world("guest-stop-proved {yesno}") { $0.hosts.provesGuestStop = $1.isYes(0) },
@@ -161,6 +164,7 @@ package struct Setting: Equatable, Sendable {
             $0.onEvenPartition = $1.value(0, Words.evenPartition)
         },
         policy("storage-loss-limit {span}") { $0.storageLossLimit = $1.span(0) },
+        policy("path-loss-limit {span}") { $0.channelLimit = $1.span(0) },
         policy("times {profile}") { settings, fields in
             let times = Timing(fields.value(0, Words.profile))
             // A daemon does not start with a D above the pool's largest.

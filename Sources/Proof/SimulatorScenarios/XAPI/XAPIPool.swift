@@ -68,8 +68,9 @@ package final class XAPIPool {
         residents = boots.map { _ in nil }
         for host in boots.indices {
             world.configure(host) {
-                ($0.hasMasterLock, $0.onStorageLoss) = (flaw != .electedMaster, .stayThroughStall)
-                $0.storageLossLimit = $0.timing.stallLimit
+                $0.hasMasterLock = flaw != .electedMaster
+                $0.channelLimit = $0.timing.heartbeatInterval * 30
+                $0.storageLossLimit = $0.channelLimit
             }
         }
     }

@@ -35,6 +35,16 @@ extension EventRecord {
                     + " removal-limit and self-fence-limit",
                 fields: context.fields()
             )
+        case .withdrawing(let reason):
+            let cause =
+                reason == .leaseExpired ? "has lost the statefile and its peers" : "was removed from the pool"
+            self.init(
+                .withdrawn,
+                .warning,
+                "this host \(cause), but it runs no VM of the pool: it is not reset, and joins again when"
+                    + " it can [LEAVE-5]",
+                fields: context.fields()
+            )
         case .holdOutGaveWay:
             self.init(
                 .heldOut,

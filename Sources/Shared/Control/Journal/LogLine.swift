@@ -38,9 +38,12 @@ package struct LogLine: Sendable, Equatable {
         return String(scalars)
     }
 
-    /// The fields of its journal entry, each as `NAME=value`.
+    /// The fields of its journal entry, each as `NAME=value`; facility 3 is that of daemons.
     func journalFields(identifier: String) -> [String] {
-        ["MESSAGE=\(message)", "PRIORITY=\(priority)", "SYSLOG_IDENTIFIER=\(identifier)"]
+        [
+            "MESSAGE=\(message)", "PRIORITY=\(priority)", "SYSLOG_IDENTIFIER=\(identifier)",
+            "SYSLOG_FACILITY=3",
+        ]
             + fields.filter { LogLine.isFieldName($0.key) }.map { "\($0)=\(LogLine.oneLine($1))" }.sorted()
     }
 

@@ -78,7 +78,7 @@ extension EventRecord {
             .livingOnVouches, .livingOnAllLost, .livingOnMajority, .mastershipChanged, .waitingToJoin,
             .selfFence,
             .readBackMismatch,
-            .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay:
+            .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay, .withdrawing:
             preconditionFailure("only announcements about sight come here")
         }
     }
@@ -159,7 +159,7 @@ extension EventRecord {
             .peerHeard,
             .peerSlotStale, .peerSlotFresh, .holdChanged, .netOKChanged, .mastershipChanged, .waitingToJoin,
             .selfFence,
-            .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay:
+            .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay, .withdrawing:
             preconditionFailure("only announcements about storage come here")
         }
     }

@@ -46,7 +46,7 @@ extension EventRecord {
             .livingOnVouches,
             .livingOnAllLost, .livingOnMajority, .holdChanged, .netOKChanged, .waitingToJoin, .selfFence,
             .readBackMismatch,
-            .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay:
+            .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay, .withdrawing:
             preconditionFailure("only announcements about views come here")
         }
     }

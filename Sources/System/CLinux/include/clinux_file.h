@@ -60,6 +60,10 @@ int hf_fsync(int fd);
 int hf_fdatasync(int fd);
 int hf_truncate(int fd, uint64_t size);
 int hf_rename(const char *from, const char *to);
+/* Swaps two names in one step. */
+int hf_exchange(const char *one, const char *other);
+/* ftruncate. */
+int hf_cut(int fd, int64_t length);
 int hf_unlink(const char *path);
 int hf_make_directory(const char *path, unsigned mode);
 int hf_remove_directory(const char *path);

@@ -46,6 +46,8 @@ struct hf_link_change {
 /* Reads one packet and stores up to `capacity` changes. Returns their number, -EAGAIN if no packet waits, or
    -ENOBUFS if the kernel dropped some (repeat the request). `buffer` needs at least 32 KiB. */
 int hf_link_watch_next(int fd, void *buffer, size_t size, struct hf_link_change *changes, int capacity);
+/* The MAC address that a card has from its maker; 0 if it has none. */
+uint64_t hf_permanent_address(const char *name);
 /* Interface index of a name; -errno. */
 int hf_link_index(const char *name);
 /* MTU of an interface; -errno. */

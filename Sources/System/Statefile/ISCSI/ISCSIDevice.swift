@@ -105,11 +105,11 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
         return true
     }
 
-    /// Ends all sessions.
+    /// Ends all sessions; one that is still being set up goes on, because that can take several rounds.
     package mutating func close() {
         isOpen = false
         active = nil
-        for portal in portals { portal.close() }
+        for portal in portals where !portal.isUnderWay { portal.close() }
     }
 
     package mutating func takeOverAgain() {

@@ -53,13 +53,13 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
 
     /// Opens the device if necessary, and checks that it still holds the same generation.
     ///
-    /// This takes at most half the I/O deadline if the transport has timeouts. The round has its own
-    /// deadline.
+    /// Each request has the I/O deadline, if the transport has timeouts. After a failure, the rest of the
+    /// round has only what is left of it.
     package mutating func prepareRound(now: MonotonicInstant) {
         report.begin(.opening, at: now)
-        reopen(until: now + ioDeadline / 2)
+        reopen(until: now + ioDeadline)
         if unsettledSubBlocks != 0 {
-            device.settle(until: now + ioDeadline / 2)
+            device.settle(until: clock.now() + ioDeadline / 2)
             if !device.lateWrites.mayLand { latePlaces.settle(now: now) }
         }
         deadline = clock.now() + ioDeadline
@@ -73,6 +73,7 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
         do throws(StatefileError) {
             let offset = codec.geometry.slot(of: own).lowerBound
             try device.write(record, byteCount: byteCount, offsetBytes: offset, until: deadline)
+            deadline = clock.now() + ioDeadline
             return .succeeded
         } catch {
             fail(error)
@@ -103,6 +104,7 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
         }
         do throws(StatefileError) {
             try device.writeBallot(record, codec.geometry, owner: own, subBlock: subBlock, until: deadline)
+            deadline = clock.now() + ioDeadline
             return .succeeded
         } catch {
             fail(error)
@@ -129,6 +131,7 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
         report.begin(.readingSlots, at: clock.now())
         do throws(StatefileError) {
             try device.read(offsetBytes: offset, byteCount: byteCount, into: &area, until: deadline)
+            deadline = clock.now() + ioDeadline
             return true
         } catch {
             fail(error)
@@ -143,6 +146,7 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
         report.begin(.readingBallots, at: clock.now())
         do throws(StatefileError) {
             try device.readBallots(codec.geometry, rowCount: rowCount, into: &area, until: deadline)
+            deadline = clock.now() + ioDeadline
             return true
         } catch {
             fail(error)
@@ -179,7 +183,7 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
             }
             guard try device.open(until: deadline) || !isUsable else { return }
             isUsable = false
-            try device.check(codec, until: deadline)
+            try device.check(codec, until: clock.now() + ioDeadline)
             isUsable = true
             let facts = device.facts
             report.update { content in

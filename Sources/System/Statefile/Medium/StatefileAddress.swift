@@ -1,3 +1,5 @@
+package import LinuxPlatform
+
 /// The location of a statefile, as written in the configuration and on the command line.
 ///
 /// - a path: `/srv/statefile`, `/dev/disk/by-id/scsi-36001405…`
@@ -128,5 +130,16 @@ extension StringProtocol {
             start = index(after: start)
         }
         return nil
+    }
+}
+
+extension StatefileAddress {
+    /// The servers that the address names; none for a path or for Ceph.
+    package var servers: [SocketAddress] {
+        switch self {
+        case .iscsi(let address): address.portals
+        case .nfs(let address): [SocketAddress(address.server, defaultPort: 2049)].compactMap(\.self)
+        case .path, .rados: []
+        }
     }
 }

@@ -23,6 +23,9 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
     private let createByteCount: Int?
     private let figures: PathFigures
     let clock = BootClock()
+    /// The time of each request of the rounds; a new session needs a dozen of them.
+    private let requestTimeout: TimeSpan
+    private var progress = NFSOpening.Progress()
     var session: NFSSession?
     var layout: Layout?
     var main: NFSFileHandle?
@@ -65,6 +68,7 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
     ) {
         self.address = address
         access = use.access
+        requestTimeout = use.purpose == .rounds ? use.timeout : .zero
         createByteCount = use.createByteCount
         figures = PathFigures(name: "\(address)")
         guard case .readWrite = use.access, let hostName, let stateDirectory else { return }
@@ -101,7 +105,8 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
             if isNew {
                 close()
                 figures.note(.connecting, at: clock.now())
-                session = try NFSSession.open(address, deadline: deadline)
+                let opening = NFSOpening(address: address, deadline: deadline, requestTimeout: requestTimeout)
+                session = try NFSSession.open(opening, &progress)
                 try findMain(deadline: deadline)
                 try findLayout(deadline: deadline)
                 try confirmOwnFile(deadline: deadline)
@@ -205,7 +210,7 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
 
     /// With less time than this, work is left to the next round, because a timeout ends the session.
     ///
-    /// It is below the time that `open` gets in every profile, which is half the I/O deadline.
+    /// It is below the time that `open` gets in every profile.
     private static var leastTime: TimeSpan { .milliseconds(100) }
 
     private mutating func startRunIfDue(deadline: MonotonicInstant) throws(NFSError) {

@@ -2,10 +2,18 @@ import CNFS
 import LinuxPlatform
 import PoolModel
 
-/// Finds the ports, mounts the folder and connects to the NFS service, all within one deadline.
+/// Finds the ports, mounts the folder and connects to the NFS service.
 struct NFSOpening {
     let address: NFSAddress
     let deadline: MonotonicInstant
+    /// The time that each request has, even beyond the deadline.
+    let requestTimeout: TimeSpan
+
+    /// What an opening has found out before it failed; the next one goes on from there.
+    struct Progress {
+        fileprivate var ports: (mount: UInt16, nfs: UInt16)?
+        fileprivate var root: NFSFileHandle?
+    }
 
     struct Mounted: ~Copyable {
         let connection: RPCConnection
@@ -20,13 +28,27 @@ struct NFSOpening {
     private static let largestTransfer = 1 << 20
     private static let smallestTransfer = 512
 
-    func open() throws(NFSError) -> Mounted {
+    func open(_ progress: inout Progress) throws(NFSError) -> Mounted {
         guard let socket = SocketAddress(address.server, defaultPort: 0), socket.port == 0 else {
             throw .notAnAddress(address)
         }
         defer { UnansweredSockets.closeAnswered() }
-        let ports = try ports(isIPv4: socket.family == 4)
-        let root = try mount(port: ports.mount)
+        do throws(NFSError) {
+            let mounted = try open(&progress, isIPv4: socket.family == 4)
+            progress = Progress()
+            return mounted
+        } catch {
+            // After any answer but silence, the server may have other ports and handles.
+            if case .timedOut = error {} else { progress = Progress() }
+            throw error
+        }
+    }
+
+    private func open(_ progress: inout Progress, isIPv4: Bool) throws(NFSError) -> Mounted {
+        let ports = if let known = progress.ports { known } else { try ports(isIPv4: isIPv4) }
+        progress.ports = ports
+        let root = if let known = progress.root { known } else { try mount(port: ports.mount) }
+        progress.root = root
         var connection = try connect(to: "NFS", port: ports.nfs)
         let limits = try limits(of: root, over: &connection)
         return Mounted(
@@ -175,6 +197,7 @@ struct NFSOpening {
     ) throws(NFSError) {
         guard isQueued else { throw .disconnected(address, step, words: connection.lastWords()) }
         let start = BootClock().now()
+        let deadline = max(deadline, start + requestTimeout)
         switch connection.wait(forFirst: 1, until: deadline) {
         case .answered: return
         case .timedOut:

@@ -12,6 +12,8 @@ package struct NFSSession: ~Copyable {
     let root: NFSFileHandle
     let readLimit: Int
     let writeLimit: Int
+    /// The time that each request has, even beyond the deadline of its call.
+    private let requestTimeout: TimeSpan
     private var connection: RPCConnection?
     /// How many requests were sent over the NFS connection.
     package private(set) var requestCount = 0
@@ -21,11 +23,19 @@ package struct NFSSession: ~Copyable {
         _ address: NFSAddress,
         deadline: MonotonicInstant
     ) throws(NFSError) -> NFSSession {
-        NFSSession(address, try NFSOpening(address: address, deadline: deadline).open())
+        var progress = NFSOpening.Progress()
+        return try open(NFSOpening(address: address, deadline: deadline, requestTimeout: .zero), &progress)
     }
 
-    private init(_ address: NFSAddress, _ mounted: consuming NFSOpening.Mounted) {
-        self.address = address
+    static func open(_ opening: NFSOpening, _ progress: inout NFSOpening.Progress) throws(NFSError)
+        -> NFSSession
+    {
+        NFSSession(opening, try opening.open(&progress))
+    }
+
+    private init(_ opening: NFSOpening, _ mounted: consuming NFSOpening.Mounted) {
+        address = opening.address
+        requestTimeout = opening.requestTimeout
         root = mounted.root
         readLimit = mounted.readLimit
         writeLimit = mounted.writeLimit
@@ -43,7 +53,9 @@ package struct NFSSession: ~Copyable {
 
     /// Replaces a broken connection that had no change in flight.
     mutating func reconnect(deadline: MonotonicInstant) throws(NFSError) {
-        let mounted = try NFSOpening(address: address, deadline: deadline).open()
+        var progress = NFSOpening.Progress()
+        let mounted = try NFSOpening(address: address, deadline: deadline, requestTimeout: requestTimeout)
+            .open(&progress)
         guard mounted.root == root else { throw .closed(address) }
         connection = consume mounted.connection
     }
@@ -77,6 +89,7 @@ package struct NFSSession: ~Copyable {
         until deadline: MonotonicInstant
     ) throws(NFSError) {
         let start = BootClock().now()
+        let deadline = max(deadline, start + requestTimeout)
         guard let wait = connection?.wait(forFirst: count, until: deadline) else { throw .closed(address) }
         switch wait {
         case .answered:

@@ -9,7 +9,12 @@ struct RunNumberFile: Sendable {
 
     /// The record of one kind of run files, in the host's state directory.
     init(directory: String, part: RunPart) {
-        file = OwnFile(directory: directory, name: "nfs-run-\(part.folderName)", kind: "holdfast-nfs-run 1")
+        file = OwnFile(
+            directory: directory,
+            name: "nfs-run-\(part.folderName)",
+            kind: "holdfast-nfs-run 1",
+            keepsSpare: true
+        )
     }
 
     /// The last number written; 0 if it is missing or unreadable.
@@ -21,13 +26,6 @@ struct RunNumberFile: Sendable {
         return pairs["run"].flatMap { UInt64($0) } ?? 0
     }
 
-    /// Writes and syncs the number, and returns the error if that fails.
-    func keep(_ run: UInt64) -> OwnFileError? {
-        do throws(OwnFileError) {
-            try file.write([("run", "\(run)")])
-            return nil
-        } catch {
-            return error
-        }
-    }
+    /// Writes and syncs the number; a run whose disk refuses that is like one that has lost the file.
+    func keep(_ run: UInt64) { try? file.write([("run", "\(run)")]) }
 }

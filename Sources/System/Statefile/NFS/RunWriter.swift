@@ -159,10 +159,7 @@ struct RunWriter: Sendable {
         case .sweep(let name):
             try session.remove(name, in: folder.handle, deadline: deadline)
         case .keepRun(let run):
-            if let error = numbers.keep(run) {
-                obstacle = "\(error)"
-                return false
-            }
+            numbers.keep(run)
         case .read(let file):
             current.answer = .content(try folder.read(file, over: &session, deadline: deadline))
         case .make(let name, let area):

@@ -35,6 +35,7 @@ for fragment in root.glob("etc/xapi.conf.d/*"):
 script_mutex, tick_mutex = threading.Lock(), threading.Lock()
 wake, monitoring, ready = threading.Event(), threading.Event(), threading.Event()
 coordinator_lock = open(lab / "coordinator.lock", "w")
+retry_at = {}
 armed, pool_conf = folder / "ha.armed", folder / "pool.conf"
 coordinator = pool_conf.read_text() if pool_conf.exists() else "lab1"
 
@@ -95,8 +96,8 @@ def change_role(host):
 
 
 def restart_vms(live, has_grown):
-    """Any live host will do, even one without the statefile. A best-effort VM starts only if its host has just died, or
-    if the liveset has grown."""
+    """Any live and enabled host will do, even one without storage; a VM that fails there waits 120 s for its next try.
+    A best-effort VM starts only if its host has just died, or if the liveset has grown."""
     with database(lab) as pool:
         for host in set(pool["live"]) - set(live):
             note(folder, "message", f"HA_HOST_FAILED: {host} is not in the liveset")
@@ -107,7 +108,13 @@ def restart_vms(live, has_grown):
     for name, vm in pool["vms"].items():
         homes = [other["host"] for other in snapshot(lab)["vms"].values()]
         is_due = not vm.get("best_effort") or name in lost or has_grown
-        for host in sorted(live, key=homes.count) if vm["protected"] and is_due and not vm["host"] else []:
+        is_due = is_due and time.monotonic() > retry_at.get(name, 0)
+        targets = sorted(set(live) - set(snapshot(lab).get("disabled", [])), key=lambda host: (homes.count(host), host))
+        for host in targets if vm["protected"] and is_due and not vm["host"] else []:
+            if (lab / host / "run/no-storage").exists():
+                note(folder, "message", f"HA_PROTECTED_VM_RESTART_FAILED: {name} on {host}")
+                retry_at[name] = time.monotonic() + 120
+                break
             with contextlib.suppress(OSError, Refused):
                 call(host, "vm-start", name, timeout=5)
                 break
@@ -309,6 +316,29 @@ class API:
         """XAPI forwards this call to the host."""
         return time.strftime("%Y%m%dT%H:%M:%SZ") if host == me else call(host, "host.get_servertime", host)
 
+    def host_disable(host):
+        """The host does not enable itself again before its next boot."""
+        with database(lab) as pool:
+            pool["disabled"] = sorted({*pool.get("disabled", []), host})
+            pool["enabled"] = [other for other in pool["enabled"] if other != host]
+        (lab / host / "run/disabled").touch()
+
+    def host_enable(host):
+        (lab / host / "run/disabled").unlink(missing_ok=True)
+        with database(lab) as pool:
+            pool["disabled"] = [other for other in pool.get("disabled", []) if other != host]
+            pool["enabled"] = sorted({*pool["enabled"], host})
+
+    def host_add_to_other_config(host, key, value):
+        with database(lab) as pool:
+            if key in (keys := pool.setdefault("host_config", {}).setdefault(host, {})):
+                raise Refused("MAP_DUPLICATE_KEY")
+            keys[key] = value
+
+    def host_remove_from_other_config(host, key):
+        with database(lab) as pool:
+            pool.get("host_config", {}).get(host, {}).pop(key, None)
+
     def pool_ha_prevent_restarts_for(seconds):
         note(folder, "wake", str(seconds))
         wake.set()
@@ -371,6 +401,8 @@ while True:
     time.sleep(0.25)
     if not (folder / "run/sick").exists():
         (folder / "run/ping").unlink(missing_ok=True)
-    if ready.is_set() and (seen := snapshot(lab))["coordinator"] == coordinator and me not in seen["enabled"]:
+    if ready.is_set() and (seen := snapshot(lab))["coordinator"] == coordinator and me not in seen["enabled"] \
+            and not (folder / "run/disabled").exists():
         with database(lab) as changed:
+            changed["disabled"] = [other for other in changed.get("disabled", []) if other != me]
             changed["enabled"] += [me] if time.monotonic() > changed.get("enabling_at", 0) else []

@@ -1,0 +1,114 @@
+import Config
+import DaemonAPI
+import Health
+import LinuxPlatform
+import NodeRuntime
+import PoolModel
+
+/// Follows the ports below the heartbeat addresses, and shows their carriers to the engine and in the status.
+///
+/// It has a thread of its own, because finding the ports may run a program.
+final class LinkFollower {
+    private let shared: DaemonSharedState
+    private let links: SharedLinkState
+    private let log: DaemonLog
+    private var monitor: CarrierMonitor?
+    /// By network; they stay while its address is on no interface, as during a restart of the networking.
+    private var ports: [[String]] = []
+    private var isAllUp = true
+    private var setUpWarnings: [WarningReport] = []
+    /// A ping target that has not answered by this time causes a warning.
+    private let pingTargetsDue: MonotonicInstant
+
+    /// How often it looks unasked: netlink says nothing of Open vSwitch or of a bond's options.
+    private static let interval = TimeSpan.seconds(5)
+
+    private init(shared: DaemonSharedState, links: SharedLinkState, log: DaemonLog) {
+        self.shared = shared
+        self.links = links
+        self.log = log
+        pingTargetsDue = BootClock().now() + shared.settings.timing.derived.firstPingWait
+    }
+
+    static func start(_ shared: DaemonSharedState, showingOn links: SharedLinkState, log: DaemonLog)
+        throws(SystemError)
+    {
+        let poller = Handover(try Poller(waker: try Waker()))
+        _ = try PlatformThread.start(name: "hf-links") {
+            var poller = poller.take()
+            let follower = LinkFollower(shared: shared, links: links, log: log)
+            while true {
+                if let descriptor = follower.findPorts() { try? poller.watch(descriptor) }
+                follower.show()
+                poller.wait(until: BootClock().now() + interval)
+                // One change of the set-up brings many messages.
+                BootClock().sleep(until: BootClock().now() + .milliseconds(50))
+            }
+        }
+    }
+
+    /// Returns the descriptor of a new monitor, if the ports have changed.
+    private func findPorts() -> Int32? {
+        // What netlink has said is read first, so that a later change wakes this thread again.
+        if let allUp = monitor?.observe() { isAllUp = allUp }
+        let (settings, own) = (shared.settings, try? OwnPorts())
+        let networks = settings.heartbeat.networks
+        let found = networks.enumerated().map { $1.ports(among: own) ?? ($0 < ports.count ? ports[$0] : []) }
+        let interfaces = networks.compactMap { $0.interface(among: own) }
+        setUpWarnings = Set(interfaces).sorted().flatMap { PhysicalPorts.hazards(below: $0) }.map(
+            WarningReport.init
+        )
+        if !interfaces.isEmpty, settings.machineProof == nil {
+            setUpWarnings.append(WarningReport(.noMachineProof, message: settings.missingMachineProof))
+        }
+        guard exchange(&ports, with: found) != found || monitor?.descriptor == nil else { return nil }
+        monitor = try? CarrierMonitor(networks: found)
+        if let allUp = monitor?.observe() { isAllUp = allUp }
+        return monitor?.descriptor
+    }
+
+    /// Updates the engine and the status, and logs each new warning.
+    private func show() {
+        guard let states = monitor?.states else { return }
+        links.show(allUp: isAllUp, allDown: monitor?.areAllDown == true)
+        let (settings, answers) = (shared.settings, shared.pingTargetAnswers)
+        var remaining = states[...]
+        var warnings = setUpWarnings
+        for (index, (network, ports)) in zip(settings.heartbeat.networks, ports).enumerated() {
+            var carriers: [String: Bool] = [:]
+            for port in ports {
+                let state = remaining.removeFirst()
+                carriers[port] = state == .up
+                if state == .missing {
+                    warnings.append(SafetyWarnings.portMissing(port, network, settings.file))
+                }
+                if state == .unused {
+                    warnings.append(SafetyWarnings.portUnused(port, network, settings.file))
+                }
+            }
+            shared.note(carriers: carriers, of: index)
+            if let target = network.pingTarget, answers[index] == nil, BootClock().now() > pingTargetsDue {
+                warnings.append(SafetyWarnings.pingTargetUnheard(target, network))
+            }
+        }
+        if states.isEmpty, settings.heartbeat.networks.allSatisfy({ $0.pingTarget == nil }) {
+            let text =
+                "no port was found below a heartbeat address, and no network has a ping target: a broken cable here"
+                + " cannot be distinguished from one at a peer"
+            warnings.append(WarningReport(.noLinkEvidence, message: text))
+        }
+        for warning in shared.replacePassing(warnings, of: .links) { log.weakened(warning) }
+    }
+}
+
+extension WarningReport {
+    fileprivate init(_ hazard: PhysicalPorts.Hazard) {
+        let code: Condition.Code =
+            switch hazard {
+            case .spanningTree: .bridgeSTP
+            case .slowLACP: .slowLACP
+            case .unmonitored: .bondUnmonitored
+            }
+        self.init(code, message: hazard.description)
+    }
+}
