@@ -72,6 +72,11 @@ func embedding(_ file: String, in target: Target) -> Target {
     return target
 }
 
+func compiling(_ file: String, in target: Target) -> Target {
+    (target.exclude, target.plugins) = ([file], [.plugin(name: "CompileGate")])
+    return target
+}
+
 func system(_ path: String, pkgConfig: String, apt: String) -> Target {
     .systemLibrary(name: name(path), path: "Sources/" + path, pkgConfig: pkgConfig, providers: [.apt([apt])])
 }
@@ -111,6 +116,7 @@ let package = Package(
         library("Engine/StatefileLayout", ["ByteFormat", "PoolModel"]),
 
         // Ceph's packages have no file for pkg-config.
+        linked(cLibrary("System/CBPF"), with: ["-lbpf", "-lmnl"]),
         .systemLibrary(name: "CCeph", path: "Sources/System/CCeph"),
         library("System/CephAccess", ["LinuxPlatform", "PoolModel"]),
         program("System/holdfast-ceph", ["CCeph", "CephAccess", "LinuxPlatform", "PoolModel"]),
@@ -119,12 +125,15 @@ let package = Package(
         cLibrary("System/CLinux"),
         system("System/CMount", pkgConfig: "mount", apt: "libmount-dev"),
         system("System/CNFS", pkgConfig: "libnfs", apt: "libnfs-dev"),
+        cLibrary("System/CSocketMark"),
         library(
             "System/LinuxPlatform",
-            ["ByteFormat", "CLinux", "LivesetEngine", "NodeRuntime", "PoolModel"]
+            ["ByteFormat", "CLinux", "CSocketMark", "LivesetEngine", "NodeRuntime", "PoolModel"]
         ),
         library("System/MessageAuthentication", ["ByteFormat", "CCrypto", "LinuxPlatform"]),
         library("System/Mounts", ["CMount", "LinuxPlatform"]),
+        compiling("gate.bpf.c", in: library("System/PortGate", ["CBPF", "LinuxPlatform", "PoolModel"])),
+        .plugin(name: "CompileGate", capability: .buildTool()),
         library(
             "System/Statefile",
             [
@@ -169,7 +178,7 @@ let package = Package(
             [
                 "ByteFormat", "ClusterStack", "Config", "Control", "DaemonAPI", "DaemonRules", "Dom0",
                 "FlightFormat", "Health", "HeartbeatWire", "LinuxPlatform", "LivesetEngine",
-                "MessageAuthentication", "NodeRuntime", "PoolChange", "PoolModel", "Statefile",
+                "MessageAuthentication", "NodeRuntime", "PoolChange", "PoolModel", "PortGate", "Statefile",
                 "StatefileLayout",
             ]
         ),
@@ -212,7 +221,8 @@ let package = Package(
             [
                 "ByteFormat", "CMicroHTTP", "CZstd", "Health", "RecordStorage", "Config", "Control",
                 "DaemonAPI", "FailoverPlanner", "LinuxPlatform", "ManagerAPI", "ManagerCore",
-                "MessageAuthentication", "PoolModel", "Statefile", "StatefileLayout", "StorageAccess", logging,
+                "MessageAuthentication", "PoolModel", "Statefile", "StatefileLayout", "StorageAccess",
+                logging,
             ]
         ),
         library(
@@ -221,7 +231,10 @@ let package = Package(
         ),
         library(
             "Manager/StorageAccess",
-            ["CephAccess", "Health", "LinuxPlatform", "ManagerAPI", "Mounts", "PoolModel", "Statefile"]
+            [
+                "CephAccess", "DaemonAPI", "Health", "LinuxPlatform", "ManagerAPI", "Mounts", "PoolModel",
+                "Statefile",
+            ]
         ),
         program(
             "Manager/holdfast-manager",

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Plays harmless everyday disturbances in the simulator, and prints how many hosts reset. docs/how-to/networks.md has the table.
 
-usage: Benchmarks/disturbances.py HOLDFAST-SIM table|limits [PROFILE] [SEEDS]
+usage: Benchmarks/disturbances.py HOLDFAST-SIM table|limits [PROFILE] [SEEDS] [gate|no-gate]
 
 Layouts: `one` cable carries heartbeats and statefile. `two` networks carry heartbeats, and the second also the statefile;
 a disturbance strikes that one. `apart` has one heartbeat network, and storage on its own path.
@@ -82,8 +82,8 @@ def resets(layout, hosts, steps):
             begin = (45_000 if profile == "default" else 120_000) + seed * 2000 // seeds + seed * 37
             timed = sorted(((begin + int(at * 1000), text) for at, text in steps if at is not None), key=lambda step: step[0])
             lines = ["# a disturbance", f"hosts {hosts}", f"profile {profile}", f"seed {seed}", f"networks {1 + (layout == 'two')}",
-                     *(text for at, text in steps if at is None), *(f"at {at}ms {text}" for at, text in timed),
-                     f"run {max([begin, *(at for at, _ in timed)]) + 20_000}ms"]
+                     *["gated all"] * (gate == "gate"), *(text for at, text in steps if at is None), *(f"at {at}ms {text}" for at, text in timed),
+                     f"run {max([begin, *(at for at, _ in timed)]) + 90_000}ms"]
             Path(folder, f"{seed}.scenario").write_text("\n".join(lines) + "\n")
         text = subprocess.run([simulator, "run", "--json", "--trace", *Path(folder).iterdir()], stdout=subprocess.PIPE).stdout
     runs = json.loads(text)
@@ -107,9 +107,9 @@ def limit(layout, hosts, make):
     return f"{low:g} s"
 
 
-simulator, mode, profile, seeds = (*sys.argv[1:], *("default", 10)[len(sys.argv) - 3:])
+simulator, mode, profile, seeds, gate = (*sys.argv[1:], *("default", 10, "gate")[len(sys.argv) - 3:])
 seeds = int(seeds)
 rows, cell = (CATALOGUE, count) if mode == "table" else (LIMITS, limit)
-print(f"| {profile} |", " | ".join(f"{layout}, {hosts}" for layout, hosts in POOLS), "|\n" + "|---" * 7 + "|")
+print(f"| {profile}, {gate} |", " | ".join(f"{layout}, {hosts}" for layout, hosts in POOLS), "|\n" + "|---" * 7 + "|")
 for name, make in rows.items():
     print(f"| {name} |", " | ".join(cell(*pool, make) for pool in POOLS), "|", flush=True)

@@ -137,7 +137,8 @@ def mebibytes(processes, field):
     return sum(int(re.search(rf"^{field}: +(\d+)", text, re.M)[1]) for text in texts) / 1024
 
 
-with BarePool(sys.argv[1], "pcmk", statefile="block") as pool:
+def start_cluster(pool):
+    """Returns the packages' versions and the hosts."""
     versions = download(pool.work)
     hosts = [Host(pool, name) for name in pool.machines]
     for host in hosts:
@@ -145,6 +146,11 @@ with BarePool(sys.argv[1], "pcmk", statefile="block") as pool:
     within(90, "the cluster has a leader", lambda: "with quorum" in hosts[0].run("crm_mon", "-1"), every=3)
     hosts[0].run("cibadmin", "--replace", "--scope", "resources", "--xml-text", RESOURCES)
     within(90, "the cluster is well", lambda: all(host.is_well() for host in hosts), every=3)
+    return versions, hosts
+
+
+def measure(pool):
+    versions, hosts = start_cluster(pool)
     time.sleep(20)
     daemons = {host: host.daemons() for host in hosts}
     before = {host: host.counters(daemons[host]) for host in hosts}
@@ -159,3 +165,8 @@ with BarePool(sys.argv[1], "pcmk", statefile="block") as pool:
     expect(all(host.is_well() for host in hosts), "the cluster is still well")
     print(f"| {versions} | processes | CPU seconds a minute | the same with agents | PSS | RSS"
           " | storage bytes/s | storage requests/s |", "|---" * 8 + "|", *rows, sep="\n")
+
+
+if __name__ == "__main__":
+    with BarePool(sys.argv[1], "pcmk", statefile="block") as lab:
+        measure(lab)

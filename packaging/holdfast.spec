@@ -26,7 +26,9 @@ BuildRequires:  librbd-devel
 BuildRequires:  make
 BuildRequires:  pkgconfig(expat)
 BuildRequires:  pkgconfig(fuse3)
+BuildRequires:  pkgconfig(libbpf)
 BuildRequires:  pkgconfig(libcrypto)
+BuildRequires:  pkgconfig(libmnl)
 BuildRequires:  pkgconfig(libiscsi)
 BuildRequires:  pkgconfig(libzstd)
 BuildRequires:  pkgconfig(libmicrohttpd)
@@ -39,6 +41,7 @@ BuildRequires:  pkgconfig(tomlplusplus)
 Requires:       systemd
 Requires(post): systemd
 Requires:       curl
+Requires:       nftables
 
 %description
 Holdfast restarts virtual machines on another host when their host fails. It

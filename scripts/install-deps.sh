@@ -24,7 +24,7 @@ set -euo pipefail
 packages=(
     pkg-config libssl-dev libfuse3-dev libiscsi-dev libnfs-dev libvirt-dev libxml2-dev libexpat1-dev libmicrohttpd-dev
     libsystemd-dev libzstd-dev libtomlplusplus-dev fuse3 nftables iproute2 procps util-linux make git python3
-    libmount-dev librados-dev librbd-dev python3-pytest python3-pytest-xdist python3-jsonschema
+    libbpf-dev libmnl-dev libmount-dev librados-dev librbd-dev python3-pytest python3-pytest-xdist python3-jsonschema
 )
 if [ "${1:-}" = --servers ]; then
     packages+=(openvswitch-switch tgt nfs-ganesha nfs-ganesha-vfs rpcbind libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86)

@@ -97,6 +97,8 @@ main() {
     [ "$check_only" = --check ] || install -d "$cache/kernels"
     [ "$purpose" = xen ] || fetch_kernel cloud -cloud-amd64 || failed=1
     [ "$purpose" = short ] || fetch_kernel full -amd64 || failed=1
+    # Debian 12 also offers the kernel of Debian 13.
+    if [ "$purpose" = all ] && grep -qs bookworm /etc/os-release; then fetch_kernel newer -6.12-cloud-amd64 || failed=1; fi
     [ "$purpose" != xen ] || fetch_xen || failed=1
     [ "$failed" -eq 0 ] || exit 1
     say "everything is there, in $cache"

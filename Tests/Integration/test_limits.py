@@ -34,8 +34,13 @@ def stays_out_until_cleared(pool, reason, on):
 
 
 def test_three_self_fences_keep_a_host_out(pool):
+    wait_until_well(pool)
+    pool.holdfast("vm", "register", "sleeper", "--memory", "16MiB", "--ha-restart-priority", "restart", "--", "/bin/sleep", "infinity")
     for _ in range(3):
         boot = wait_until_well(pool)
+        # A host without a VM would not be reset.
+        pool.wait_until_whole()
+        pool.move("sleeper", "lab1")
         pool.may_reset("lab1")
         pool.fault("cut-network", "lab1")
         wait_for_boot(pool, boot)

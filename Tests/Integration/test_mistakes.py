@@ -72,14 +72,6 @@ def test_a_restart_waits_until_the_file_is_repaired(pool, mistake):
     assert pool.boot_id("lab1") == boot
 
 
-def test_a_slow_start_is_an_obstacle_to_a_restart(pool):
-    """The shell's pause counts as the time that the program needs to load."""
-    wait_until_well(pool)
-    checked = run(*pool.on_network("lab1"), "sh", "-c", 'sleep 2; exec "$0" --config "$1" --check-config',
-                  pool.programs / "holdfastd", pool.configuration("lab1"), check=False)
-    assert checked.returncode == 3 and "too busy" in checked.stdout, checked.stdout
-
-
 def test_a_missing_port_is_no_evidence_about_the_network(pool):
     """A member restarts with a port that does not exist. Then the switch port of the other host breaks."""
     wait_until_well(pool)

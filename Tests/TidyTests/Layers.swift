@@ -22,6 +22,8 @@ enum Layers {
     /// The targets that may import each C module.
     static let importers: [String: Set<String>] = [
         "CLinux": ["LinuxPlatform", "Statefile"],
+        "CBPF": ["PortGate"],
+        "CSocketMark": ["LinuxPlatform"],
         "CCeph": ["holdfast-ceph"],
         "CCrypto": ["MessageAuthentication"],
         "CISCSI": ["Statefile"],

@@ -25,7 +25,7 @@ echo '{ local: *; };' >"$work/exports"
 # FoundationEssentials comes first. Otherwise lld takes one shared function from the full Foundation, and 40 MiB with it.
 runtime=$(swiftc -print-target-info -static-stdlib | sed -n 's/.*"runtimeResourcePath": "\(.*\)"/\1/p')
 link -static-stdlib "@$work/daemon" "$runtime/linux/libFoundationEssentials.a" \
-    -lcrypto -liscsi -lmount -lnfs -lexpat -lsystemd -ltomlplusplus -lstdc++ -o "$tree/libexec/holdfastd" \
+    -lbpf -lmnl -lcrypto -liscsi -lmount -lnfs -lexpat -lsystemd -ltomlplusplus -lstdc++ -o "$tree/libexec/holdfastd" \
     -Xlinker --version-script="$work/exports" -Xlinker -zpack-relative-relocs -Xlinker -znow \
     -Xlinker --disable-new-dtags -Xlinker -rpath='$ORIGIN/../lib'
 clang -O2 -Wall -Werror -static -s -Wl,--gc-sections packaging/xcp/launch.c -o "$tree/bin/holdfastd"

@@ -38,6 +38,7 @@ struct Holdfast: ParsableCommand {
                 name: "Set-up",
                 subcommands: [
                     RuleCommands.self, Alerts.self, PrintMetrics.self, FenceCommands.self, Watchdog.self,
+                    Gate.self,
                     Statefile.self, XAPI.self,
                 ]
             ),

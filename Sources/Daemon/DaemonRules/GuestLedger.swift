@@ -1,3 +1,4 @@
+package import DaemonAPI
 package import PoolModel
 
 /// Tracks whether guests run here, from the manager's reports, the kernel and the permitted starts.
@@ -18,6 +19,11 @@ package struct GuestLedger: Equatable, Sendable {
     /// Until when the manager's word counts that no guest here belongs to the pool.
     private var othersOnlyUntil = MonotonicInstant.distantPast
 
+    /// The manager's latest word on the gate.
+    package private(set) var passage = GatePassage.unknown
+    /// Its latest word that was not `unknown`: a VM does not start before its disks are examined.
+    package private(set) var settledPassage = GatePassage.unknown
+
     /// How long that word counts; the manager repeats it every 2 s.
     private static let wordLife = TimeSpan.seconds(6)
 
@@ -36,6 +42,17 @@ package struct GuestLedger: Equatable, Sendable {
         managerSays = running
         othersOnlyUntil = hasOnlyOthers ? now + Self.wordLife : .distantPast
         if !running { permitUntil = nil }
+    }
+
+    /// The manager says whether the VMs that run or start here pass the gate ([GATE-1]).
+    package mutating func take(_ word: GatePassage?) {
+        passage = word ?? .unknown
+        if passage != .unknown { settledPassage = passage }
+    }
+
+    /// What the engine is to be told of the gate; nil for nothing. The monitor may have seen an older word.
+    package func gateWord(monitorHolds holds: Bool?) -> Bool? {
+        if case .bypasses = settledPassage { false } else { holds }
     }
 
     /// A start was permitted: a guest may run from now on.

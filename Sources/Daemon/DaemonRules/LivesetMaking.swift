@@ -36,7 +36,7 @@ extension LivesetReport {
         isStorageLive = engine.isStorageLive
         hold = engine.hold
         self.isFencing = isFencing
-        isVouched = engine.leaseGround == .vouched
+        isVouched = engine.leaseGround == .vouched && engine.isolatedSince == nil
         guard liveset.count > members.count else { return }
         failed = IncarnationsReport(engine, hosts: hosts).hosts.filter { $0.hasFailed && !$0.isCertified }.map
         {

@@ -10,10 +10,13 @@ package import PoolModel
 /// checked just before the change.
 package enum PermitRule {
     /// The permit, or why there is none.
+    ///
+    /// `mayBypassGate` means that this host has a gate, and that not all of its VMs are known to pass it.
     package static func decide(
         _ command: PermitStartCommand,
         status: EngineStatus?,
         isFencing: Bool,
+        mayBypassGate: Bool = false,
         now: MonotonicInstant
     ) throws(AdminFailure) -> StartPermit {
         guard let status else {
@@ -42,6 +45,9 @@ package enum PermitRule {
         }
         guard status.leaseUntil > now else {
             throw refusal("this host's lease ran out \(now - status.leaseUntil) ago")
+        }
+        guard !mayBypassGate || !status.mayBeGated else {
+            throw refusal("the pool still relies on this host's gate, and the VM is not known to pass it")
         }
         return StartPermit(leaseUntilNanoseconds: status.leaseUntil.nanoseconds)
     }

@@ -47,10 +47,24 @@ extension StatusReport {
             lease.partners = table.names(engine.partners)
             lease.majorityLeftMilliseconds = max(0, (engine.majorityLeaseEnd - now).inMilliseconds)
         }
+        gate = GateReport(engine, now: now)
         netOK = engine.netOK
         hold = engine.hold
         hosts = rows.indices.filter { !rows[$0].isEmpty }.map {
             HostReport(HostIndex($0), engine, table, now: now)
+        }
+    }
+}
+
+extension GateReport {
+    fileprivate init(_ engine: EngineStatus, now: MonotonicInstant) {
+        self.init()
+        isolatedMilliseconds = now.milliseconds(since: engine.isolatedSince.map { $0 - engine.timing.grace })
+        lastIsolation = now.milliseconds(since: engine.returnedAt).map {
+            Isolation(
+                lengthMilliseconds: (engine.returnedAt - engine.cutOffAt).inMilliseconds,
+                ageMilliseconds: $0
+            )
         }
     }
 }
@@ -75,6 +89,7 @@ extension HostReport {
         isHeard = row.isHeard
         isStorageLive = row.isStorageLive
         cannotPromise = row.cannotPromise ? true : nil
+        isGated = entry.isGated ? true : nil
         netOK = row.netOK
         hasGuests = row.hasGuests
         hears = table.names(row.hears)

@@ -36,7 +36,7 @@ enum RehearsalWords {
             .storageLost, .storageBack, .holdChanged, .netOKChanged, .mastershipChanged, .waitingToJoin,
             .started,
             .selfFence, .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay,
-            .withdrawing:
+            .withdrawing, .isolated, .isolationEnded:
             return []
         }
     }

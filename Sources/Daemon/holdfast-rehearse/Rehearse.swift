@@ -22,6 +22,6 @@ struct Rehearse: ParsableCommand {
 
     func run() throws {
         if feedWatchdog { throw ExitCode(DaemonProgram.feedWatchdog()) }
-        throw ExitCode(DaemonProgram.run(config: config, rehearsal: Daemon.rehearse))
+        DaemonProgram.run(config: config, rehearsal: Daemon.rehearse)
     }
 }

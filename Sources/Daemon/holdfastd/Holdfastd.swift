@@ -38,6 +38,7 @@ struct Holdfastd: ParsableCommand {
 
     func run() throws {
         if feedWatchdog { throw ExitCode(DaemonProgram.feedWatchdog()) }
-        throw ExitCode(checkConfig ? DaemonProgram.check(config: config) : DaemonProgram.run(config: config))
+        if checkConfig { throw ExitCode(DaemonProgram.check(config: config)) }
+        DaemonProgram.run(config: config)
     }
 }

@@ -4,6 +4,7 @@ import PoolModel
 /// The format of a view in a heartbeat: one entry per host, with variable-length numbers.
 enum CompactViewFormat {
     private static let removalFollows: UInt8 = 0x80
+    /// In a row that is not absent, this bit means gated.
     private static let vacant: UInt8 = 0x40
     private static let unguarded: UInt8 = 0x20
 
@@ -22,7 +23,7 @@ enum CompactViewFormat {
             let entry = view.entries[HostIndex(row)]
             let hasRemoval = entry.removedIn != .zero
             let reason = entry.reason?.rawValue ?? 0
-            var flags = (hasRemoval ? removalFollows : 0) | (entry.isVacant ? vacant : 0)
+            var flags = (hasRemoval ? removalFollows : 0) | (entry.isVacant || entry.isGated ? vacant : 0)
             if entry.isUnguarded { flags |= unguarded }
             writer.write(entry.standing.rawValue | reason << 2 | flags, to: &bytes)
             writer.writeVariable(UInt64(entry.number.rawValue), to: &bytes)
@@ -54,10 +55,7 @@ enum CompactViewFormat {
     private static func entry(reader: inout ByteReader, from bytes: Span<UInt8>) -> ViewEntry? {
         let bits = reader.readUInt8(from: bytes)
         let rawReason = bits >> 2 & 7
-        guard let standing = HostStanding(rawValue: bits & 3), bits & vacant == 0 || standing == .absent
-        else {
-            return nil
-        }
+        guard let standing = HostStanding(rawValue: bits & 3) else { return nil }
         let reason = RemovalReason(rawValue: rawReason)
         guard reason != nil || rawReason == 0 else { return nil }
         guard let number = UInt32(exactly: reader.readVariable(from: bytes)) else { return nil }
@@ -68,7 +66,8 @@ enum CompactViewFormat {
             reason: reason,
             removedIn: Epoch(removedIn)
         )
-        (entry.isVacant, entry.isUnguarded) = (bits & vacant != 0, bits & unguarded != 0)
+        entry.isUnguarded = bits & unguarded != 0
+        if bits & vacant != 0 { (entry.isVacant, entry.isGated) = (standing == .absent, standing != .absent) }
         return entry
     }
 }

@@ -91,7 +91,7 @@ public struct HeartbeatCodec: BitwiseCopyable, Sendable {
         writer.write(HeartbeatCodec.version, to: &datagram)
         writer.writeBigEndian(generation.rawValue, to: &datagram)
         writer.write(heartbeat.sender.rawValue, to: &datagram)
-        writer.write(heartbeat.phase.rawValue, to: &datagram)
+        writer.write(heartbeat.phase.rawValue | (heartbeat.isIsolated ? isolatedBit : 0), to: &datagram)
         writer.write(HeartbeatCodec.flags(of: heartbeat), to: &datagram)
         writer.write(UInt8(hostCount), to: &datagram)
         writer.write(heartbeat.incarnation.number.rawValue, to: &datagram)
@@ -148,9 +148,11 @@ public struct HeartbeatCodec: BitwiseCopyable, Sendable {
         var reader = ByteReader(4..<datagram.count - MessageCode.byteCount)
         let version = reader.readUInt16(from: datagram)
         reader.skip(18)
-        guard let sender = HostIndex(decoding: reader.readUInt8(from: datagram)), sender.row < hostCount,
-            let phase = HostPhase(rawValue: reader.readUInt8(from: datagram))
+        guard let sender = HostIndex(decoding: reader.readUInt8(from: datagram)), sender.row < hostCount
         else { return false }
+        let phaseBits = reader.readUInt8(from: datagram)
+        guard let phase = HostPhase(rawValue: phaseBits & ~isolatedBit) else { return false }
+        heartbeat.isIsolated = phaseBits & isolatedBit != 0
         heartbeat.sender = sender
         heartbeat.phase = phase
         let flags = reader.readUInt8(from: datagram)
@@ -179,6 +181,8 @@ public struct HeartbeatCodec: BitwiseCopyable, Sendable {
     }
 
     private var viewFlag: UInt8 { 32 }
+    /// It is in the byte of the phase.
+    private var isolatedBit: UInt8 { 128 }
 
     @inline(__always)
     private static func flags(of heartbeat: Heartbeat) -> UInt8 {

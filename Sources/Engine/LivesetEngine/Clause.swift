@@ -220,6 +220,26 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case restart3CalledOff
     /// A host with the usual timeout proposes to clear its mark.
     case restart3Cleared
+    /// A host proposes to be marked as gated.
+    case gate1Marked
+    /// A host proposes to clear that mark.
+    case gate1Cleared
+    /// A host waits behind its gate.
+    case gate2Isolated
+    /// It has waited for its limit.
+    case gate2Limit
+    /// A round has given it a lease again.
+    case gate3ByStorage
+    /// A peer's promise has.
+    case gate3ByPromise
+    /// A gated host is certified after the shorter D.
+    case gate4Shorter
+    /// A gated member is formed around, because only a removed one can be certified.
+    case gate4RemovedFirst
+    /// A host that has returned waits for another.
+    case gate5Awaited
+    /// A host that is heard, but stays isolated, is proposed for removal.
+    case gate5InVain
     /// [DEAD-1] (a): E is when the slot's last change was seen.
     case dead1Sight
     /// (a): E is the end of a gap between good rounds.

@@ -126,6 +126,7 @@ extension Engine {
                 if mutation.adoptedUnpublished { learn(proposer.value, now: now, into: &orders) }
             } else if let value = accepted ?? wantedView(now: now)?.view, value.epoch == proposer.instance {
                 mark(accepted == nil ? .view1OwnValue : .view1Accepted)
+                noteProposal(value)
                 proposer.startPhase2(value)
             } else {
                 mark(.view1RequestGone)

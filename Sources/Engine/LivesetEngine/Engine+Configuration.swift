@@ -77,6 +77,7 @@ extension Engine {
         for host in gone { view.entries[host].standing = .absent }
         if let master = view.master, gone.contains(master) { view.master = nil }
         dropMarkOfTheDead(in: &view)
+        Self.dropIdleGates(in: &view)
         name(change, in: &view)
         return view
     }

@@ -9,6 +9,8 @@ struct Desire: BitwiseCopyable {
     var reason: RemovalReason?
     /// The members that stay: the lowest storage-live one among them proposes first.
     var staying: HostSet
+    /// The view differs only in the gated mark of its proposer.
+    var isOnlyGate = false
 }
 
 // Works out how the next view should differ from the adopted one (sections 4, 6 and 8).
@@ -38,7 +40,7 @@ extension Engine {
             desire.view.configuration != adopted.configuration
             || (desire.view.restarting == own) != (adopted.restarting == own)
         let rank = isOwn ? 0 : proposers.rank(of: own)
-        let turn = since + timing.proposerStagger * rank
+        let turn = since + (desire.isOnlyGate ? markingTurn : timing.proposerStagger * rank)
         if now >= turn { propose(desire, now: now, into: &orders) }
     }
 
@@ -70,7 +72,9 @@ extension Engine {
                 mark(.fault2OtherSide)
             case .keep(let kept):
                 for host in members.subtracting(kept).subtracting(change.out)
-                where !isAwayForRestart(host, at: now) { change.remove(host, .partitioned) }
+                where !isAwayForRestart(host, at: now) && !isAwaitedBack(host, at: now) {
+                    change.remove(host, .partitioned)
+                }
             case .nothing, .hold:
                 break
             }
@@ -86,13 +90,15 @@ extension Engine {
         let isAnother =
             markRestart(in: &view) || isReconfigured || stateChanged || masterMoved || levelRaised || isMarked
             || publishesDeath(view)
-        guard !change.out.isEmpty || !joined.isEmpty || isAnother else { return nil }
+        let isNeeded = !change.out.isEmpty || !joined.isEmpty || isAnother
+        guard markGate(in: &view) || isNeeded else { return nil }
         let about = change.out.first ?? joined.first
         return Desire(
             view: view,
             host: about,
             reason: about.flatMap { change.out.contains($0) ? change.reasons[$0] : nil },
-            staying: staying
+            staying: staying,
+            isOnlyGate: !isNeeded
         )
     }
 
@@ -125,8 +131,13 @@ extension Engine {
             change.remove(host, .askedOut)
         } else if isAwayForRestart(host, at: now) {
             mark(.restart2Kept)
+        } else if isAwaitedBack(host, at: now) {
+            if !isFresh { mark(.gate5Awaited) }
         } else if isSilent(host, number: number, now: now) {
             change.remove(host, .silent)
+        } else if isIsolatedInVain(host, at: now) {
+            mark(.gate5InVain)
+            change.remove(host, .storageLost)
         } else if !isFresh && stillness(of: host, at: now) >= storageLossLimit {
             // The holder of a lock can be the host without storage, so there any member proposes this.
             if mastership.isActing || settings.hasMasterLock { change.remove(host, .storageLost) }
@@ -148,7 +159,10 @@ extension Engine {
     {
         if mutation.holdStopsRemovals && partition.isHolding { return false }
         let isEarly = mutation.removedWithinLease
-        let limit = isEarly ? timing.networkTimeout : peers[host.row].removalWait(at: now, timing)
+        var limit = isEarly ? timing.networkTimeout : peers[host.row].removalWait(at: now, timing)
+        if adopted.entries[host].isGated, !peers[host.row].gaveNotice {
+            limit = max(limit, timing.gatedRemovalWait)
+        }
         guard stillness(of: host, at: now) >= limit || wasLostInOutage(host, now: now) else { return false }
         guard now - max(startedAt, firstAdoptedAt) >= timing.networkTimeout else { return false }
         if peers[host.row].newest.number == number, now - peers[host.row].heardAt < limit { return false }
@@ -191,6 +205,7 @@ extension Engine {
         for host in change.out {
             let record = peers[host.row]
             let number = view.entries[host].number
+            let isGated = view.entries[host].isGated
             let isDead =
                 record.isCertified(number) || CertificateRule.immediate(record, number: number) != nil
             view.entries[host] = ViewEntry(
@@ -199,6 +214,7 @@ extension Engine {
                 reason: change.reasons[host],
                 removedIn: view.epoch
             )
+            view.entries[host].isGated = isGated
         }
     }
 

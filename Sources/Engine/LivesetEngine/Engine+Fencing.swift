@@ -231,6 +231,7 @@ extension Engine {
     private mutating func forgetMembership() {
         fence = FenceProgress()
         lease.reset()
+        gate.isolatedSince = nil
         firstAdoptedAt = .distantPast
         partition.reset()
     }

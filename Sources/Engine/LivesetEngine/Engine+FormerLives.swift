@@ -189,6 +189,8 @@ extension Engine {
         -> Bool
     {
         guard mayHoldLease(former, newest) else { return false }
+        // A gated member can get a lease after any silence ([GATE-4]).
+        if known.entries[own].isGated, known.entries[own].standing == .member { return true }
         if isHeardByOthers(now: now), !mutation.hearingForgotten { return true }
         if mutation.silenceUnwitnessed { return false }
         return witnesses(at: now).intersection(known.members).isEmpty

@@ -93,11 +93,13 @@ extension Engine {
                     reason: .formedWithout,
                     removedIn: view.epoch
                 )
+                view.entries[host].isGated = entry.isGated
             } else if entry.standing == .removed && peers[host.row].isCertified(entry.number) {
                 view.entries[host].standing = .absent
             }
         }
         dropMarkOfTheDead(in: &view)
+        Self.dropIdleGates(in: &view)
         _ = markUnguarded(in: &view, admits: true, except: candidates, now: now)
         if settings.hasMasterLock {
             freeLockOfTheDead(&view)
@@ -209,7 +211,10 @@ extension Engine {
             return
         }
         // The host cannot get a first lease if a view on the disk removes it, or if it has already armed.
-        if entry.standing == .removed || peers[host.row].armed == entry.number {
+        // A gated one can get a lease again.
+        let mayReturn = entry.isGated && !mutation.certifiedBeforeRemoval
+        if mayReturn, entry.standing == .member { mark(.gate4RemovedFirst) }
+        if entry.standing == .removed || peers[host.row].armed == entry.number && !mayReturn {
             mark(.join4Expired)
             issue(proof, into: &orders)
         } else {

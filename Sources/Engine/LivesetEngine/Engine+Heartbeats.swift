@@ -40,6 +40,9 @@ extension Engine {
 
     private mutating func takeState(of heartbeat: Heartbeat, now: MonotonicInstant) {
         let row = heartbeat.sender.row
+        // An earlier word counts only if the peer was heard all the time.
+        let since = peers[row].isHeard(at: now, timing) ? peers[row].isolatedSince : nil
+        peers[row].isolatedSince = heartbeat.isIsolated ? since ?? now : nil
         peers[row].heardAt = now
         peers[row].lastSequence = heartbeat.sequence
         peers[row].heartbeatPhase = heartbeat.phase
@@ -102,7 +105,9 @@ extension Engine {
     /// Sends a heartbeat every h, and at once after a change of state.
     mutating func sendHeartbeatIfDue(now: MonotonicInstant, into orders: inout Orders) {
         // A network that returns in the lease's last moments can still bring a grant.
-        let isUrgent = life == .member && lease.hasStarted && lease.until - now < timing.shortLease
+        let isUrgent =
+            life == .member && lease.hasStarted && lease.until - now < timing.shortLease
+            && now - lease.until < timing.grace
         let pause = isUrgent ? timing.tickInterval / 2 : timing.heartbeatInterval
         guard now >= nextHeartbeatAt - timing.heartbeatInterval + pause || wantsHeartbeat else { return }
         switch life {
@@ -117,7 +122,7 @@ extension Engine {
         nextHeartbeatAt = now + timing.heartbeatInterval
         composeHeartbeat(now: now, checkedAt: checkedAt, into: &orders.heartbeat)
         orders.append(.broadcastHeartbeat)
-        if phase.isTombstone { fence.tombstonesSent += 1 }
+        if phase.isTombstone { fence.tombstonesSent = min(fence.tombstonesSent + 1, 3) }
     }
 
     /// Composes the heartbeat.
@@ -141,6 +146,7 @@ extension Engine {
         heartbeat.netOK = health.isPublishedOK
         heartbeat.hold = partition.isHolding
         heartbeat.isGoing = isGoing
+        heartbeat.isIsolated = life == .member && gate.isolatedSince != nil
         heartbeat.mayForgetUnguarded = mayForgetUnguarded
         let isOfThisNumber = round.acknowledgedNumber == incarnation.number
         heartbeat.acknowledgedSlot = isOfThisNumber ? round.acknowledgedSlot : 0

@@ -5,17 +5,24 @@ extension Engine {
     /// Extends the lease as far as the current proofs allow, and passes any extension to the fence loop.
     mutating func settleLease(now: MonotonicInstant, into orders: inout Orders) {
         guard life == .member, adopted.state != .disabled else { return }
-        // No later proof renews an expired lease, because peers count from its end.
-        if lease.hasEnded(at: now) {
+        // Only a gated host gets a lease after the end of one ([GATE-3]).
+        if lease.hasEnded(at: now), !staysIsolated(now: now, into: &orders) {
             if round.lastGood != .distantPast && round.lastGood + timing.grace > now {
                 mark(.leaseSEndStands)
             }
             return
         }
         let before = lease.until
-        if round.lastGood != .distantPast { lease.takeRound(issuedAt: round.lastGood, grace: timing.grace) }
+        // If this host reads an old copy of the statefile, its peers get Ts to say so.
+        let isSteady =
+            gate.isolatedSince == nil
+            || round.lastGood - round.goodSince >= timing.storageTimeout && !isRestoring(at: now)
+        if round.lastGood != .distantPast, isSteady {
+            lease.takeRound(issuedAt: round.lastGood, grace: timing.grace)
+        }
         takePeersProofs(now: now)
         guard lease.until > now else { return }
+        noteReturn(now: now, into: &orders)
         if watchdog == .closed && now >= nextArmingAt {
             // [LEASE-2]: a member's restarted daemon opens the device only while it holds a lease.
             mark(.lease2Opened)
@@ -64,13 +71,7 @@ extension Engine {
             grace: timing.grace
         )
         // A fresh round outlasts any promise.
-        guard now - round.lastGood > timing.freshRoundAge else { return }
-        // With this policy a host gives way to a member that has the storage.
-        if settings.onStorageLoss == .fence,
-            members.without(own).contains(where: { hearsMember($0, at: now) && !peers[$0.row].isRoundOld })
-        {
-            return
-        }
+        guard now - round.lastGood > timing.freshRoundAge, !givesWayToStorage(at: now) else { return }
         lease.takeMajority(
             peers: peers,
             others: members.without(own),
@@ -79,6 +80,12 @@ extension Engine {
             now: now,
             mutation
         )
+    }
+
+    /// With `on-storage-loss = fence`, a host gives way to a member that has the storage.
+    func givesWayToStorage(at now: MonotonicInstant) -> Bool {
+        settings.onStorageLoss == .fence && now - round.lastGood > timing.freshRoundAge
+            && members.without(own).contains { hearsMember($0, at: now) && !peers[$0.row].isRoundOld }
     }
 
     /// Whether this host has decided a view that admits somebody, and does not know if it is published.
@@ -100,7 +107,7 @@ extension Engine {
             mark(.join3LeaseEnded)
             isLeaving = false
             disarm(.enablingExpired, into: &orders)
-        } else if adopted.state == .active {
+        } else if adopted.state == .active, !mayIsolate(at: now) {
             withdrawOrFence(.leaseExpired, now: now, into: &orders)
         }
     }
@@ -112,7 +119,7 @@ extension Engine {
             life == .member && mayLead(own) && adopted.state == .active && adopted.master == own
             && known.epoch == adopted.epoch && (isStorageLive(at: now) || mutation.masterWithoutStorage)
             && (book.record.decided.epoch == adopted.epoch || mutation.masterUnpublished)
-            && !proposer.isDecidedUnpublished && !isRestoring(at: now)
+            && !proposer.isDecidedUnpublished && !isRestoring(at: now) && gate.isolatedSince == nil
         if life == .member && adopted.master == own && adopted.state == .active {
             if !isStorageLive(at: now) { mark(.view6NotStorageLive) }
             if book.record.decided.epoch != adopted.epoch { mark(.view6NotPublished) }
@@ -135,7 +142,7 @@ extension Engine {
     /// Disarms the watchdog and stops acting as a member; `ground` states why that is safe.
     mutating func disarm(_ ground: DisarmPermit.Ground, into orders: inout Orders) {
         orders.append(.disarm(DisarmPermit(ground)))
-        (watchdog, restart) = (.closed, .none)
+        (watchdog, restart, gate.isolatedSince) = (.closed, .none, nil)
         isReturning = false
         switch ground {
         case .left: life = .gone

@@ -96,7 +96,7 @@ extension Engine {
             mayHaveMajority(host, without: published.heard.union(HostSet(own)))
         else { return nil }
         let start = waitStart(evidence: evidence(against: host), majorityEndedAt: .distantFuture)
-        let end = start + certainlyDead(host, entry.number)
+        let end = start + certainlyDead(host, entry)
         return end == .distantFuture ? nil : end
     }
 }

@@ -82,6 +82,7 @@ extension Engine {
         case .shutDown: return stop(.operatorRequest, isShutdown: true, now: now, into: &orders)
         case .linksLost(let areLost): hasNoLinks = areLost
         case .restart(let isWanted): wantsRestart = isWanted
+        case .gate(let isProved): gate.proof = isProved ? .holds : .lacking
         }
         return .accepted
     }
@@ -135,6 +136,9 @@ extension Engine {
     private mutating func emergencyDisable(now: MonotonicInstant, into orders: inout Orders) -> RequestAnswer
     {
         switch life {
+        case .member where gate.isolatedSince != nil:
+            // Its VMs may run elsewhere by now, and a disarmed host has no gate.
+            return .wrongPhase
         case .member, .resuming:
             // The host stays a member with a lease until its peers know. Before that, they could restart its
             // VMs.

@@ -28,10 +28,12 @@ extension Engine {
         known.restarting == host || adopted.restarting == host ? restartTerm : .zero
     }
 
-    /// The D of the life `number` of `host`, as far as this host has seen it ([RESTART-2]).
-    func certainlyDead(_ host: HostIndex, _ number: IncarnationNumber) -> TimeSpan {
-        CertificateRule.bound(peers[host.row], number: number, largestD: settings.largestD)
-            + restartTerm(of: host)
+    /// The D of the life that `entry` names, as far as this host has seen it ([RESTART-2], [GATE-4]).
+    func certainlyDead(_ host: HostIndex, _ entry: ViewEntry) -> TimeSpan {
+        let usual = CertificateRule.bound(peers[host.row], number: entry.number, largestD: settings.largestD)
+        guard hasGatedBound(host, entry) else { return usual + restartTerm(of: host) }
+        let gated = timing.gatedDead - (mutation.gatedDeadEarly ? timing.roundInterval : .zero)
+        return min(usual, gated) + restartTerm(of: host)
     }
 
     /// The largest D that any life of `host` can have.

@@ -96,6 +96,7 @@ extension Engine {
         slot.isGoing = isGoing
         if hasNoLinks { slot.hears[own] = incarnation.number }
         if mayWithdraw { slot.vouches[own] = incarnation.number }
+        slot.isGateInForce = gate.proof == .holds && watchdog.isOpen
         slot.isOnlyLife = watch.isAlone && (isPlaceProved || mutation.unguardedReplaced)
         slot.origin = settings.origin
         slot.weight = settings.weight
@@ -156,6 +157,12 @@ extension Engine {
         withdrawVouches(result)
         let wroteBallot = round.hasBallot && book.finish(result.ballotWrite)
         let wasPublishing = proposer.isDecidedUnpublished
+        if gate.isolatedSince != nil, result.slotWrite == .succeeded,
+            mutation.returnReadsFirst && !result.slotsRead
+                || mutation.returnWithoutViews && result.slotsRead
+        {
+            orders.append(.renewLease(until: result.issuedAt + timing.grace))
+        }
         if result.slotsRead { readSlots(result, now: now, into: &orders) }
         if result.ballotsRead { readBallots(result, now: now, into: &orders) }
         // The last write of a former run may have landed after this very read (docs/decisions/0031).
@@ -253,6 +260,10 @@ extension Engine {
         if result.ballotsRead { round.lastBallotsRead = result.readIssuedAt }
         guard let slot = round.slot, result.slotWrite == .succeeded, result.slotsRead else { return }
         guard isOwnSlotBack(slot, result, now: now), !round.isDivided else { return }
+        // After a gap of G this host may be removed and certified, and a torn slot may hide that ([GATE-3]).
+        if now - round.lastGood >= timing.grace, !result.ballotsRead {
+            (round.isWanted, round.sawFlag) = (true, true)
+        }
         guard !round.sawFlag || result.ballotsRead || mutation.newerViewUnread else {
             return mark(.leaseSFlagUnread)
         }

@@ -39,6 +39,8 @@ extension Engine {
     /// Until then it remains a member, and an expired lease still fences it.
     mutating func advanceUnguarded(now: MonotonicInstant, into orders: inout Orders) {
         guard fence.isUnguarding, life == .member, watchdog.isOpen else { return }
+        // A closed gate opens only by a lease ([GATE-2]).
+        guard !adopted.entries[own].isGated || lease.until > now else { return }
         if fence.isUnguardedInView || mutation.unguardedSlotSuffices && fence.isUnguardedWritten {
             mark(.leave2UnguardedWritten)
             return disarm(.unguarded, into: &orders)

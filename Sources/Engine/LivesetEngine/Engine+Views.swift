@@ -32,7 +32,7 @@ extension Engine {
         guard view.epoch > known.epoch else { return }
         majority.remember(view.epoch, members: view.members)
         forgetMajorityEnds(for: view)
-        known = view
+        (known, knownAt) = (view, now)
         learnUnguarded(now: now)
         wantsHeartbeat = true
         round.isWanted = true
@@ -276,13 +276,19 @@ extension Engine {
         }
         let majorityEndedAt = majorityEnd(of: host, now: now)
         let evidence = waitStart(evidence: evidence(against: host), majorityEndedAt: majorityEndedAt)
-        let bound = shortened(certainlyDead(host, entry.number))
+        let bound = shortened(certainlyDead(host, entry))
         let readAt = mutation.readIssuedTooEarly ? now : readIssuedAt
         guard CertificateRule.isProven(evidence: evidence, bound: bound, readIssuedAt: readAt) else {
             if evidence < .distantFuture, now >= evidence + bound { mark(.dead1ReadTooEarly) }
             round.certificateDueAt = min(round.certificateDueAt, evidence + bound)
             return nil
         }
+        // A gated host can return until its removal is published, so the read must follow that ([GATE-4]).
+        if entry.isGated, readAt < knownAt, !mutation.certifiedBeforeRemoval {
+            round.isWanted = true
+            return nil
+        }
+        if hasGatedBound(host, entry) { mark(.gate4Shorter) }
         return DeathCertificate(
             host: host,
             number: entry.number,
@@ -296,9 +302,12 @@ extension Engine {
 
     /// E of [DEAD-1]: the leases of `host`, except for [LEASE-Q], end by E + G.
     func evidence(against host: HostIndex) -> MonotonicInstant {
+        // This run has watched such a host for D, and has formed around it only to publish that first.
+        let record = peers[host.row]
+        let wasWatched = known.entries[host].isGated && record.formAroundSeenAt == record.seenAt
         let certifier = CertificateRule.Certifier(
             startedAt: startedAt,
-            adoptedFirstAt: firstAdoptedAt,
+            adoptedFirstAt: wasWatched ? .distantPast : firstAdoptedAt,
             gapEndedAt: round.gapEndedAt
         )
         return CertificateRule.evidence(

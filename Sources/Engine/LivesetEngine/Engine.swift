@@ -27,6 +27,7 @@ public struct Engine: ~Copyable {
     /// The daemon is to be restarted ([RESTART-1]).
     var wantsRestart = false
     var restart = RestartStage.none
+    var gate = GateState()
     /// The pool is being enabled while this host runs VMs, and its watchdog has not opened yet (0039).
     var isReturning = false
     var isHeldOut: Bool
@@ -72,6 +73,7 @@ public struct Engine: ~Copyable {
     var members = HostSet()
     var removed = HostSet()
     var known = View.zero
+    var knownAt = MonotonicInstant.distantPast
     var firstAdoptedAt = MonotonicInstant.distantPast
     var adoptedAt = MonotonicInstant.distantPast
     var book: BallotBook
@@ -198,6 +200,7 @@ public struct Engine: ~Copyable {
         advanceFence(now: now, into: &orders)
         advanceDeparture(now: now, into: &orders)
         advanceRestart(now: now, into: &orders)
+        permitIsolation(now: now, into: &orders)
         recordUnguarded(into: &orders)
         advanceUnguarded(now: now, into: &orders)
         noticeRowChanges(now: now)

@@ -42,6 +42,10 @@ public struct EngineSettings: BitwiseCopyable, Sendable {
     public var channelLimit = Timing.standardChannelLimit
     /// A: what a planned restart of the daemon adds to W; the same on all hosts ([RESTART-1]).
     public var restartAllowance = Timing.standardRestartAllowance
+    /// How long this host may wait behind its closed gate ([GATE-2]).
+    public var isolationLimit = Timing.standardIsolationLimit
+    /// How long it then waits for the other gated hosts ([GATE-5]).
+    public var returnWait = Timing.standardReturnWait
     /// A path below the statefile may execute a write twice: multipath retry, NFS retransmission ([DEAD-1]).
     public var pathMayRepeatWrites = false
     /// Mastership is a lock that hosts claim and release, instead of an election ([VIEW-8]).
@@ -53,7 +57,7 @@ public struct EngineSettings: BitwiseCopyable, Sendable {
     /// The newest protocol feature level that this program supports ([VIEW-7]).
     public var featureLevel = EngineSettings.newestFeatureLevel
     /// The newest feature level that this version supports.
-    public static let newestFeatureLevel: UInt16 = 4
+    public static let newestFeatureLevel: UInt16 = 5
     /// The version of this program.
     public var release = Release.unknown
     /// The id of the pool configuration that this run starts with ([CONF-2]); 0 if it has its own file.
@@ -178,6 +182,8 @@ public enum OperatorRequest: BitwiseCopyable, Sendable, Equatable {
     case linksLost(Bool)
     /// [RESTART-1]: whether the daemon is to be restarted; `EngineStatus.mayRestart` says when it may exit.
     case restart(Bool)
+    /// [GATE-1]: whether a gate is in force here that all writes and traffic of the pool's VMs pass.
+    case gate(Bool)
 }
 
 /// Whether a request was accepted.

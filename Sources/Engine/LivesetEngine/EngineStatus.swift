@@ -123,6 +123,14 @@ public struct EngineStatus: BitwiseCopyable, Sendable {
     public var watchdog: TimeSpan?
     /// The daemon may exit for the restart that was requested ([RESTART-1]).
     public var mayRestart = false
+    /// Peers may rely on this host's gate, so it must stay in place ([GATE-1]).
+    public var mayBeGated = false
+    /// The end of its last lease, while it waits behind its gate ([GATE-2]).
+    public var isolatedSince: MonotonicInstant?
+    /// When the outage began that ended at `returnedAt`.
+    public var cutOffAt = MonotonicInstant.distantPast
+    /// When its last isolation ended; `distantPast` for never.
+    public var returnedAt = MonotonicInstant.distantPast
     /// How long a member may lack the storage that others have ([FAULT-4]).
     public var storageLossLimit = TimeSpan.forever
     /// What keeps this host from joining, if anything.

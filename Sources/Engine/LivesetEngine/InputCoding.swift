@@ -17,6 +17,8 @@ extension EngineSettings: StateCodable {
         coder.code(&storageLossLimit)
         coder.code(&channelLimit)
         coder.code(&restartAllowance)
+        coder.code(&isolationLimit)
+        coder.code(&returnWait)
         // Two flags share one word, so that older recordings stay readable.
         var flags: UInt8 = (pathMayRepeatWrites ? 1 : 0) | (hasMasterLock ? 2 : 0)
         coder.code(&flags)
@@ -95,6 +97,7 @@ extension OperatorRequest: StateCodable {
         case 13: self = .releaseMaster
         case 14: self = .fenceForToolstack
         case 15: self = .shutDown
+        case 22, 23: self = .gate(code == 23)
         case 20, 21: self = .restart(code == 21)
         case 18, 19: self = .linksLost(code == 19)
         case _ where code & 0xFF == 32: self = .confirmRemovedOff(host, removedIn: Epoch(code >> 8))
@@ -127,6 +130,7 @@ extension OperatorRequest: StateCodable {
         case .shutDown: (15, HostIndex(0))
         case .linksLost(let areLost): (areLost ? 19 : 18, HostIndex(0))
         case .restart(let isWanted): (isWanted ? 21 : 20, HostIndex(0))
+        case .gate(let isProved): (isProved ? 23 : 22, HostIndex(0))
         case .configure: (30, HostIndex(0))
         case .configured: (31, HostIndex(0))
         }

@@ -22,7 +22,7 @@ struct LeaseRule: BitwiseCopyable {
     /// Whether any lease was ever given to this run.
     var hasStarted: Bool { until != .distantPast }
 
-    /// Whether the lease has expired; no later proof renews it.
+    /// Whether the lease has expired.
     func hasEnded(at now: MonotonicInstant) -> Bool { hasStarted && now >= until }
 
     /// Forgets everything: the host took a new number.

@@ -13,6 +13,9 @@ extension Orders {
         case .renewLease(let end):
             coder.takeOut(1)
             coder.takeOut(end)
+        case .permitIsolation(let end):
+            coder.takeOut(10)
+            coder.takeOut(end)
         case .broadcastHeartbeat:
             coder.takeOut(2)
             coder.takeOut(heartbeat)
@@ -51,7 +54,7 @@ extension Announcement {
         case .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority,
             .waitingToJoin, .selfFence,
             .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay,
-            .withdrawing:
+            .withdrawing, .isolated, .isolationEnded:
             takeOutOwn(in: &coder)
         }
     }
@@ -88,7 +91,7 @@ extension Announcement {
             .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority, .waitingToJoin,
             .selfFence,
             .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay,
-            .withdrawing:
+            .withdrawing, .isolated, .isolationEnded:
             preconditionFailure("only announcements about views come here")
         }
     }
@@ -119,7 +122,7 @@ extension Announcement {
             .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority, .waitingToJoin,
             .selfFence,
             .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay,
-            .withdrawing:
+            .withdrawing, .isolated, .isolationEnded:
             preconditionFailure("only announcements about peers and the network come here")
         }
     }
@@ -153,6 +156,12 @@ extension Announcement {
             coder.takeOut(other)
         case .formerEndForgiven: coder.takeOut(23)
         case .holdOutGaveWay: coder.takeOut(24)
+        case .isolated(let end):
+            coder.takeOut(27)
+            coder.takeOut(end)
+        case .isolationEnded(let length):
+            coder.takeOut(28)
+            coder.takeOut(length)
         case .withdrawing(let reason):
             coder.takeOut(26)
             coder.takeOut(UInt64(reason.rawValue))

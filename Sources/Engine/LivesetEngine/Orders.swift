@@ -29,6 +29,8 @@ public struct DisarmPermit: BitwiseCopyable, Sendable, Equatable {
 public enum Order: BitwiseCopyable, Sendable {
     /// The fence loop may feed until then; the first lease also starts the feeding ([LEASE-3]).
     case renewLease(until: MonotonicInstant)
+    /// Until then the fence loop may feed without a lease, while nothing can leave the host ([GATE-2]).
+    case permitIsolation(until: MonotonicInstant)
     /// Send `Orders.heartbeat` to every peer over every network.
     case broadcastHeartbeat
     /// Hand `Orders.round` to the storage loop, which is idle.
@@ -105,6 +107,10 @@ public enum Announcement: BitwiseCopyable, Sendable {
     case holdOutGaveWay
     /// This host would have fenced itself for that reason, but has no VM of the pool ([LEAVE-5]).
     case withdrawing(SelfFenceReason)
+    /// The lease has ended, and this host waits behind its gate until that instant at most ([GATE-2]).
+    case isolated(until: MonotonicInstant)
+    /// This host has a lease again, after being cut off for so long ([GATE-3]).
+    case isolationEnded(TimeSpan)
 }
 
 /// What keeps a host from joining.

@@ -62,6 +62,8 @@ struct PeerRecord: BitwiseCopyable {
     // Notice
     /// Its newest run said that it fences itself, and has shown no tombstone ([FAULT-10]).
     var gaveNotice = false
+    /// Since when its heartbeats say that it is isolated ([GATE-5]).
+    var isolatedSince: MonotonicInstant?
 
     // Proofs received from it (issue times on this host's clock)
     /// The issue time of this host's newest heartbeat that came back as a grant.
@@ -249,6 +251,7 @@ extension PeerRecord: StateCodable {
         coder.code(&netOK)
         coder.code(&wasReportedUnheard)
         coder.code(&gaveNotice)
+        coder.code(&isolatedSince, blank: .distantPast)
         coder.code(&newestGrant)
         coder.code(&newestAllLost)
         coder.code(&allLostEpoch)

@@ -354,6 +354,7 @@ public struct EngineLoop<
         if publishesStatus { watch.take(orders.list[place], now: turnStartedAt) }
         switch orders.list[place] {
         case .renewLease(let end): sink.renewLease(until: end)
+        case .permitIsolation(let end): sink.permitIsolation(until: end)
         case .broadcastHeartbeat: broadcast()
         case .startRound: rounds.start(orders.round)
         case .persist(let record): if !sink.persist(record) { unpersisted = record }

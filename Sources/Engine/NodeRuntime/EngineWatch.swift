@@ -88,7 +88,8 @@ struct EngineWatch {
         case .renewLease(let end): renewed(until: end, now: now)
         case .disarm: disarmed()
         case .announce(let announcement): take(announcement, now: now)
-        case .broadcastHeartbeat, .startRound, .persist, .openWatchdog, .selfFence, .fire: break
+        case .permitIsolation, .broadcastHeartbeat, .startRound, .persist, .openWatchdog, .selfFence, .fire:
+            break
         }
     }
 

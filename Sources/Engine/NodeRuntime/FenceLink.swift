@@ -16,6 +16,8 @@ public enum FencePhase: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case fired = 4
     /// Disarmed by permit, but the device cannot be stopped: fed as long as this host runs.
     case unstoppable = 5
+    /// The lease is over and the gate is closed: feeds while the engine permits that ([GATE-2]).
+    case isolated = 6
 
     /// Whether this host was disarmed by permit or never armed, so it needs no lease and its daemon may exit.
     public var isDisarmed: Bool { self == .disarmed || self == .unstoppable }
@@ -51,6 +53,7 @@ public final class FenceLink: Sendable {
     private static let fireWord = Int64.min + 2
 
     private let word = Atomic<Int64>(FenceLink.noLease)
+    private let isolationWord = Atomic<Int64>(FenceLink.noLease)
     private let reason = Atomic<UInt8>(0)
     private let phaseCode = Atomic<UInt8>(0)
     private let feeds = Atomic<Int>(0)
@@ -113,12 +116,18 @@ public final class FenceLink: Sendable {
         let first: Bool
         switch lease {
         case .none: first = true
-        case .until: first = false
+        // A closed gate must open at once.
+        case .until: first = phase == .isolated
         case .fencing, .fire: return false
         }
         guard replaceUnlessLatched(by: end.nanoseconds) else { return false }
         if first { fenceWaker.wake() }
         return true
+    }
+
+    /// Allows the fence loop to feed without a lease until `end`, while nothing can leave the host.
+    public func permitIsolation(until end: MonotonicInstant) {
+        isolationWord.store(end.nanoseconds, ordering: .releasing)
     }
 
     /// Queues a command; a full ring means that the fence loop is stuck, so the host is fenced.
@@ -148,6 +157,10 @@ public final class FenceLink: Sendable {
     }
 
     // MARK: fence loop
+
+    func isIsolationPermitted(at now: MonotonicInstant) -> Bool {
+        now.nanoseconds < isolationWord.load(ordering: .acquiring)
+    }
 
     /// The next command, if any.
     func nextCommand() -> FenceLoopCommand? { commands.pop() }

@@ -14,6 +14,9 @@ public import PoolModel
 /// `Order.fire`, or if it notices the expiry more than W late, which means that the host slept. It calls
 /// reboot(2) only if no watchdog is open or the watchdog's reset is overdue (docs/decisions/0020).
 ///
+/// With a gate, the loop also stores each lease in it. After the lease it feeds only while the engine permits
+/// that and a fresh check shows that nothing can leave the host ([GATE-2]).
+///
 /// Its own thread, or a simulator, calls `turn()` repeatedly and sleeps until the returned instant or a wake.
 /// A simulator may call the two halves, `look()` and `act()`, and pause between them. Nothing here allocates,
 /// locks, logs or calls the engine.
@@ -26,6 +29,11 @@ public struct FenceLoop<
     private let clock: Clock
     private var watchdog: Watchdog
     private var trigger: Trigger
+    private let gate: (any GatePort)?
+    /// How much longer than the lease the gate stays open, during a planned restart ([RESTART-1]).
+    private var allowance = TimeSpan.zero
+    /// The timeout that the engine asks for outside of such a restart.
+    private let usualTimeout: TimeSpan
     private var timing: Timing
     private var sequenceEnd: MonotonicInstant?
     private var lastGoodFeed: MonotonicInstant?
@@ -49,7 +57,9 @@ public struct FenceLoop<
         clock: consuming Clock,
         watchdog: consuming Watchdog,
         trigger: consuming Trigger,
+        gate: (any GatePort)? = nil,
         timing: Timing,
+        usualTimeout: TimeSpan? = nil,
         isUnstoppable: Bool = false,
         mutation: Mutation = Mutation()
     ) {
@@ -57,6 +67,8 @@ public struct FenceLoop<
         self.clock = clock
         self.watchdog = watchdog
         self.trigger = trigger
+        self.gate = gate
+        self.usualTimeout = usualTimeout ?? timing.watchdog
         self.timing = timing
         self.isUnstoppable = isUnstoppable
         self.mutation = mutation
@@ -73,7 +85,7 @@ public struct FenceLoop<
     public mutating func look() {
         takeCommands()
         lease = link.lease
-        if case .until(let end) = lease { lastLeaseEnd = end }
+        if case .until(let end) = lease { lastLeaseEnd = max(end, lastLeaseEnd ?? end) }
         checkedAt = clock.now()
         countLateness(at: checkedAt)
     }
@@ -100,12 +112,34 @@ public struct FenceLoop<
             return idle(at: checkedAt)
         case .until(let end):
             guard checkedAt < end else {
+                if let next = waitBehindGate(leaseEnd: end) { return next }
                 // If the lease was just renewed, check again at once.
                 guard link.latch(.leaseExpired, ifStill: end) else { return checkedAt }
                 return runFenceSequence(at: checkedAt)
             }
+            let late = mutation.gateTakesDuration ? clock.now() - checkedAt : .zero
+            gate?.open(until: end + allowance + late)
             return feed(leaseEnd: end, checkedAt: checkedAt)
         }
+    }
+
+    /// Feeds without a lease if that is safe, and returns the next turn; nil if the host must be fenced.
+    private mutating func waitBehindGate(leaseEnd: MonotonicInstant) -> MonotonicInstant? {
+        guard let gate, watchdog.isOpen, link.isIsolationPermitted(at: checkedAt) else { return nil }
+        // A host that waits for a lease is not being restarted.
+        if allowance > .zero { gate.open(until: leaseEnd) }
+        let sealedAt = gate.sealedAt
+        let isSealed = sealedAt >= leaseEnd && checkedAt - sealedAt < timing.watchdog
+        guard isSealed || mutation.fedUnsealed else {
+            guard checkedAt - leaseEnd < timing.sealWait else { return nil }
+            link.show(.isolated)
+            return checkedAt + timing.feedPeriod / 8
+        }
+        link.show(.isolated)
+        link.countFeed(succeeded: watchdog.feed())
+        // The host has not slept through the end of its lease.
+        lastLeaseEnd = checkedAt
+        return checkedAt + timing.feedPeriod / 2
     }
 
     // MARK: feeding
@@ -121,7 +155,8 @@ public struct FenceLoop<
         let succeeded = watchdog.feed()
         let after = clock.now()
         link.countFeed(succeeded: succeeded)
-        guard after < leaseEnd || hasRenewed(leaseEnd) || mutation.feedUnchecked else {
+        let mayIsolate = gate != nil && link.isIsolationPermitted(at: after)
+        guard after < leaseEnd || hasRenewed(leaseEnd) || mayIsolate || mutation.feedUnchecked else {
             link.latchFire(.stalledFeed)
             return fire(at: after)
         }
@@ -212,6 +247,9 @@ public struct FenceLoop<
             timing = timing.withWatchdog(readBack: readBack)
             link.show(fenceLimit: timing.fenceLimit)
         }
+        // The gate has its usual end again before the engine learns that the restart is over.
+        allowance = max(.zero, timeout - usualTimeout)
+        if case .until(let end) = link.lease { gate?.open(until: end + allowance) }
         link.answer(.watchdogOpened(outcome))
     }
 
@@ -221,7 +259,8 @@ public struct FenceLoop<
         case .disarmed: isUnstoppable = false
         case .staysArmed: isUnstoppable = true
         }
-        (sequenceEnd, lastGoodFeed, lastLeaseEnd) = (nil, nil, nil)
+        (sequenceEnd, lastGoodFeed, lastLeaseEnd, allowance) = (nil, nil, nil, .zero)
+        gate?.open(until: .distantFuture)
         link.unlatch()
     }
 

@@ -33,3 +33,11 @@ public protocol FirePort: ~Copyable {
     /// Starts an orderly reboot as the last resort; it stops most watchdogs first and may then hang.
     mutating func reboot()
 }
+
+/// The gate as the fence loop sees it ([GATE-2]); no method blocks or allocates.
+public protocol GatePort: AnyObject {
+    /// Lets packets out until that instant, and none afterwards; `distantFuture` keeps the gate open.
+    func open(until end: MonotonicInstant)
+    /// When the newest check began that found both barriers closed and the ports drained; else `distantPast`.
+    var sealedAt: MonotonicInstant { get }
+}

@@ -8,6 +8,8 @@ public import PoolModel
 public protocol OrderSink: ~Copyable {
     /// The fence loop may feed until then.
     mutating func renewLease(until end: MonotonicInstant)
+    /// Until then it may feed without a lease, while nothing can leave the host.
+    mutating func permitIsolation(until end: MonotonicInstant)
     /// Write this to the host's own file, sync, and answer; false if the request could not be queued.
     mutating func persist(_ record: PersistedIncarnation) -> Bool
     /// Open and arm the watchdog, and answer.
@@ -35,6 +37,8 @@ public struct ThreadedOrderSink: OrderSink, Sendable {
 
     /// Stores the lease word, unless a fence is latched.
     public mutating func renewLease(until end: MonotonicInstant) { fence.renew(until: end) }
+    /// Stores the second word of the fence loop.
+    public mutating func permitIsolation(until end: MonotonicInstant) { fence.permitIsolation(until: end) }
     /// Queues the record for the persister; false, and counted, if its ring is full.
     public mutating func persist(_ record: PersistedIncarnation) -> Bool { engine.handToPersister(record) }
     /// Queues the open command for the fence loop.

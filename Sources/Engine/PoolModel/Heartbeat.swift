@@ -61,6 +61,8 @@ public struct Heartbeat: BitwiseCopyable, Equatable, Sendable {
     public var isGoing = false
     /// The sender's echoes do not confirm an emergency disable, which it could still forget ([LEAVE-4]).
     public var mayForgetUnguarded = false
+    /// The sender has no lease, and waits behind its closed gate ([GATE-5]).
+    public var isIsolated = false
     /// The sequence of the sender's slot that it read back last.
     public var acknowledgedSlot: UInt64
     /// D of the sender, as in the slot.

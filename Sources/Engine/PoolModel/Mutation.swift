@@ -266,6 +266,26 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case restartNotInD
         /// [RESTART-3] A host clears its mark while its watchdog still has the long timeout.
         case markClearedEarly
+        /// [GATE-1] A host waits behind its gate although no view marks it.
+        case isolatedUnmarked
+        /// [GATE-1] A VM that bypasses the gate starts while its host is marked.
+        case bypassStartsAtOnce
+        /// [GATE-2] The gate is given the lease's remaining time, so a late store extends it.
+        case gateTakesDuration
+        /// [GATE-2] The watchdog is fed without a lease although a barrier is missing.
+        case fedUnsealed
+        /// [GATE-3] A lease returns on a write that no read has followed.
+        case returnReadsFirst
+        /// [GATE-3] A lease returns on a round that reads no views.
+        case returnWithoutViews
+        /// [GATE-4] A gated member is certified before its removal is published.
+        case certifiedBeforeRemoval
+        /// [GATE-4] D of a gated host is one round too short.
+        case gatedDeadEarly
+        /// [GATE-5] A host that returns from isolation does not wait for the others.
+        case returnersNotAwaited
+        /// [GATE-5] An isolated host stays a member for as long as it is heard.
+        case isolatedHeardStays
 
         // MARK: Managers
 

@@ -79,10 +79,10 @@ extension ViewEntry: StateCodable {
     /// Codes every field.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&number)
-        var bits = standing.rawValue | (isVacant ? 8 : 0) | (isUnguarded ? 4 : 0)
+        var bits = standing.rawValue | (isVacant ? 8 : 0) | (isUnguarded ? 4 : 0) | (isGated ? 16 : 0)
         coder.code(&bits)
-        (isVacant, isUnguarded) = (bits & 8 != 0, bits & 4 != 0)
-        if let found = HostStanding(rawValue: bits & ~12) { standing = found } else { coder.refuse() }
+        (isVacant, isUnguarded, isGated) = (bits & 8 != 0, bits & 4 != 0, bits & 16 != 0)
+        if let found = HostStanding(rawValue: bits & ~28) { standing = found } else { coder.refuse() }
         coder.code(&reason)
         coder.code(&removedIn)
     }
@@ -192,6 +192,7 @@ extension Heartbeat: StateCodable {
         coder.code(&hold)
         coder.code(&isGoing)
         coder.code(&mayForgetUnguarded)
+        coder.code(&isIsolated)
         coder.code(&acknowledgedSlot, .slots, of: sender)
         coder.code(&certainlyDead)
         for row in 0..<coder.rowCount {

@@ -16,6 +16,12 @@ extension Timing {
     public var ballotReadInterval: TimeSpan { storageTimeout / 2 }
     /// With less of its lease left, a host without storage sends a heartbeat at every tick ([LEASE-M]).
     public var shortLease: TimeSpan { grace / 4 }
+    /// The silence after which a gated host is removed: as late as does not delay its certificate ([GATE-5]).
+    public var gatedRemovalWait: TimeSpan { max(grace, gatedDead - roundInterval) }
+    /// How long after the end of a lease the proof may take that nothing leaves the host ([GATE-2]).
+    public var sealWait: TimeSpan { watchdog / 2 }
+    /// How long the fence loop feeds without a lease on one word of the engine ([GATE-2]).
+    public var isolationPermit: TimeSpan { grace / 2 }
     /// The longest time for which joins wait until XAPI has seen a death: three default polls ([XAPI-5]).
     public static var deathShowingLimit: TimeSpan { .seconds(60) }
     /// How long the network must work before netOK turns true.
@@ -30,6 +36,10 @@ extension Timing {
     public var partitionWaitLimit: TimeSpan { networkTimeout * 3 }
     /// The longest stall of the storage that a host survives without help from its peers: G - 2r.
     public var stallWithoutMajority: TimeSpan { grace - roundInterval * 2 }
+    /// The longest loss of both its paths that a host survives.
+    public func freeCut(isGated: Bool) -> TimeSpan {
+        (isGated ? gatedRemovalWait : grace) - roundInterval * 2
+    }
     /// The silence after which a host that gave notice is unheard ([FAULT-10]).
     ///
     /// One lost heartbeat is not enough.

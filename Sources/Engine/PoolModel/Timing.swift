@@ -41,6 +41,8 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
     public var watchdog: TimeSpan
     /// The driver's own delay between its timeout and the reset: ticks, second stages.
     public var resetDelay: TimeSpan
+    /// The time that a packet which has passed the gate is assumed to need at most; nil assumes nothing.
+    public var drainTime: TimeSpan?
 
     /// rho: the largest error of a host's clock rate that the protocol allows for.
     public static let clockRateError = 500e-6
@@ -56,6 +58,12 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
 
     /// A: how much longer the watchdog waits during a planned restart of the daemon ([RESTART-1]).
     public static let standardRestartAllowance = TimeSpan.seconds(60)
+
+    /// How long a host may wait behind its closed gate, unless the operator sets another limit ([GATE-2]).
+    public static let standardIsolationLimit = TimeSpan.seconds(600)
+
+    /// How long a host that was isolated waits for the others to return ([GATE-5]).
+    public static let standardReturnWait = TimeSpan.seconds(60)
 
     /// The largest Tm that can be set.
     public static let longestMajorityLease = TimeSpan.seconds(3600)
@@ -75,7 +83,7 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
         case .fast:
             (heartbeatInterval, roundInterval) = (.seconds(0.5), .seconds(0.5))
             (networkTimeout, storageTimeout) = (.seconds(2), .seconds(1.5))
-            (grace, watchdog) = (.seconds(4), .seconds(2))
+            (grace, watchdog, drainTime) = (.seconds(4), .seconds(2), .seconds(1))
         case .storageStallTolerance(let stall):
             // G = S + 2r with r = G/7 gives r = S/5 before the clamp.
             let interval = min(max(stall / 5, .seconds(0.5)), .seconds(2))
@@ -105,6 +113,13 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
     /// D: a host is certainly dead after this time without a proof ([TIME-1]).
     public var certainlyDead: TimeSpan {
         (grace + watchdog * 2 + feedPeriod + resetDelay) * Timing.clockStretch + margin
+    }
+    /// D of a gated host ([GATE-4]).
+    ///
+    /// Without a `drainTime` it lasts until the watchdog has reset a host whose ports have not drained.
+    public var gatedDead: TimeSpan {
+        let reset = watchdog + feedPeriod + resetDelay + roundInterval
+        return min(certainlyDead, max(grace + (drainTime ?? reset), reset) * Timing.clockStretch)
     }
     /// How long one statefile I/O may take before it counts as failed.
     public var ioDeadline: TimeSpan { min(storageTimeout - roundInterval * 2, roundInterval * 2) }

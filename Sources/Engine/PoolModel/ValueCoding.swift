@@ -103,5 +103,8 @@ extension Timing: StateCodable {
         coder.code(&grace)
         coder.code(&watchdog)
         coder.code(&resetDelay)
+        var drain = drainTime ?? .forever
+        coder.code(&drain)
+        drainTime = drain == .forever ? nil : drain
     }
 }

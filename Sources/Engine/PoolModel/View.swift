@@ -71,6 +71,8 @@ public struct ViewEntry: BitwiseCopyable, Hashable, Sendable {
     public var isVacant = false
     /// That incarnation may run guests without a watchdog, so no time proves it dead ([LEAVE-4]).
     public var isUnguarded = false
+    /// That incarnation closes a gate when its lease ends, and may get a lease again afterwards ([GATE-1]).
+    public var isGated = false
 
     /// Creates the row from its fields.
     public init(number: IncarnationNumber, standing: HostStanding, reason: RemovalReason?, removedIn: Epoch) {

@@ -13,8 +13,8 @@ import PoolModel
 ///     16      13 n  entries              for each row, in order:
 ///       0     4       number             highest incarnation number admitted
 ///       4     8       removed in         epoch of the view that left the host out
-///       12    1       standing, reason   bits 0-1 `HostStanding`, 2 unguarded, 3 vacant,
-///                                        4-7 `RemovalReason` or 0
+///       12    1       standing, reason   bits 0-1 `HostStanding`, 2 unguarded,
+///                                        3 vacant (if absent) or gated, 4-7 `RemovalReason` or 0
 enum ViewFormat {
     private static let vacant: UInt8 = 8
     private static let unguarded: UInt8 = 4
@@ -36,7 +36,7 @@ enum ViewFormat {
             let entry = view.entries[HostIndex(row)]
             writer.write(entry.number.rawValue, to: &bytes)
             writer.write(entry.removedIn.rawValue, to: &bytes)
-            var standing = entry.standing.rawValue | (entry.isVacant ? vacant : 0)
+            var standing = entry.standing.rawValue | (entry.isVacant || entry.isGated ? vacant : 0)
             if entry.isUnguarded { standing |= unguarded }
             writer.write(standing | (entry.reason?.rawValue ?? 0) << 4, to: &bytes)
         }
@@ -73,14 +73,12 @@ enum ViewFormat {
         let number = IncarnationNumber(reader.readUInt32(from: bytes))
         let removedIn = Epoch(reader.readUInt64(from: bytes))
         let both = reader.readUInt8(from: bytes)
-        guard let standing = HostStanding(rawValue: both & 3), both & vacant == 0 || standing == .absent
-        else {
-            return nil
-        }
+        guard let standing = HostStanding(rawValue: both & 3) else { return nil }
         let reason = RemovalReason(rawValue: both >> 4)
         guard reason != nil || both >> 4 == 0 else { return nil }
         var entry = ViewEntry(number: number, standing: standing, reason: reason, removedIn: removedIn)
-        (entry.isVacant, entry.isUnguarded) = (both & vacant != 0, both & unguarded != 0)
+        entry.isUnguarded = both & unguarded != 0
+        if both & vacant != 0 { (entry.isVacant, entry.isGated) = (standing == .absent, standing != .absent) }
         return entry
     }
 }

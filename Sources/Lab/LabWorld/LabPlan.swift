@@ -67,6 +67,8 @@ package struct LabPlan: Codable, Equatable, Sendable {
     package var onEvenPartition = "hold"
     /// FAULT-7 and FAULT-8 are turned off in a lab unless this is set.
     package var keepsLimits = false
+    /// The hosts may use the gate, and the lab's guests claim to pass it; nil for false.
+    package var usesGate: Bool?
     /// Weight of each host for the choice of the master; hosts beyond the list weigh 100.
     package var weights: [Int] = []
     /// How long after a reset in-flight writes may still land; zero drops them.

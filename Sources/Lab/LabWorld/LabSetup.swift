@@ -68,6 +68,7 @@ package struct LabSetup {
             "policy.removal-limit=\(limit)", "policy.self-fence-limit=\(limit)",
             "policy.crash-limit=\(crashLimit)",
         ]
+        if plan.usesGate != true { shared.append("fencing.gate=off") }
         if plan.profile == "fast" { shared.append("policy.path-loss-limit=\(LabSetup.fastLimitSeconds)s") }
         for link in plan.heartbeatLinks where plan.hasPingTarget {
             shared.append(

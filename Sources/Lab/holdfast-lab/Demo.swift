@@ -1,14 +1,15 @@
 import ArgumentParser
+import DaemonAPI
 import LabPlatform
 import LabWorld
 
 struct Demo: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract:
-            "Pull a host's power plug, storage cable and network cable, in pools of three and two hosts.",
+            "Pull a host's power plug and cables, in pools of three and two hosts. Then reboot their switch.",
         discussion: """
             Each scenario prints a timeline, in seconds since the fault, and the verdict of an independent \
-            checker. The demo takes under 3 minutes with the fast profile. The exit status is 1 if a VM ran twice, \
+            checker. The demo takes about 3 minutes with the fast profile. The exit status is 1 if a VM ran twice, \
             and 2 if the pool did not recover in time.
 
             Examples:
@@ -23,7 +24,9 @@ struct Demo: ParsableCommand {
     @Option(help: "Run only the pool with this many hosts.")
     var only: Int?
 
-    @Option(help: "Run only this scenario: power, storage, network, freeze, all-storage or all-network.")
+    @Option(
+        help: "Run only this scenario: power, storage, network, freeze, all-storage, all-network or switch."
+    )
     var scenario: LabScenario.Kind?
 
     @Flag(help: "Also freeze a host, cut all storage and cut the whole network.")
@@ -40,8 +43,13 @@ struct Demo: ParsableCommand {
         var failures: [String] = []
         var isInDoubt = false
         try LabRun.guarded { interrupt throws(LabError) in
-            for count in only.map({ [$0] }) ?? [options.hosts, 2] {
-                let drill = try play(hosts: count, interrupt)
+            let kinds =
+                scenario.map { [$0] }
+                ?? (more ? LabScenario.Kind.allCases.filter { $0 != .switchOutage } : LabScenario.Kind.usual)
+            var pools = (only.map { [$0] } ?? [options.hosts, 2]).map { (hosts: $0, kinds: kinds) }
+            if scenario == nil, only == nil { pools.append((options.hosts, [.switchOutage, .power])) }
+            for (count, kinds) in pools {
+                let drill = try play(kinds, hosts: count, interrupt)
                 failures += drill.failures
                 isInDoubt = isInDoubt || drill.isInDoubt
             }
@@ -67,10 +75,14 @@ struct Demo: ParsableCommand {
         if json { Terminal.complain(text) } else { Terminal.say(text) }
     }
 
-    private func play(hosts: Int, _ interrupt: Interrupt) throws(LabError) -> LabDrill {
-        let plan = try options.plan(hosts: hosts, id: options.choice.id + "\(hosts)")
+    private func play(_ kinds: [LabScenario.Kind], hosts: Int, _ interrupt: Interrupt) throws(LabError)
+        -> LabDrill
+    {
+        var plan = try options.plan(hosts: hosts, id: options.choice.id + "\(hosts)")
+        if kinds.contains(.switchOutage) { plan.usesGate = true }
+        let gate = plan.usesGate == true ? ", with the gate" : ""
         say(
-            "\n══ A pool of \(hosts) hosts (\(plan.mode.rawValue), profile \(plan.profile)) "
+            "\n══ A pool of \(hosts) hosts (\(plan.mode.rawValue), profile \(plan.profile)\(gate)) "
                 + String(repeating: "═", count: 60)
         )
         let session = try LabSession.up(plan, isLeashed: true)
@@ -80,8 +92,11 @@ struct Demo: ParsableCommand {
         try drill.judged { () throws(LabError) in
             try drill.form(home: ["vm-db": "lab1", "vm-web": "lab1", "vm-batch": "lab2"])
             try drill.askVMs()
-            let usual = more ? LabScenario.Kind.allCases : LabScenario.Kind.usual
-            let kinds = scenario.map { [$0] } ?? usual
+            if plan.usesGate == true, let obstacle = try drill.gateObstacle() {
+                return say(
+                    "  This part is left out, because the hosts cannot use the gate here: \(obstacle)."
+                )
+            }
             for (index, kind) in kinds.enumerated() {
                 let title = "\(hosts) hosts, \(index + 1) of \(kinds.count): \(kind.words)"
                 try LabScenario(kind: kind, drill: drill).play(title)
@@ -92,6 +107,24 @@ struct Demo: ParsableCommand {
 }
 
 extension LabDrill {
+    /// Waits until every host is marked as gated; returns why that does not happen.
+    func gateObstacle() throws(LabError) -> String? {
+        var obstacle: GateObstacle?
+        let areGated = try wait(seconds: 20) {
+            obstacle = watch.hosts.compactMap { $0.status?.gate?.obstacle }.first { $0.kind != .markUnseen }
+            return obstacle != nil
+                || watch.actingMaster?.status?.hosts.allSatisfy { $0.isGated == true } == true
+        }
+        guard areGated else { throw LabError("the hosts neither use the gate nor say why") }
+        if obstacle == nil {
+            timeline.note(
+                "·",
+                "the lab's disks do not pass the gate; they stall with the storage cable instead"
+            )
+        }
+        return obstacle?.description
+    }
+
     /// Prints which VM runs on which host.
     func askVMs() throws(LabError) {
         timeline.flush()

@@ -114,11 +114,16 @@ final class LabDrill {
         var spec = VMSpec()
         (spec.memoryMiB, spec.order) = (guest.memoryMebibytes, guest.order)
         spec.priority = RestartPriority(rawValue: guest.restartPriority) ?? .unprotected
+        struct Program: Encodable {
+            let command: [String]
+            let passesGate: Bool?
+        }
         let program = [plan.binaries + "/holdfast-lab-guest", "{guest}", plan.directory + "/{host}"]
         let definition =
             plan.driver == .libvirt
             ? plan.libvirtGuests.first { $0.name == guest.name }?.definition
-            : (try? ["command": program].jsonBytes()).map { String(decoding: $0, as: UTF8.self) }
+            : (try? Program(command: program, passesGate: plan.usesGate == true ? true : nil).jsonBytes()).map
+            { String(decoding: $0, as: UTF8.self) }
         var command = Registration(name: guest.name, spec: spec, definition: definition ?? "")
         command.host = host.flatMap(row)
         do {

@@ -70,6 +70,9 @@ struct LabOptions: ParsableArguments {
     @Flag(help: "Keep the limits on flapping and boot loops (FAULT-7, FAULT-8), which a lab turns off.")
     var keepLimits = false
 
+    @Flag(help: "Let the hosts use the gate, which a lab turns off. The lab's own disks do not pass it.")
+    var gate = false
+
     @Option(help: ArgumentHelp("A further setting of the pool; repeat it.", valueName: "key=value"))
     var set: [String] = []
 
@@ -108,6 +111,7 @@ struct LabOptions: ParsableArguments {
         plan.lateWriteMilliseconds = lateWrites
         plan.weights = weights.split(separator: ",").compactMap { Int($0) }
         plan.keepsLimits = keepLimits
+        plan.usesGate = gate
         (plan.poolSettings, plan.hostSettings) = (set, hostSet)
         (plan.xapiStandIn, plan.isBare) = (xapiStandIn, isBare)
         try plan.check()
@@ -129,6 +133,7 @@ struct LabOptions: ParsableArguments {
         if bootDelay != 1000 { words += " --boot-delay \(bootDelay)" }
         if lateWrites != 0 { words += " --late-writes \(lateWrites)" }
         if !weights.isEmpty { words += " --weights \(weights)" }
+        if gate { words += " --gate" }
         if keepLimits { words += " --keep-limits" }
         return words + set.map { " --set '\($0)'" }.joined() + hostSet.map { " --host-set '\($0)'" }.joined()
     }

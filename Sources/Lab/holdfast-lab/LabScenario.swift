@@ -10,6 +10,8 @@ struct LabScenario {
         case freeze
         case allStorage = "all-storage"
         case allNetwork = "all-network"
+        /// It needs the gate.
+        case switchOutage = "switch"
 
         /// The scenarios that run by default.
         static let usual: [Kind] = [.power, .storage, .network]
@@ -22,6 +24,7 @@ struct LabScenario {
             case .freeze: "every process of lab1 is frozen"
             case .allStorage: "all hosts lose their storage"
             case .allNetwork: "the whole network fails"
+            case .switchOutage: "the only switch is away: no host has its peers or its storage"
             }
         }
     }
@@ -45,6 +48,8 @@ struct LabScenario {
         case held
         /// Every host stays up because all of them lost their storage.
         case allLost
+        /// Every host waits behind its gate.
+        case isolated
     }
 
     private var outcome: Outcome {
@@ -55,6 +60,7 @@ struct LabScenario {
         case .network: plan.hostCount == 2 && plan.mode == .loopback ? .held : .restarted
         case .allStorage: .allLost
         case .allNetwork: .held
+        case .switchOutage: .isolated
         }
     }
 
@@ -81,7 +87,7 @@ struct LabScenario {
                 "lab1 has its other path, so the pool waits \(limit) s for a repair (by default 90 s)"
             )
         }
-        try drill.session.apply(fault)
+        for fault in faults { try drill.session.apply(fault) }
         switch outcome {
         case .restarted:
             try restartElsewhere(lost)
@@ -90,8 +96,12 @@ struct LabScenario {
         case .vouched: try liveOn(lost, bootCounts: bootCounts)
         case .held: try hold(bootCounts: bootCounts)
         case .allLost: try liveOnAllLost(bootCounts: bootCounts)
+        case .isolated: try waitBehindGates(bootCounts: bootCounts)
         }
         try mend()
+        if outcome == .isolated {
+            drill.expect(self.bootCounts == bootCounts, "the same VMs go on, and no host was reset")
+        }
         _ = drill.askChecker()
     }
 
@@ -107,27 +117,29 @@ struct LabScenario {
         _ = try drill.wait(seconds: 20) { watch.actingMaster?.name == "lab1" }
     }
 
-    private var fault: LabFault {
+    private var faults: [LabFault] {
         let all = Array(1...plan.hostCount)
         return switch kind {
-        case .power: .powerOff(hosts: [1])
-        case .storage: .cutStorage(hosts: [1], failing: false)
-        case .network: cut([1])
-        case .freeze: .freeze(hosts: [1])
-        case .allStorage: .cutStorage(hosts: all, failing: false)
-        case .allNetwork: cut(all)
+        case .power: [.powerOff(hosts: [1])]
+        case .storage: [.cutStorage(hosts: [1], failing: false)]
+        case .network: [cut([1])]
+        case .freeze: [.freeze(hosts: [1])]
+        case .allStorage: [.cutStorage(hosts: all, failing: false)]
+        case .allNetwork: [cut(all)]
+        case .switchOutage: [cut(all), .cutStorage(hosts: all, failing: false)]
         }
     }
 
-    private var mending: LabFault {
+    private var repairs: [LabFault] {
         let all = Array(1...plan.hostCount)
         return switch kind {
-        case .power: .powerOn(hosts: [1])
-        case .storage: .restoreStorage(hosts: [1], shuffled: false)
-        case .network: .restoreNetwork(hosts: [1])
-        case .freeze: .thaw(hosts: [1])
-        case .allStorage: .restoreStorage(hosts: all, shuffled: true)
-        case .allNetwork: .restoreNetwork(hosts: all)
+        case .power: [.powerOn(hosts: [1])]
+        case .storage: [.restoreStorage(hosts: [1], shuffled: false)]
+        case .network: [.restoreNetwork(hosts: [1])]
+        case .freeze: [.thaw(hosts: [1])]
+        case .allStorage: [.restoreStorage(hosts: all, shuffled: true)]
+        case .allNetwork: [.restoreNetwork(hosts: all)]
+        case .switchOutage: [.restoreNetwork(hosts: all), .restoreStorage(hosts: all, shuffled: true)]
         }
     }
 
@@ -280,10 +292,21 @@ struct LabScenario {
         try outlast(bootCounts)
     }
 
+    private func waitBehindGates(bootCounts: [Int]) throws(LabError) {
+        let areIsolated = try drill.wait(seconds: LabDrill.timeoutSeconds) {
+            watch.hosts.allSatisfy { $0.status?.gate?.isolatedMilliseconds != nil }
+        }
+        drill.expect(
+            areIsolated,
+            "every host has closed its gate, and waits: its VMs run, without disks and network"
+        )
+        try outlast(bootCounts)
+    }
+
     /// Repairs the fault and waits until the pool is healthy.
     private func mend() throws(LabError) {
         let before = timeline.elapsed
-        try drill.session.apply(mending)
+        for repair in repairs { try drill.session.apply(repair) }
         let isWhole = try drill.waitUntilWhole(seconds: LabDrill.timeoutSeconds, vms: plan.guests)
         timeline.flush()
         let took = timeline.elapsed - before

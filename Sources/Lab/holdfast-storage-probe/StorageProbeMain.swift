@@ -10,6 +10,7 @@ import StorageAccess
 ///     take-over SERVER MINOR CLIENT   has the server drop a client
 ///     notify SERVER NAME ADDRESS      sends the restart notice of NFSv3
 ///     refresh PATH FORMAT             makes the logical volumes of a disk current, and prints its chain
+///     passage PLACE                   prints whether writes to it pass the gate
 ///     contract PLACE KIND GONE        runs `DiskContract`
 @main
 enum StorageProbeMain {
@@ -33,6 +34,7 @@ enum StorageProbeMain {
             { nil }
         case ("refresh", 3):
             return try DiskChain.activate(words[1], isQCOW2: words[2] == "qcow2").joined(separator: " ")
+        case ("passage", 2): return "\(DiskBackends().passage(of: words[1]))"
         case ("contract", 4):
             let broken = try DiskContract.violations(of: words[1], kind: words[2], gone: words[3])
             guard broken.isEmpty else { throw FencingError(broken.joined(separator: "; ")) }

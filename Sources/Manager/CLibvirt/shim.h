@@ -17,7 +17,10 @@ static inline int hf_libvirt_watch(
 }
 
 /* Other events go to the lifecycle callback too, under these event numbers. */
-enum { HF_LIBVIRT_CHANGED = 1000, HF_LIBVIRT_DISK_ERROR, HF_LIBVIRT_POWER_BUTTON, HF_LIBVIRT_RESET };
+enum {
+    HF_LIBVIRT_CHANGED = 1000, HF_LIBVIRT_DISK_ERROR, HF_LIBVIRT_POWER_BUTTON, HF_LIBVIRT_RESET,
+    HF_LIBVIRT_DISK_PAUSE
+};
 
 struct hf_libvirt_relay {
     virConnectDomainEventCallback changed;
@@ -41,9 +44,13 @@ static inline void hf_libvirt_on_job(
 }
 
 static inline void hf_libvirt_on_error(
-    virConnectPtr c, virDomainPtr d, const char *path, const char *alias, int action, void *relay
+    virConnectPtr c, virDomainPtr d, const char *path, const char *alias, int action, const char *reason,
+    void *opaque
 ) {
-    if (action != VIR_DOMAIN_EVENT_IO_ERROR_PAUSE) hf_libvirt_relay(c, d, HF_LIBVIRT_DISK_ERROR, relay);
+    struct hf_libvirt_relay *relay = opaque;
+    int event = action == VIR_DOMAIN_EVENT_IO_ERROR_PAUSE ? HF_LIBVIRT_DISK_PAUSE : HF_LIBVIRT_DISK_ERROR;
+    /* The detail says whether the disk is full. */
+    relay->changed(c, d, event, reason && __builtin_strcmp(reason, "enospc") == 0, relay->context);
 }
 
 static inline void hf_libvirt_end_relay(void *opaque) {
@@ -61,7 +68,7 @@ static inline void hf_libvirt_watch_also(
     if (!relay) return release(context);
     *relay = (struct hf_libvirt_relay){changed, context, release};
     virConnectDomainEventGenericCallback callback =
-        id == VIR_DOMAIN_EVENT_ID_IO_ERROR      ? VIR_DOMAIN_EVENT_CALLBACK(hf_libvirt_on_error)
+        id == VIR_DOMAIN_EVENT_ID_IO_ERROR_REASON ? VIR_DOMAIN_EVENT_CALLBACK(hf_libvirt_on_error)
         : id == VIR_DOMAIN_EVENT_ID_BLOCK_JOB_2 ? VIR_DOMAIN_EVENT_CALLBACK(hf_libvirt_on_job)
                                                 : VIR_DOMAIN_EVENT_CALLBACK(hf_libvirt_on_device);
     if (virConnectDomainEventRegisterAny(connection, NULL, id, callback, relay, hf_libvirt_end_relay) < 0)

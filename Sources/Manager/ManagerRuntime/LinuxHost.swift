@@ -1,3 +1,4 @@
+package import DaemonAPI
 import LinuxPlatform
 package import Logging
 package import ManagerAPI
@@ -20,6 +21,10 @@ package struct LinuxHost: HostPort {
     package func missingStorages(of wanted: Set<String>) -> MissingStorages {
         storages.missing(of: wanted, now: now())
     }
+    package func gatePassages(of wanted: Set<String>) -> [String: GatePassage] {
+        storages.passages(of: wanted)
+    }
+
     package func isReady(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool {
         readiness.hasPassed(check, vm: vm, orderID: orderID)
     }

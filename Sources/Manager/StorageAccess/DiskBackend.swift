@@ -1,4 +1,5 @@
 import CephAccess
+package import DaemonAPI
 package import Health
 import LinuxPlatform
 package import ManagerAPI
@@ -21,6 +22,8 @@ package protocol DiskBackend: Sendable {
     func deactivate(_ place: String) throws(DiskError)
     /// What makes a failover unsafe there; nil if nothing is known.
     func condition(of place: String) -> Condition.Code?
+    /// Whether writes to the place pass this host's gate ([GATE-1]); `unknown` while it cannot be reached.
+    func passage(of place: String) -> GatePassage
     /// Makes the storage drop a dead host's locks; false if the client is of another kind.
     ///
     /// If the host's next life would be the same client, it asks `obstacle` just before the last step.
@@ -32,6 +35,16 @@ extension DiskBackend {
     package func deactivate(_ place: String) {}
     package func condition(of place: String) -> Condition.Code? { nil }
     package func evict(_ client: DiskClient, unless obstacle: () -> String?) -> Bool { false }
+}
+
+extension GatePassage {
+    /// The passage of writes that go through the kernel's network stack to `servers`.
+    init(of place: String, servers: [String]) {
+        let areOwn = servers.map(OwnHost.isNamed)
+        self =
+            areOwn.contains(true)
+            ? .bypasses(GateObstacle(.ownServer, place)) : areOwn.contains(nil) ? .unknown : .passes
+    }
 }
 
 /// A storage has not done what it was asked.
@@ -70,6 +83,12 @@ package struct DiskBackends: Sendable {
         ((try? backend(of: place)) ?? FileBackend()).probe(place)
     }
 
+    /// Unlike `backend(of:)` it runs no program, because all paths are judged alike.
+    package func passage(of place: String) -> GatePassage {
+        if place.hasPrefix("/") { return FileBackend().passage(of: place) }
+        return (try? backend(of: place))?.passage(of: place) ?? .bypasses(GateObstacle(.vmDisk, place))
+    }
+
     package func evict(_ client: DiskClient, unless obstacle: () -> String?) throws(DiskError) {
         for backend in all where try backend.evict(client, unless: obstacle) { return }
         preconditionFailure("each kind of client has a backend")
@@ -79,7 +98,9 @@ package struct DiskBackends: Sendable {
 /// Keeps probing the places of the VMs that should run.
 package final class StorageProbe: Sendable {
     private let wanted = Mutex<Set<String>>([])
+    private let examined = Mutex<Set<String>>([])
     private let prober = Prober<String, DiskFault>(name: "hf-storages", slack: .seconds(1))
+    private let examiner = Prober<String, GatePassage>(name: "hf-passages", slack: .seconds(1))
 
     package init() {
         prober.start { places, report in
@@ -89,19 +110,44 @@ package final class StorageProbe: Sendable {
                 report(place, fault, DiskFault.pause(after: fault))
             }
         }
+        examiner.start { places, report in
+            let backends = DiskBackends()
+            for place in places {
+                // A disk that fails, or is not active yet, keeps its last answer if it has one.
+                let passage = backends.passage(of: place)
+                let isKept = passage == .unknown && self.examiner.poll().findings[place] == .passes
+                let unknown = GatePassage.bypasses(GateObstacle(.vmDisk, place))
+                report(
+                    place,
+                    isKept ? .passes : passage == .unknown ? unknown : passage,
+                    .seconds(passage == .unknown ? 2 : 60)
+                )
+            }
+        }
+    }
+
+    /// Whether writes to each of `places` pass the gate, as far as that is known; it does not block.
+    package func passages(of places: Set<String>) -> [String: GatePassage] {
+        if examined.withLock({ exchange(&$0, with: places) }) != places {
+            examiner.track(Self.lanes(of: places))
+        }
+        return examiner.poll().findings
+    }
+
+    /// The files of one mount hang together. Each device and each list of servers has its own lane.
+    private static func lanes(of places: Set<String>) -> [String: String] {
+        let table = try? MountTable()
+        return Dictionary(
+            uniqueKeysWithValues: places.map { place in
+                let isFile = place.hasPrefix("/") && !place.hasPrefix("/dev/")
+                return (place, isFile ? table?.mount(holding: place)?.folder ?? "/" : place)
+            }
+        )
     }
 
     /// Which of `places` cannot be used; it does not block.
     package func missing(of places: Set<String>, now: MonotonicInstant) -> MissingStorages {
-        if wanted.withLock({ exchange(&$0, with: places) }) != places {
-            // The files of one mount hang together. Each device and each list of servers has its own lane.
-            let table = try? MountTable()
-            func lane(_ place: String) -> String {
-                place.hasPrefix("/") && !place.hasPrefix("/dev/")
-                    ? table?.mount(holding: place)?.folder ?? "/" : place
-            }
-            prober.track(Dictionary(uniqueKeysWithValues: places.map { ($0, lane($0)) }))
-        }
+        if wanted.withLock({ exchange(&$0, with: places) }) != places { prober.track(Self.lanes(of: places)) }
         return MissingStorages(prober.poll(), now: now)
     }
 }

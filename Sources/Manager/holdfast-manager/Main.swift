@@ -54,6 +54,7 @@ struct HoldfastManager: ParsableCommand {
         do throws(ManagerFailure) {
             let service = try ManagerService(settings: settings, monitor: monitor)
             try service.run()
+            OwnProcess.end(status: 0)
         } catch {
             try end(error.status, error.description)
         }

@@ -23,6 +23,11 @@ extension StepSentence {
     ) -> [OrderSentence] {
         orders.list.map { order in
             switch order {
+            case .permitIsolation(let end):
+                return OrderSentence(
+                    text: "may wait behind its closed gate until \(at(end)) [GATE-2]",
+                    decides: false
+                )
             case .renewLease(let end):
                 let clause = StepSentence.clause(status.leaseGround)
                 let proof =

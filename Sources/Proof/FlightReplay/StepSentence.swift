@@ -99,6 +99,7 @@ struct StepSentence {
         case .confirmDead(let host): "\(name(host)) is confirmed dead [DEAD-5]"
         case .leave: "leave [LEAVE-1]"
         case .stay: "stay"
+        case .gate(let holds): holds ? "the gate is in force [GATE-1]" : "the gate is not in force [GATE-1]"
         case .moveMaster(let host): "make \(name(host)) master"
         case .disable: "disable the pool [LEAVE-2]"
         case .enable: "enable the pool [JOIN-3]"

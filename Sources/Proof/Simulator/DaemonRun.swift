@@ -45,6 +45,12 @@ final class DaemonRun {
     var guestLedger = GuestLedger(mayHaveInherited: false)
     /// What the engine last heard about guests.
     var reportedGuests = (running: false, isEmpty: false)
+    var gateMonitor = GateMonitor()
+    /// When its next turn is due, in nanoseconds of the world.
+    var gateTurnAt: Int64 = 0
+    /// What the monitor said last, and what the engine was told.
+    var gateHolds: Bool?
+    var shownGate: Bool?
     /// An operator or a change of the configuration has asked for a restart.
     var isRestartPlanned = false
     /// The manager has reported to this run.
@@ -97,7 +103,9 @@ final class DaemonRun {
             clock: clock,
             watchdog: SimulatedWatchdogPort(world: world, host: host, shared: shared),
             trigger: SimulatedTrigger(host: host, shared: shared),
+            gate: host.gate,
             timing: timing.withWatchdog(readBack: inherited),
+            usualTimeout: timing.watchdog,
             isUnstoppable: hasDisarmedWatchdog,
             mutation: settings.mutation
         )

@@ -30,6 +30,8 @@ enum SimulatedEventKind: UInt8, BitwiseCopyable, Sendable {
     case guestsStopped
     /// The state of the links reaches the daemon.
     case linksSeen
+    /// The monitor of the gate takes a turn.
+    case gateTurn
     /// A manager starts, or takes its next turn.
     case managerTurn
     /// A manager's service loop takes its next turn.

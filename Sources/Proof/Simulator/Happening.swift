@@ -95,6 +95,10 @@ package enum Happening: BitwiseCopyable, Sendable {
     case holdOutGaveWay
     /// The host gives its membership up without a reset.
     case withdrawing(SelfFenceReason)
+    /// The host waits behind its closed gate.
+    case isolated
+    /// It has a lease again.
+    case isolationEnded
     /// The statefile is not, or no longer, what the pool wrote.
     case readBackMismatch(StatefileDoubt)
     /// The read-back timeout is too long.
@@ -194,6 +198,8 @@ package enum FaultWord: UInt8, BitwiseCopyable, Sendable {
     case statefileDivided
     /// The path leads to the statefile again.
     case statefileUnited
+    /// One of the gate's two barriers was removed.
+    case barrierLost
 }
 
 /// Which threads of a host's daemon are frozen.

@@ -75,6 +75,8 @@ struct SimulatedSink: OrderSink {
         sink.renewLease(until: end)
     }
 
+    mutating func permitIsolation(until end: MonotonicInstant) { sink.permitIsolation(until: end) }
+
     mutating func persist(_ record: PersistedIncarnation) -> Bool { sink.persist(record) }
 
     mutating func openWatchdog(timeout: TimeSpan) { sink.openWatchdog(timeout: timeout) }

@@ -58,6 +58,8 @@ final class SimulatedHost {
     /// The daemon that runs here, frozen or not.
     var run: DaemonRun?
     var watchdog = SimulatedWatchdog()
+    /// Nil if this boot cannot have one.
+    var gate: SimulatedGate?
     /// What becomes of its I/O: the state of its cable, or a stall if it reaches no portal.
     var path = PathState.healthy
     var cable = PathState.healthy
@@ -170,6 +172,9 @@ final class SimulatedHost {
         stallsAfterSlot = false
         nextIO = NextIO()
     }
+
+    /// The path as the manager finds it, whose packets do not pass a closed gate.
+    var managersPath: PathState { gate?.isClosed == true ? .stalled : path }
 
     /// What the host's own clock shows.
     var now: MonotonicInstant { bootClock.now }

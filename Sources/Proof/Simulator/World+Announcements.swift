@@ -40,6 +40,8 @@ extension World {
             host.selfFencesInRow = 0
             note(.holdOutGaveWay, on: host)
         case .withdrawing(let reason): note(.withdrawing(reason), on: host)
+        case .isolated: note(.isolated, on: host)
+        case .isolationEnded: note(.isolationEnded, on: host)
         case .otherLife(let other): note(.otherLife(other.incarnation.number), on: host)
         case .proposing, .ballotLost, .peerUnheard, .peerHeard, .peerSlotStale, .peerSlotFresh,
             .livingOnVouches,
@@ -66,7 +68,8 @@ extension World {
         case .watchdogRefused: note(.watchdogRefused, on: host)
         case .started, .phaseChanged, .viewAdopted, .certified, .mastershipChanged, .storageLost,
             .storageBack,
-            .waitingToJoin, .selfFence, .otherLife, .formerEndForgiven, .holdOutGaveWay, .withdrawing:
+            .waitingToJoin, .selfFence, .otherLife, .formerEndForgiven, .holdOutGaveWay, .withdrawing,
+            .isolated, .isolationEnded:
             preconditionFailure("heard in hear(_:from:)")
         }
     }

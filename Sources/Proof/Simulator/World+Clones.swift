@@ -56,9 +56,11 @@ extension World {
 
     /// A number up to `number` under which a machine of this name may run guests.
     func livingNumber(of host: HostIndex, upTo number: IncarnationNumber) -> IncarnationNumber? {
-        if let alive = hosts[host.row].dangerous, alive <= number { return alive }
+        if let alive = hosts[host.row].dangerous, alive <= number, !isHeldBack(hosts[host.row]) {
+            return alive
+        }
         for clone in clones where clone.index == host {
-            if let alive = clone.dangerous, alive <= number { return alive }
+            if let alive = clone.dangerous, alive <= number, !isHeldBack(clone) { return alive }
         }
         return nil
     }

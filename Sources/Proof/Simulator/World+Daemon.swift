@@ -38,6 +38,8 @@ extension World {
         run.engineLoop.begin()
         run.shared.woken.insert([.engine, .fence])
         wakeChanges(host)
+        host.gate?.sealedAt = .distantPast
+        gateTurn(host)
     }
 
     /// Whether the watchdog is running only because it cannot be stopped (docs/decisions/0061).

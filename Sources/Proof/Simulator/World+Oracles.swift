@@ -112,6 +112,7 @@ extension World {
 
     /// I9: how far the watchdog reaches beyond the lease.
     func checkFeed(_ host: SimulatedHost) {
+        if host.run?.fenceLink.phase == .isolated { return checkIsolatedFeed(host) }
         // A device that cannot be stopped is fed for ever, without a lease.
         guard let run = host.run, run.fenceLink.phase == .feeding else { return }
         guard let end = run.leaseSeen, run.lookedAt < end else {

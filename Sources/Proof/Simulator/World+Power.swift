@@ -24,6 +24,7 @@ extension World {
         if settings.hosts.areCountersAged, random.oneIn(2) { host.clock.offset += World.longUptime }
         host.clock.partsPerMillion = settings.hosts.clocksDiffer ? Int64(random.below(1001)) - 500 : 0
         note(.booted, on: host)
+        if settings.hosts.gated.contains(host.index) { host.gate = SimulatedGate(of: host, in: self) }
         dropStaleLocks(of: host.index.row)
         daemonStarts(host)
         if hasManagers { host.hypervisor = SimulatedHypervisor(of: host, in: self) }
@@ -38,7 +39,7 @@ extension World {
         leaveLocks(of: host)
         killGuests(host)
         endManager(host)
-        (host.hypervisor, host.asleepUntil) = (nil, 0)
+        (host.hypervisor, host.gate, host.asleepUntil) = (nil, nil, 0)
         host.watchdog = SimulatedWatchdog(epoch: host.watchdog.epoch &+ 1)
         host.descriptorKept = false
         forgetBoot(host)

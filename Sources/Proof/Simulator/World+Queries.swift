@@ -111,7 +111,8 @@ extension World {
 
     /// Whether every host is a member with working storage, one is master, and no change is open ([LIVE-1]).
     package var isWhole: Bool {
-        agrees(on: poolHosts) && !poolHosts.contains { hosts[$0.row].isStorageLost } && areChangesDone
+        agrees(on: poolHosts) && !poolHosts.contains { hosts[$0.row].isStorageLost || isIsolated($0.row) }
+            && areChangesDone
             && !hosts.contains { $0.run?.isRestartPlanned == true || $0.view.restarting != nil }
     }
 

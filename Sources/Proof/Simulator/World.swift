@@ -201,7 +201,7 @@ package final class World {
         case .rehearsalTurn: rehearsalTurn()
         case .watchdogExpires: watchdogExpires(host, epoch: event.run)
         case .boots, .daemonStarts, .engineTurn, .fenceTurn, .roundDeadline, .thaws, .threadRuns,
-            .persistDone, .persistFailed, .guestsStopped, .linksSeen:
+            .persistDone, .persistFailed, .guestsStopped, .linksSeen, .gateTurn:
             if event.run == host.runNumber { carryOut(event, on: host) }
         }
         settle(host)
@@ -221,6 +221,7 @@ package final class World {
         case .persistFailed: persistHasFailed(host)
         case .guestsStopped: guestsAreStopped(host)
         case .linksSeen: seeLinks(host)
+        case .gateTurn: if host.run?.gateTurnAt == event.time { gateTurn(host) }
         case .script, .ioReachesDisk, .ioCompletes, .tearMends, .deliver, .watchdogExpires, .managerTurn,
             .recordIOCompletes, .recordWriteLands, .serviceTurn, .changeTurn, .joinTurn, .rehearsalTurn,
             .hypervisorAdvances:

@@ -75,6 +75,8 @@ package struct HostManners: Sendable {
     package var plannedRestartTime: ClosedRange<TimeSpan>?
     /// In a world without managers, the hosts that never run a VM of the pool ([LEAVE-5]).
     package var empty = HostSet()
+    /// The hosts that can have a gate ([GATE-1]).
+    package var gated = HostSet()
     /// How long a synced write to the own file takes.
     package var persistTime = TimeSpan.seconds(0.001)...TimeSpan.seconds(0.02)
     /// How long stopping the guests takes.
@@ -136,6 +138,7 @@ package struct WorldSettings: Sendable {
     package var convergenceBound: TimeSpan {
         hosts.bootTime.upperBound * 2 + timing.networkTimeout * 10 + timing.certainlyDead * 3
             + storage.latestLanding + network.latestArrival + (hostCount > 2 ? majorityLease : .zero)
+            + (hosts.gated.isEmpty ? .zero : Timing.standardReturnWait)
     }
 
     /// What planned restarts add to that: one that has failed, and the turns of the others ([RESTART-2]).

@@ -65,11 +65,16 @@ extension DaemonSettings {
         let storage =
             policy.onStorageLoss == .fence
             ? times.grace : min(policy.storageLossLimit, hostCount > 2 ? .forever : limit)
-        return OutageLimits(
+        var limits = OutageLimits(
             bothSeconds: Int(times.stallWithoutMajority.inSeconds),
             heartbeatSeconds: Int((limit - slack).inSeconds),
             cableSeconds: Int((min(limit, xapi == nil ? times.certainlyDead : limit) - slack).inSeconds),
             storageSeconds: storage == .forever ? nil : Int((storage - slack).inSeconds)
         )
+        limits.gated = OutageLimits.Gated(
+            bothSeconds: Int(times.freeCut(isGated: true).inSeconds),
+            isolationSeconds: Int(policy.isolationLimit.inSeconds)
+        )
+        return limits
     }
 }

@@ -131,6 +131,8 @@ package struct FencingSettings: Sendable, Equatable {
     package var end = FenceEnd.reset
     /// The file that triggers an immediate reset.
     package var sysrq = "/proc/sysrq-trigger"
+    /// Whether the host uses the gate where it can ([GATE-1]).
+    package var usesGate = true
     /// The cgroup v2 directory that holds every guest; nil when there is none.
     package var guestCgroup: String?
     /// The fence agents of all hosts.
@@ -149,6 +151,8 @@ package struct PolicySettings: Sendable, Equatable {
     package var storageLossLimit = TimeSpan.forever
     /// How long a host may lack its heartbeats, or one host of two its storage ([FAULT-2], [FAULT-4]).
     package var channelLimit = Timing.standardChannelLimit
+    /// How long a host may wait behind its closed gate ([GATE-2]).
+    package var isolationLimit = Timing.standardIsolationLimit
     /// [FAULT-7]: removals within an hour; 0 for no limit.
     package var removalLimit = 3
     /// [FAULT-8]: self-fences in a row; 0 for no limit.

@@ -64,6 +64,7 @@ extension DaemonSettings {
         settings.onEvenPartition = policy.onEvenPartition
         settings.storageLossLimit = policy.storageLossLimit
         settings.channelLimit = policy.channelLimit
+        settings.isolationLimit = policy.isolationLimit
         if let xapi {
             settings.hasMasterLock = true
             settings.enableTimeout = xapi.enableTimeout

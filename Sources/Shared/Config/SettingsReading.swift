@@ -123,6 +123,7 @@ extension FencingSettings {
         allowSoftdog = table.truth("allow-softdog", default: false)
         isWatchdogTimeMeasured = table.truth("watchdog-time-measured", default: false)
         sysrq = table.path("sysrq", default: sysrq)
+        usesGate = table.word("gate", default: true, among: [("auto", true), ("off", false)])
         guestCgroup = table.optionalPath("guest-cgroup")
         agents = FenceAgent.list(reading: table)
         agentCheckInterval =
@@ -175,6 +176,12 @@ extension PolicySettings {
                 in: TimeSpan.seconds(5)...TimeSpan.seconds(86_400),
                 "how long a host stays that has lost only its heartbeats, or one of two only its storage"
             ) ?? Timing.standardChannelLimit
+        isolationLimit =
+            table.timeSpan(
+                "isolation-limit",
+                in: TimeSpan.seconds(10)...TimeSpan.seconds(86_400),
+                "how long a host that is cut off waits behind its gate"
+            ) ?? Timing.standardIsolationLimit
         removalLimit = table.integer(
             "removal-limit",
             default: 3,

@@ -211,9 +211,30 @@ package struct GuestsCommand: AdminCommand {
     package var hasWritten: Bool?
     /// Where the guests write; nil from a manager of an earlier version.
     package var routes: WriteRoutes?
+    /// Whether the pool's VMs that run or start here pass the gate; nil while the manager does not know them.
+    package var passage: GatePassage?
 
     /// Reports whether guests run.
     package init(running: Bool) { self.running = running }
+}
+
+/// `close-gate`: closes this host's gate for a moment, for a test.
+package struct CloseGateCommand: AdminCommand {
+    package typealias Reply = GateClosed
+    package static let name = "close-gate"
+    package init() {}
+}
+
+/// The time for which the gate is closed, in nanoseconds of the boot clock; it may open a tenth early.
+package struct GateClosed: Codable, Sendable, Equatable {
+    package var fromNanoseconds: Int64
+    package var untilNanoseconds: Int64
+    /// The SO_MARK of the packets that still pass.
+    package var mark: UInt32
+
+    package init(fromNanoseconds: Int64, untilNanoseconds: Int64, mark: UInt32) {
+        (self.fromNanoseconds, self.untilNanoseconds, self.mark) = (fromNanoseconds, untilNanoseconds, mark)
+    }
 }
 
 /// `wake`: the daemon tells its manager to look at once, and does not wait for the reply.

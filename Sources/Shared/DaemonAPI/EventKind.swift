@@ -71,6 +71,12 @@ package enum EventKind: String, Sendable, CaseIterable {
     case operatorRequest = "operator-request"
     /// This host has given its membership up without a reset, because it has no VM of the pool.
     case withdrawn
+    /// This host has no lease, and waits behind its closed gate.
+    case isolated
+    /// It has a lease again.
+    case isolationEnded = "isolation-ended"
+    /// This host uses its gate, or says why not.
+    case gate
     /// This host stays out by itself.
     case heldOut = "held-out"
     /// The statefile cannot be opened or used.
@@ -187,6 +193,9 @@ package enum EventKind: String, Sendable, CaseIterable {
         case .guestsStopped: "4f2bccb95b9c46069ed90e6f3a88bf7b"
         case .operatorRequest: "9344d90586604b2fb97de1a58f280e0d"
         case .withdrawn: "7b0c5e2a91f34d6c8a57e3d1b4f0296e"
+        case .isolated: "e9c6a3d6a87d4df0a9068b2e635267ed"
+        case .isolationEnded: "6585492b28fe465bb8585ee4c05c5ae4"
+        case .gate: "9215821bc96c4d399d0dba4921124c6c"
         case .heldOut: "d41feb76281a4ad29e8d70cebd5c94f6"
         case .statefileError: "8989d2e27fd64f999ee512f09416d6a2"
         case .statefileMove: "b0e4d1f7c6a94b2f9d3c5a7e18f2604d"

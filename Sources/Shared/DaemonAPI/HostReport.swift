@@ -29,6 +29,8 @@ package struct HostReport: Codable, Sendable, Equatable {
     package var isStorageLive = false
     /// It has been unable to give or take a lease without the storage for some time; nil for false.
     package var cannotPromise: Bool?
+    /// It waits behind its gate when it is cut off, instead of resetting; nil for false.
+    package var isGated: Bool?
     /// Whether it reports its network links as healthy.
     package var netOK = false
     /// Whether it reports guests.

@@ -8,6 +8,19 @@ package struct OutageLimits: Codable, Equatable, Sendable {
     /// Of its storage alone; nil for no limit.
     package var storageSeconds: Int?
 
+    /// The same for a host with the gate; nil from an earlier version.
+    package var gated: Gated?
+
+    package struct Gated: Codable, Equatable, Sendable {
+        package var bothSeconds: Int
+        /// Of both channels of all hosts.
+        package var isolationSeconds: Int
+
+        package init(bothSeconds: Int, isolationSeconds: Int) {
+            (self.bothSeconds, self.isolationSeconds) = (bothSeconds, isolationSeconds)
+        }
+    }
+
     package init(bothSeconds: Int, heartbeatSeconds: Int, cableSeconds: Int, storageSeconds: Int?) {
         self.bothSeconds = bothSeconds
         self.heartbeatSeconds = heartbeatSeconds

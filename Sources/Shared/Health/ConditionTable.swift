@@ -16,6 +16,7 @@ extension Condition {
         case poolEnabling = "pool-enabling"
         case cannotFailOver = "cannot-fail-over"
         case watchdogNotArmed = "watchdog-not-armed"
+        case isolated
         case noLease = "no-lease"
         case noLeaseHelp = "no-lease-help"
         case oneHost = "one-host"
@@ -94,6 +95,7 @@ extension Condition {
         case softdogAllowed = "softdog-allowed"
         case softdogPanic = "softdog-panic"
         case virtualHost = "virtual-host"
+        case noGate = "no-gate"
         case nowayout
         case noRealtime = "no-realtime"
         case noMlock = "no-mlock"
@@ -246,6 +248,15 @@ extension Condition.Kind {
             "the watchdog is not armed: {error}",
             consequence: "A hung host is not reset, and its VMs may then run twice.",
             remedy: "Check the watchdog with 'holdfast watchdog info'."
+        ),
+        Self(
+            .isolated,
+            .critical,
+            "{host} has been cut off for {seconds} s. Its VMs run, without disks and network",
+            consequence:
+                "They go on if the network returns before the pool removes the host. Otherwise it resets.",
+            remedy: "Repair its network. It waits for policy.isolation-limit at most.",
+            headline: Headline("Cut off", .bad)
         ),
         Self(
             .noLease,
@@ -789,6 +800,14 @@ extension Condition.Kind {
             remedy: "Set kernel.panic = 5 in /etc/sysctl.d."
         ),
         Self(
+            .noGate,
+            .note,
+            "{host} does not use the gate: {reason}",
+            consequence:
+                "It resets when it loses its heartbeats and its storage together, as in a switch's reboot.",
+            remedy: ""
+        ),
+        Self(
             .virtualHost,
             .warning,
             consequence: "Its clock does not count a pause, so its VMs may then run twice.",
@@ -1151,7 +1170,7 @@ extension Condition.Kind {
             .warning,
             consequence: "The locks on the VM's disks delay its restart, or do not protect the disks.",
             remedy:
-                "Mount the export with vers=4.2 over TCP, use unique host names, and keep the lease short."
+                "Mount the export with vers=4.2 over TCP, and use unique host names."
         ),
         Self(
             .vmNotChecked,

@@ -11,6 +11,10 @@ extension StatusReport {
         if hasLeft, managers.contains(where: { $0.code == .hostInMaintenance && $0.subject == .host(host) }) {
             return ([Condition(.ownMaintenance, .host(host))] + own).ranked
         }
+        // All else that such a host knows follows from this, or is old.
+        if let length = gate?.isolatedMilliseconds {
+            return [Condition(.isolated, .host(host), ["seconds": "\(length / 1000)"])]
+        }
         let hosts = HostConditions(report: self, managers: managers).all
         // While high availability is off, nothing is promised that could be checked.
         let managers = isHAOff ? managers.filter { $0.code != .notChecked } : managers
@@ -77,6 +81,9 @@ private struct HostConditions {
         where host.standing == .member && host.isStorageLive && host.cannotPromise == true {
             let cause = (host.isOwn ? report.statefile.quarantine : nil) ?? "'holdfast status' there says why"
             found.append(Condition(.noLeaseHelp, .host(host.name), ["cause": cause]))
+        }
+        if let obstacle = report.gate?.obstacle, obstacle.kind != .xapi {
+            found.append(Condition(.noGate, own, ["reason": obstacle.description]))
         }
         if report.lease.ground == .none { found.append(Condition(.noLease, own)) }
         if let sentence = report.lease.majoritySentence {

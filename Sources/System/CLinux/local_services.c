@@ -186,6 +186,11 @@ uint32_t ls_own_user(void) { return geteuid(); }
 
 int32_t ls_own_process(void) { return getpid(); }
 
+void ls_end(int32_t status) {
+    fflush(NULL);
+    _exit(status);
+}
+
 bool ls_tcp_accepts(const char *host, const char *port, int milliseconds) {
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found;
     if (getaddrinfo(host, port, &hints, &found) != 0) return false;
@@ -234,3 +239,19 @@ bool ls_may_write(const char *path) { return access(path, W_OK) == 0; }
 
 void ls_trim_heap(void) { malloc_trim(0); }
 void ls_share_heap(void) { mallopt(M_ARENA_MAX, 1); }
+
+int ls_is_own_host(const char *host) {
+    struct addrinfo hints = {.ai_socktype = SOCK_DGRAM}, *found;
+    if (getaddrinfo(host, "9", &hints, &found) != 0) return -1;
+    bool is_own = false;
+    for (struct addrinfo *address = found; address && !is_own; address = address->ai_next) {
+        int fd = socket(address->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+        if (fd < 0) continue;
+        /* The port is at the same offset in IPv4 and IPv6 addresses. */
+        ((struct sockaddr_in *)address->ai_addr)->sin_port = 0;
+        is_own = bind(fd, address->ai_addr, address->ai_addrlen) == 0;
+        close(fd);
+    }
+    freeaddrinfo(found);
+    return is_own;
+}

@@ -34,6 +34,12 @@ package struct BootClock: HostClock, BitwiseCopyable, Sendable {
         return kernel.boot + (instant - now).nanoseconds
     }
 
+    /// A reading of CLOCK_BOOTTIME, in nanoseconds, that comes no later than `instant` however it is slewed.
+    package func kernelTime(notAfter instant: MonotonicInstant) -> UInt64 {
+        let (now, kernel) = read()
+        return UInt64(max(1, kernel.boot + max(0, (instant - now).nanoseconds) / 10 * 9))
+    }
+
     private func read() -> (now: MonotonicInstant, kernel: KernelClocks) {
         let kernel = KernelClocks(hf_read_clocks())
         let before = BootClock.slept.load(ordering: .relaxed)

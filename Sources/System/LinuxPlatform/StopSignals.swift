@@ -35,4 +35,7 @@ package enum OwnProcess {
     package static var number: Int32 { ls_own_process() }
     /// The effective user id.
     package static var user: UInt32 { ls_own_user() }
+
+    /// Ends the process without the libraries' exit handlers, which free what other threads still use.
+    package static func end(status: Int32) -> Never { ls_end(status) }
 }

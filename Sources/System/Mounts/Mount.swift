@@ -11,7 +11,8 @@ package struct Mount: Sendable {
 
     /// The file systems that only one host can mount.
     private static let localTypes: Set = [
-        "ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs", "bcachefs", "vfat", "tmpfs", "overlay",
+        "ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs", "bcachefs", "vfat", "tmpfs", "rootfs",
+        "overlay",
     ]
 
     /// Whether no other host can have this file system; any other one may be shared.

@@ -19,6 +19,7 @@ enum CephMain {
     }
 
     static func main() {
+        SocketMark.inherit()
         let arguments = Array(CommandLine.arguments.dropFirst())
         if var service = StatefileService(arguments) { service.run() }
         guard let request = requests.first(where: { [$0.name] == arguments }) else {

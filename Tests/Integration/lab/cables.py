@@ -1,5 +1,7 @@
 """Pools on the layouts of cables that Benchmarks/disturbances.py names, made by an operator's commands."""
 
+import json
+import re
 import sys
 import time
 from contextlib import contextmanager
@@ -8,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from lab.bare import BarePool
-from lab.commands import happens, run, within
+from lab.commands import expect, happens, run, within
 
 # Carries frames between the taps `near` and `far`, each so many seconds late. Not every kernel has netem.
 RELAY = """
@@ -148,3 +150,36 @@ class TwoNetworks(OneCable):
 
 class StorageApart(OneCable):
     networks = ["10.77.0.0/24"]
+
+
+class GatedCable(OneCable):
+    """The same with the gate. Its only VM is lab/chatter.py, whose frames the switch counts."""
+
+    def start_vms(self):
+        self.register("chatter", sys.executable, "-I", Path(__file__).with_name("chatter.py"), self.root / "{host}")
+        self.wait_until_whole()
+
+    def register(self, name, *command):
+        self.holdfast("vm", "register", name, "--memory", "64MiB", "--ha-restart-priority", "restart", "--definition", "-",
+                      input=json.dumps({"command": list(map(str, command)), "passesGate": True}))
+
+    def guests(self):
+        """By host, because a host behind its gate may still run a copy."""
+        return {words[-1].split("/")[-1]: pid for pid, words in self.processes(f"chatter.py {self.root}/")}
+
+    def is_whole(self):
+        return super().is_whole() and are_gated(self)
+
+    def count_frames(self, host):
+        """Returns a function that says how many of the guest's frames have come from the host since."""
+        nft, port = ("ip", "netns", "exec", self.switch, "nft"), f"iifname stor{host[3:]}"
+        run(*nft, "add table bridge seen; delete table bridge seen; add table bridge seen;"
+            "add chain bridge seen it { type filter hook prerouting priority -300; };"
+            f"add rule bridge seen it {port} udp dport 9 counter; add rule bridge seen it {port} ether saddr 52:54:00:00:00:01 counter")
+        return lambda: [int(count) for count in re.findall(r"packets (\d+)", run(*nft, "list table bridge seen").stdout)]
+
+
+def are_gated(pool):
+    status = pool.status()
+    expect(all(host.get("isGated") for host in status["hosts"]), f"every host uses the gate: {status['gate']}")
+    return True

@@ -20,11 +20,11 @@ def kernel_folder(kind="cloud"):
     return folder
 
 
-def linux_kernel():
-    return next(kernel_folder().rglob("vmlinuz*"))
+def linux_kernel(kind="cloud"):
+    return next(kernel_folder(kind).rglob("vmlinuz*"))
 
 
-def make_initrd(work, script, modules, programs, packages=""):
+def make_initrd(work, script, modules, programs, packages="", kernel="cloud"):
     """Packs programs with their libraries. `packages` are only unpacked, so that their services do not run here."""
     root = work / "initrd"
     root.mkdir()
@@ -37,8 +37,8 @@ def make_initrd(work, script, modules, programs, packages=""):
             files.append(program)
         text = run("env", f"LD_LIBRARY_PATH={root}/lib/x86_64-linux-gnu", "ldd", unpacked if unpacked.exists() else program).stdout
         files += [path for path in re.findall(r"/\S+", text) if not path.startswith(str(root))]
-    version = (kernel_folder() / "modules.ready").read_text().strip()
-    text = run("modprobe", "--show-depends", "-d", kernel_folder(), "-S", version, "-a", "virtio_pci", *modules.split()).stdout
+    version = (kernel_folder(kernel) / "modules.ready").read_text().strip()
+    text = run("modprobe", "--show-depends", "-d", kernel_folder(kernel), "-S", version, "-a", "virtio_pci", *modules.split()).stdout
     drivers = list(dict.fromkeys(re.findall(r"insmod (\S+)", text)))
     run("cp", "--parents", "-L", *set(files), *drivers, root)
     (root / "init").write_text(f"""#!/bin/busybox sh

@@ -17,11 +17,11 @@ SHELL = """export PATH=/usr/sbin:/usr/bin:/sbin:/bin LD_LIBRARY_PATH=/usr/lib/x8
     while read -r number line; do eval "$line" </dev/null; echo "@$number=$?@"; done"""
 
 
-def pack(pool, name, modules, programs, packages):
+def pack(pool, name, modules, programs, packages, kernel="cloud"):
     folder = pool.work / name
     if not folder.exists():
         folder.mkdir()
-        make_initrd(folder, SHELL, "virtio_net crc32c_generic " + modules, programs, packages)
+        make_initrd(folder, SHELL, "virtio_net crc32c_generic " + modules, programs, packages, kernel)
         shutil.rmtree(folder / "initrd")
     return folder / "initrd.img"
 

@@ -118,14 +118,14 @@ struct LockReleaseTests {
         #expect(early.isEmpty && shared.isEmpty && notices.map(\.kind) == [.locksKept])
     }
 
-    @Test("pool check warns of a lease of more than 30 s")
+    @Test("pool check warns of a lease of less than 60 s")
     func lease() {
         let text =
             "device nas:/iso mounted on /srv/my\\040iso with fstype nfs4\n"
             + "\tnfsv4:\tbm0=0x1,lease_time=90,lease_expired=0\n"
         #expect(OwnMounts.leases(in: text) == ["/srv/my iso": 90])
         var mount = LockReleaseTests.mounts("a")[1]
-        let counts = [30, 31].map { seconds in
+        let counts = [60, 59].map { seconds in
             mount.leaseSeconds = seconds
             return StorageFindings.about(disks: ["/srv/iso/x"], mounts: ["a": [mount]]).count
         }

@@ -98,7 +98,7 @@ struct VocabularyTests {
         let sentences = try ScenarioFolder.text(of: path)
         // Only fence agents, loops and XAPI's scripts send these, and `holdfast-sim` runs them.
         let sentByPrograms = [
-            "confirmRemovedOff", "configure", "configured", "linksLost", "viewShown", "restart",
+            "confirmRemovedOff", "configure", "configured", "linksLost", "viewShown", "restart", "gate",
         ]
         for request in requests where !sentByPrograms.contains(request) {
             let isSaid = Words.request.pairs.contains { "\($0.value)" == request }

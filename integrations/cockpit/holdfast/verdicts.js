@@ -88,9 +88,9 @@ export function judgeVM(vm, promise, unsure) {
 export function judgePool({ overview, status: { report } }, hosts) {
     const isInDoubt = report.phase !== "member" || !report.statefile.isLive || hosts.some(host => host.tone === "bad");
     if (!overview || overview.tone === "good" && isInDoubt) return { tone: isInDoubt ? "warning" : "off", title: "Checking the pool…" };
-    const { tone, headline, vms, tolerance, problems, advice, warnings } = overview;
+    const { tone, headline, vms, tolerance, gate, problems, advice, warnings } = overview;
     return {
-        tone, title: headline, text: [vms, tolerance].filter(Boolean).join(" "), problems, advice, warnings,
+        tone, title: headline, text: [vms, tolerance, gate].filter(Boolean).join(" "), problems, advice, warnings,
         isRehearsal: isRehearsing(report),
     };
 }

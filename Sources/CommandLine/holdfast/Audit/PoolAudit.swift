@@ -39,7 +39,7 @@ struct PoolAudit {
     }
 
     /// What each host survives; hosts with the same layout share a sentence.
-    func survival(_ limits: OutageLimits) -> [String] {
+    func survival(_ limits: OutageLimits, gated: [String] = []) -> [String] {
         let sentences = hosts.compactMap { host in
             results[host.name].map { audit in
                 let ports = audit.networks.map(\.ports)
@@ -47,7 +47,8 @@ struct PoolAudit {
                     networks: ports,
                     storage: audit.storage.ports,
                     hostCount: hosts.count,
-                    limits: limits
+                    limits: limits,
+                    isGated: gated.contains(host.name)
                 )
                 return (host: host.name, text: layout.sentence)
             }

@@ -11,6 +11,8 @@ struct Survival: Equatable {
     var storage: [String]
     var hostCount: Int
     var limits: OutageLimits
+    /// Nil before its daemon runs.
+    var isGated: Bool?
 
     var sentence: String {
         let (ports, both) = (Set(networks.flatMap(\.self)), "\(limits.bothSeconds) s")
@@ -20,8 +22,14 @@ struct Survival: Equatable {
             return "a host survives the loss of any one heartbeat cable or switch, and \(without)"
         }
         guard storage.isEmpty || Set(storage) != ports else {
+            if isGated == true, let gated = limits.gated {
+                return
+                    "a host survives \(gated.bothSeconds) s without its only cable; the switch may be away for"
+                    + " \(gated.isolationSeconds) s, because all hosts wait behind their gates"
+            }
             return "a host survives \(both) without its only cable; if the switch is away for longer, as in a"
                 + " reboot, every host with VMs is reset"
+                + (isGated == nil ? " unless it can use the gate" : "")
         }
         return "a host survives \(limits.cableSeconds) s without its heartbeat cable, and \(without)"
             + (storage.isEmpty ? "; if one cable carries both, only \(both)" : "; a switch may reboot")

@@ -110,6 +110,7 @@ struct HostLeave: OrderCommand {
         }
         var deadline = now + wait
         var hasStopped = false
+        let settled = now + 10
         while true {
             do {
                 if stopVMs { try stopAll(on: name, deadline: wait > 0 ? deadline : now + 60) }
@@ -124,8 +125,12 @@ struct HostLeave: OrderCommand {
                 if wait > 0 { try waitUntilLeft(name, deadline) }
                 return
             } catch {
-                guard orFence else { throw error }
-                if now >= deadline { return try fence(name, error) }
+                // The host's daemon learns a moment later than the master that the last VM has gone.
+                let isEarly =
+                    evacuate && (error as? CommandFailure)?.code == AdminErrorCode.guestsRun.rawValue
+                    && now < settled
+                guard orFence || isEarly else { throw error }
+                if orFence, now >= deadline { return try fence(name, error) }
                 usleep(1_000_000)
             }
         }

@@ -60,7 +60,9 @@ struct PoolCheck: ParsableCommand {
         if let hosts {
             report.unanswered = hosts.unanswered
             let status = try connection.ask(.daemon, StatusCommand())
-            report.survival = status.outageLimits.map(hosts.survival)
+            report.survival = status.outageLimits.map {
+                hosts.survival($0, gated: status.hosts.filter { $0.isGated == true }.map(\.name))
+            }
             found += status.conditions(with: managers.conditions).filter { $0.code != .softdogAllowed }
             found += hosts.conditions
             for level in try connection.ask(.manager, FenceListCommand()).levels where !level.isVerified {

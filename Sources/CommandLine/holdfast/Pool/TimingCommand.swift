@@ -94,7 +94,23 @@ struct TimingTable: Codable {
         let latestSeconds: Double
     }
 
+    /// The two figures that a choice trades against each other.
+    struct Summary: Codable {
+        /// The longest loss of all its networks that costs a host nothing.
+        let freeCutSeconds: Double
+        /// From a loss of power to the order to restart the VMs, as a rule.
+        let restartSeconds: Double
+
+        init(_ timing: Timing, isGated: Bool) {
+            freeCutSeconds = timing.freeCut(isGated: isGated).inSeconds
+            restartSeconds =
+                ((isGated ? timing.gatedDead : timing.certainlyDead) + timing.roundInterval).inSeconds
+        }
+    }
+
     let choice: String
+    let withGate: Summary
+    let withoutGate: Summary
     let heartbeatIntervalSeconds: Double
     let roundIntervalSeconds: Double
     let networkTimeoutSeconds: Double
@@ -113,6 +129,7 @@ struct TimingTable: Codable {
         majorityLeaseSeconds = majorityLease.inSeconds
         stallWithoutMajoritySeconds = timing.stallWithoutMajority.inSeconds
         choice = name
+        (withGate, withoutGate) = (Summary(timing, isGated: true), Summary(timing, isGated: false))
         heartbeatIntervalSeconds = timing.heartbeatInterval.inSeconds
         roundIntervalSeconds = timing.roundInterval.inSeconds
         networkTimeoutSeconds = timing.networkTimeout.inSeconds
@@ -139,7 +156,23 @@ struct TimingTable: Codable {
 
     /// The report as a page for a terminal.
     func text(_ ink: Ink) -> String {
-        ([times(ink)] + FailureKind.allCases.map { timeline($0, ink) } + [stall]).joined(separator: "\n\n")
+        ([summary(ink), times(ink)] + FailureKind.allCases.map { timeline($0, ink) } + [stall]).joined(
+            separator: "\n\n"
+        )
+    }
+
+    private func summary(_ ink: Ink) -> String {
+        var table = TextTable(["SECONDS", "WITH THE GATE", "WITHOUT"])
+        let figures = [
+            ("the longest cut that costs nothing", \Summary.freeCutSeconds),
+            ("from a power loss until a VM restarts", \Summary.restartSeconds),
+        ]
+        for (words, figure) in figures {
+            table.add(
+                [.init(words)] + [withGate, withoutGate].map { .init(Self.seconds($0[keyPath: figure])) }
+            )
+        }
+        return ink.strong(choice) + "\n" + table.text(ink)
     }
 
     private var stall: String {
@@ -173,7 +206,7 @@ struct TimingTable: Codable {
         for (symbol, seconds, meaning) in rows {
             table.add([.init(symbol), .init(Self.seconds(seconds)), .init(meaning)])
         }
-        return ink.strong(choice) + "\n" + table.text(ink)
+        return table.text(ink)
     }
 
     private func timeline(_ kind: FailureKind, _ ink: Ink) -> String {
@@ -186,7 +219,7 @@ struct TimingTable: Codable {
         }
         let title =
             switch kind {
-            case .power: "The power plug of host B is pulled:"
+            case .power: "The power plug of host B is pulled (this and the following are without the gate):"
             case .storage: "B alone loses its storage (on-storage-loss = \"fence\"):"
             case .vouched:
                 "B alone loses its storage and keeps running (in a pool of two, for path-loss-limit):"

@@ -61,6 +61,7 @@ enum CommandAnswers {
         add(CheckStatefile.Result.self, "statefile check")
         add(MoveStatefile.Outcome.self, "statefile move")
         add([TimingTable].self, "timing")
+        add([GateTest.Outcome].self, "gate test")
         add(WatchdogInfoReport.self, "watchdog info")
         add(XAPIStatus.Report.self, "xapi status")
         add(SupportBundle.Outcome.self, "support-bundle")

@@ -75,6 +75,10 @@ struct SettingNote {
             "policy.path-loss-limit",
             "A host that has lost only its heartbeats, or one of two only its storage, is fenced after this time."
         ),
+        Self(
+            "policy.isolation-limit",
+            "A host that is cut off waits behind its gate for this long, then resets."
+        ),
         Self("policy.removal-limit", "After this many removals in an hour a host stays out; 0 for no limit."),
         Self(
             "policy.self-fence-limit",
@@ -91,6 +95,10 @@ struct SettingNote {
             "`holdfast watchdog test` has shown that the reset comes in time."
         ),
         Self("fencing.watchdog-pretimeout", "How long before the reset the kernel panics, to leave a dump."),
+        Self(
+            "fencing.gate",
+            "With `auto` a host that is cut off waits behind its gate where it can; `off` resets it."
+        ),
         Self("fencing.end", "How a host fences itself: `reset`, `power-off` or `crash-dump`."),
         Self("fencing.sysrq", "The file through which a host resets itself at once."),
         Self("fencing.guest-cgroup", "The cgroup v2 that holds every guest.", unset: setUp),

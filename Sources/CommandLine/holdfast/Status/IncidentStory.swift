@@ -41,6 +41,15 @@ struct IncidentStory {
             guard (series.last?.began ?? loss.began) - loss.began < Self.quietMilliseconds else { break }
             if !series.contains(where: { $0.row == loss.row }) { series.append(loss) }
         }
+        if let cut = report.gate?.lastIsolation, let now = wall(report.takenAtNanoseconds),
+            now - Int64(cut.ageMilliseconds) > series.first?.began ?? 0,
+            pool.events.last(where: { $0.name == "storage-lost" })?.wallMilliseconds ?? 0 < now
+                - Int64(cut.ageMilliseconds)
+        {
+            let began = now - Int64(cut.ageMilliseconds + cut.lengthMilliseconds)
+            return "This host was cut off \(time(began)), for \(span(Int64(cut.lengthMilliseconds)))."
+                + " It was not reset, and its VMs went on."
+        }
         if let lost = pool.events.last(where: { $0.name == "storage-lost" }),
             lost.wallMilliseconds > (series.first?.began ?? 0) + Self.quietMilliseconds
         {

@@ -26,6 +26,8 @@ struct Overview: Codable, Equatable {
     /// The weak spots of this host's set-up that nobody has acknowledged.
     var warnings: [String]
     var hosts: [Row]
+    /// Which hosts outlast the loss of all their networks; nil if this host cannot say.
+    var gate: String?
     var incident: String?
 
     /// How many conditions with one code are spelt out.
@@ -57,6 +59,7 @@ struct Overview: Codable, Equatable {
         guard report.phase == .member, !report.isHAOff, !report.isRehearsing, let list = pool.vms else {
             return
         }
+        gate = Self.gate(report)
         if !conditions.contains(where: { $0.severity == .critical }), let promise = pool.promise {
             tolerance = Self.tolerance(promise.answer, list, report)
         }
@@ -93,6 +96,15 @@ struct Overview: Codable, Equatable {
         let limit = report.statefile.path.hasPrefix("rados:") ? ", as long as Ceph survives that" : ""
         let noun = report.members.count < report.hosts.count ? "more host" : "host"
         return most == 0 ? "No host may fail." : "\(PlainWords.count(most, noun)) may fail\(limit)."
+    }
+
+    private static func gate(_ report: StatusReport) -> String? {
+        guard let own = report.gate, own.isolatedMilliseconds == nil, own.obstacle?.kind != .switchedOff
+        else { return nil }
+        let without = report.hosts.filter { $0.standing == .member && $0.isGated != true }.map(\.name)
+        guard !without.isEmpty else { return "Every host uses the gate, and outlasts a switch's reboot." }
+        return "Without the gate, and reset when cut off: \(PlainWords.list(without))."
+            + (own.obstacle.map { " Here, \($0)." } ?? "")
     }
 
     /// How to protect more VMs; nil if all are protected.

@@ -15,7 +15,7 @@ struct OverviewText {
     /// The headline, the VMs, what is wrong and what to do.
     var verdict: [String] {
         var lines = [ink.strong(Self.paint(overview.tone, ink)(overview.headline))]
-        lines += [overview.vms, overview.tolerance].compactMap { $0 }.map { item("  ", $0) }
+        lines += [overview.vms, overview.tolerance, overview.gate].compactMap { $0 }.map { item("  ", $0) }
         lines += overview.problems.map { item("  ! ", $0) }
         guard !overview.advice.isEmpty else {
             return lines

@@ -25,6 +25,7 @@ enum DaemonRouter {
         addReturnRequests(&router, requests, clearReturns)
         addPoolRequests(&router, requests)
         addRehearsal(&router, requests)
+        addGateTest(&router, requests)
         ConfigurationRouter.add(to: &router, requests)
         if requests.shared.settings.xapi != nil {
             router.refuse(
@@ -99,6 +100,7 @@ enum DaemonRouter {
                     now: BootClock().now()
                 )
                 guests.routes = command.routes
+                guests.take(command.passage)
                 return guests.mayRun
             }
             if let beat = command.beat { shared.parts?.beat.publish(beat) }
@@ -131,7 +133,7 @@ enum DaemonRouter {
             return before
         }
         do throws(AdminFailure) {
-            _ = try decide(command, parts)
+            _ = try decide(command, parts, before.passage)
         } catch {
             requests.shared.withGuests { $0.refused(since: before) }
             throw error
@@ -146,7 +148,7 @@ enum DaemonRouter {
                     "the engine gave no answer within \(EngineClient.timeout); ask again"
                 )
             }
-            return try decide(command, parts)
+            return try decide(command, parts, before.passage)
         } catch {
             requests.shared.withGuests { $0.refused(since: before) }
             _ = requests.shared.showGuests(to: parts.engineClient)
@@ -156,11 +158,18 @@ enum DaemonRouter {
 
     private static func decide(
         _ command: PermitStartCommand,
-        _ parts: RunningParts
+        _ parts: RunningParts,
+        _ passage: GatePassage
     ) throws(AdminFailure) -> StartPermit {
         let isFencing = parts.fence.isGuestStopOrdered || parts.fence.fenceReason != nil
         let status = parts.engine.status.read()
-        return try PermitRule.decide(command, status: status, isFencing: isFencing, now: BootClock().now())
+        return try PermitRule.decide(
+            command,
+            status: status,
+            isFencing: isFencing,
+            mayBypassGate: parts.gate?.isInPlace == true && passage != .passes,
+            now: BootClock().now()
+        )
     }
 
     private static func addHostRequests(_ router: inout AdminRouter, _ requests: OperatorRequests) {

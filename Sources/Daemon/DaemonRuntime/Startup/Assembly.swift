@@ -118,8 +118,8 @@ struct Assembly {
             wasInherited: run.inheritedWatchdog != nil,
             try makeFlight(found.header, wakers, engineSettings.own)
         )
-        parts.areaNews = news
-        parts.configuration = store
+        (parts.areaNews, parts.configuration) = (news, store)
+        if shared.settings.xapi == nil { parts.gate = HostGate(monitor: try Waker()) }
         var threads = LoopThreads()
         try threads.startFence(
             link: parts.fence,
@@ -129,6 +129,7 @@ struct Assembly {
             isDisarmed: run.disarmedWatchdog != nil,
             mayBeCounting: shared.guests.mayHaveInherited,
             report: parts.watchdog,
+            gate: parts.gate,
             timing: fenceTiming(engineSettings, run),
             fire: makeTrigger()
         )
@@ -155,6 +156,7 @@ struct Assembly {
         _ = shared.showGuests(to: parts.engineClient)
         shared.begin(parts)
         try threads.startEngine(engineParts, waker: wakers.engine)
+        if let gate = parts.gate { try GateThread.start(gate, shared, parts, log) }
         if shared.settings.xapi == nil {
             try MoveMonitor(shared: shared, log: log, keys: keys).start(parts, switchesOn: found.switchesOn)
         }

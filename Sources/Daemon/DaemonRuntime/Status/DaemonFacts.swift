@@ -78,6 +78,7 @@ struct DaemonFacts: Sendable {
     /// In the order of the configuration.
     var networks: [NetworkFacts] = []
     var watchdog = DaemonWatchdogState()
+    var gateObstacle: GateObstacle?
     /// Whether guests may be running here.
     var hasGuests = false
     /// What weakens protection.

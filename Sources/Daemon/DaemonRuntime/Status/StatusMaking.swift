@@ -50,6 +50,7 @@ extension StatusReport {
 
     private mutating func take(_ engine: EngineStatus, _ facts: DaemonFacts) {
         take(engine, hosts: facts.hosts, now: facts.now)
+        gate?.obstacle = facts.gateObstacle
         if !engine.elsewhere.isEmpty {
             let names = facts.names(engine.elsewhere).joined(separator: ", ")
             warnings.append(WarningReport(.statefileDivided, message: DoubtSentence.divided(names)))
@@ -132,7 +133,7 @@ extension FencingReport {
         error = facts.watchdog.error
         switch facts.watchdog.phase {
         case .disarmed: isArmed = false
-        case .waiting, .feeding, .fencing, .fired, .unstoppable: isArmed = true
+        case .waiting, .feeding, .isolated, .fencing, .fired, .unstoppable: isArmed = true
         }
         if facts.watchdog.phase == .unstoppable { isUnstoppable = true }
         if isArmed {

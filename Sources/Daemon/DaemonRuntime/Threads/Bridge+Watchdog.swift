@@ -11,7 +11,7 @@ extension Bridge {
     func reportFencePhase(from: FencePhase, to: FencePhase, _ facts: WatchdogFacts?) {
         let path = shared.settings.fencing.watchdog
         switch to {
-        case .waiting, .feeding:
+        case .waiting, .feeding, .isolated:
             guard from.isDisarmed else { return }
             let device =
                 facts.map { "\($0.path) (\($0.identity)), W = \($0.timeoutSeconds) s read back" } ?? path

@@ -227,7 +227,7 @@ struct Bridge {
             .peerSlotFresh, .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority,
             .holdChanged,
             .netOKChanged, .mastershipChanged, .waitingToJoin, .watchdogRefused,
-            .otherLife, .withdrawing:
+            .otherLife, .withdrawing, .isolated, .isolationEnded:
             break
         }
     }
@@ -258,7 +258,7 @@ struct Bridge {
     private mutating func watchDescriptorStore(_ status: EngineStatus?) {
         let wanted: String?
         switch fencePhase {
-        case .waiting: return
+        case .waiting, .isolated: return
         case .unstoppable: wanted = DisarmedWatchdog.storedName
         case .feeding where status?.phase == .member && status?.view.state != .disabled: wanted = "watchdog"
         case .feeding, .disarmed, .fencing, .fired: wanted = nil
@@ -353,6 +353,8 @@ struct Bridge {
     private mutating func mayExit(_ status: EngineStatus?) -> Bool {
         // An unstoppable watchdog does not block the exit, because a feeder process takes over.
         let isArmed = !parts.fence.phase.isDisarmed
+        // The monitor is about to remove the gate.
+        if let gate = parts.gate, gate.isInPlace, gate.deadline == .distantFuture { return false }
         if shared.endSigns.isShuttingDown { return !isArmed }
         let step = StopRule.step(
             status: status,

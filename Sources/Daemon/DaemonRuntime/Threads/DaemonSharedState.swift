@@ -29,6 +29,8 @@ package struct RunningParts: Sendable {
     /// The manager's newest beat; the socket's thread writes it, and only the storage thread reads it.
     let beat = Snapshot<ManagerBeat>()
     var areaNews: AreaNews?
+    /// Nil below XAPI, and in a rehearsal.
+    var gate: HostGate?
 }
 
 /// The sources of warnings that disappear with their cause.
@@ -62,6 +64,10 @@ package final class DaemonSharedState: Sendable {
         var formerEnd: UncleanEnd?
         /// What the engine was told of them last.
         var shownGuests: (running: Bool, isEmpty: Bool)?
+        /// What the gate's monitor said last, and what the engine was told.
+        var gateHolds: Bool?
+        var shownGate: Bool?
+        var gateObstacle: GateObstacle?
 
         var allWarnings: [WarningReport] { warnings + PassingWarnings.allCases.flatMap { passing[$0] ?? [] } }
     }
@@ -173,11 +179,18 @@ package final class DaemonSharedState: Sendable {
 
     package var guests: GuestLedger { state.withLock { $0.guests } }
 
-    /// Tells the engine what is known of guests, unless it knows; false if its inbox is full.
+    func note(gateHolds: Bool?) { state.withLock { $0.gateHolds = gateHolds } }
+    func note(gateObstacle: GateObstacle?) { state.withLock { $0.gateObstacle = gateObstacle } }
+
+    /// Tells the engine what is known of guests and their gate, unless it knows; false if its inbox is full.
     ///
     /// The lock keeps an older state from overtaking a permit.
     func showGuests(to engine: EngineClient) -> Bool {
         state.withLock { state in
+            if let word = state.guests.gateWord(monitorHolds: state.gateHolds), word != state.shownGate {
+                guard engine.request(.gate(word)) else { return false }
+                state.shownGate = word
+            }
             let (running, isEmpty) = (state.guests.mayRun, state.guests.isEmpty(at: BootClock().now()))
             if let shown = state.shownGuests, shown == (running, isEmpty) { return true }
             guard engine.post(.guestsObserved(running: running, isEmpty: isEmpty)) else { return false }
@@ -203,6 +216,7 @@ package final class DaemonSharedState: Sendable {
         var facts = DaemonFacts(settings: copy.settings, now: now, startedAt: startedAt)
         facts.statefileError = copy.statefileError
         facts.workingHosts = copy.workingHosts
+        facts.gateObstacle = copy.settings.xapi == nil ? copy.gateObstacle : GateObstacle(.xapi)
         facts.hasGuests = copy.guests.mayRun
         facts.warnings = copy.allWarnings
         facts.networks = copy.settings.heartbeat.networks.indices.map { index in

@@ -38,12 +38,13 @@ struct LoopThreads {
         isDisarmed: Bool,
         mayBeCounting: Bool,
         report: WatchdogReport,
+        gate: HostGate?,
         timing: Timing,
         fire: consuming sending SystemFire
     ) throws(SystemError) {
         let poller = Handover(try Poller(waker: waker))
         let trigger = Handover(fire)
-        let fencing = settings.fencing
+        let (fencing, usualTimeout) = (settings.fencing, settings.timing.derived.watchdog)
         let thread = try PlatformThread.start(name: "hf-fence", priority: LoopPriority.fence) {
             let device = LoopThreads.adopt(inherited, fencing)
             var port = LinuxWatchdogPort(
@@ -60,7 +61,9 @@ struct LoopThreads {
                 clock: BootClock(),
                 watchdog: port,
                 trigger: trigger.take(),
+                gate: gate,
                 timing: timing,
+                usualTimeout: usualTimeout,
                 isUnstoppable: isDisarmed
             )
             var poller = poller.take()

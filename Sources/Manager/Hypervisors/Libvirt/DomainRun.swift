@@ -87,6 +87,7 @@ final class DomainRun {
     /// When a disk error last had it paused.
     var diskErrorAt = MonotonicInstant.distantPast
     var hadDiskErrors = false
+    var hasFailedIO = false
     /// This run of the manager made it and has never asked libvirt to resume it.
     var isNeverResumed = false
     let gate = CreationGate()
@@ -150,6 +151,7 @@ final class DomainRun {
         if step == .running, !isStranded {
             guest.pause = pause
             guest.hadDiskErrors = hadDiskErrors
+            guest.hasFailedIO = hasFailedIO
         }
         guest.lateWrites = showsLateWrites ? lateWrites?.risk : nil
         guest.routes = record.routes

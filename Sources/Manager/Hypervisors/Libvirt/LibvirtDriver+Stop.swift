@@ -96,6 +96,7 @@ extension LibvirtDriver {
         guard let domain else { return }
         run.record.name = domain.name
         run.hadDiskErrors = monitor.hadDiskErrors(domain.uuid)
+        run.hasFailedIO = monitor.hasFailedIO(domain.uuid)
         run.record.memoryMiB = max(run.record.memoryMiB, domain.memoryMiB)
         // Somebody has ended it and started it again. A fence must stop the new emulator too.
         guard run.step == .running,

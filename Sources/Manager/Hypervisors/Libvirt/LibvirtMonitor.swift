@@ -51,6 +51,8 @@ final class LibvirtMonitor: Sendable {
         var capabilities = HostCapabilities()
         var isClosed = false
         var diskErrors: Set<String> = []
+        /// The domains whose last pause for a disk error was not for lack of space.
+        var failedIO: Set<String> = []
         var definitionChanges: [String: Bool] = [:]
         var isListWanted = false
     }
@@ -117,6 +119,7 @@ final class LibvirtMonitor: Sendable {
     }
 
     func hadDiskErrors(_ uuid: String) -> Bool { shared.withLock { $0.diskErrors.contains(uuid) } }
+    func hasFailedIO(_ uuid: String) -> Bool { shared.withLock { $0.failedIO.contains(uuid) } }
 
     /// Removes and returns how a domain ended, if libvirt reported it.
     func takeEnding(_ uuid: String) -> DomainEnding.How? {
@@ -192,9 +195,14 @@ final class LibvirtMonitor: Sendable {
                 if shared.lastEndings.count >= LibvirtMonitor.endingLimit { shared.lastEndings = [:] }
                 shared.lastEndings[ending.uuid] = (ending.how, Date())
                 shared.diskErrors.remove(ending.uuid)
+                shared.failedIO.remove(ending.uuid)
             }
         case .diskError(let uuid):
             guard shared.withLock({ $0.diskErrors.insert(uuid).inserted }) else { return }
+        case .diskPause(let uuid, let isFull):
+            return shared.withLock {
+                if isFull { $0.failedIO.remove(uuid) } else { $0.failedIO.insert(uuid) }
+            }
         case .hint(let uuid, let how):
             return shared.withLock { $0.hints[uuid] = how.map { ($0, clock.now()) } }
         case .undefined(let uuid): shared.withLock { $0.definitionChanges[uuid] = false }

@@ -126,6 +126,7 @@ extension DomainXML {
         needs.secrets = list(secrets)
         needs.macAddresses = list(macAddresses)
         needs.firmware = list(firmware)
+        needs.gateBypass = gateBypass ?? ""
         needs.disks = disks.reduce(into: [:]) { uses, disk in
             for base in disk.chain.dropFirst() { uses[base] = .read }
             if let name = disk.name { uses[name] = disk.use }

@@ -84,6 +84,7 @@ final class PeerMonitor: Sendable {
     private func heard(_ event: DomainEvent) {
         // A failing disk sends events without end, and changes no definition.
         if case .diskError = event { return }
+        if case .diskPause = event { return }
         let now = clock.now()
         shared.withLock { $0.eventAt = now }
         if case .ended(let ending) = event {

@@ -86,7 +86,7 @@ import Synchronization
         }
         for id in [
             VIR_DOMAIN_EVENT_ID_DEVICE_ADDED, VIR_DOMAIN_EVENT_ID_DEVICE_REMOVED,
-            VIR_DOMAIN_EVENT_ID_BLOCK_JOB_2, VIR_DOMAIN_EVENT_ID_IO_ERROR,
+            VIR_DOMAIN_EVENT_ID_BLOCK_JOB_2, VIR_DOMAIN_EVENT_ID_IO_ERROR_REASON,
         ] {
             // Each registration holds the listener once.
             unsafe hf_libvirt_watch_also(

@@ -92,6 +92,8 @@ package enum DomainEvent: Sendable {
     case ended(DomainEnding)
     /// The guest was given an I/O error, instead of being paused.
     case diskError(uuid: String)
+    /// A disk error has paused the guest.
+    case diskPause(uuid: String, isFull: Bool)
     /// Somebody has defined or edited it.
     case defined(uuid: String)
     case undefined(uuid: String)

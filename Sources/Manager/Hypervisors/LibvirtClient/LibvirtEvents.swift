@@ -55,6 +55,7 @@ final class DomainListener: Sendable {
         switch Int(event) {
         case Int(VIR_DOMAIN_EVENT_STOPPED.rawValue):
             listener.changed(.ended(DomainEnding(uuid: uuid, how: DomainEnding.how(detail: detail))))
+        case Int(HF_LIBVIRT_DISK_PAUSE): listener.changed(.diskPause(uuid: uuid, isFull: detail != 0))
         case Int(HF_LIBVIRT_DISK_ERROR): listener.changed(.diskError(uuid: uuid))
         case Int(VIR_DOMAIN_EVENT_DEFINED.rawValue): listener.changed(.defined(uuid: uuid))
         case Int(VIR_DOMAIN_EVENT_UNDEFINED.rawValue)

@@ -12,6 +12,9 @@ struct GuestDefinition: Codable {
     /// Added to the guest's environment, which else holds PATH and HOLDFAST_* only.
     var environment: [String: String]?
 
+    /// The program writes only over the network.
+    var passesGate: Bool?
+
     static let example = #"{"command": ["/absolute/path", "argument"]}"#
 
     /// Nil unless the command begins with an absolute path.

@@ -55,7 +55,9 @@ package final class ProcessDriver: HypervisorDriver {
     /// The program that it runs.
     package func needs(of definition: String) -> GuestNeeds {
         var needs = GuestNeeds()
-        if let program = GuestDefinition(text: definition)?.program { needs.storages = [program] }
+        let parsed = GuestDefinition(text: definition)
+        if let program = parsed?.program { needs.storages = [program] }
+        needs.gateBypass = parsed?.passesGate == true ? "" : "a program whose disks are not known"
         return needs
     }
 

@@ -36,6 +36,8 @@ package struct Guest: Hashable, Sendable {
     package var pause: Pause?
     /// It got an error from a disk, so its file systems may refuse writes.
     package var hadDiskErrors = false
+    /// The last disk error that paused it was not a lack of space.
+    package var hasFailedIO = false
     /// It has ended, but this keeps its host from proving that its writes are over ([WRITE-1]).
     package var lateWrites: LateWriteRisk?
     /// Where it could leave such writes.

@@ -37,6 +37,8 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     /// The hypervisor's secrets that open its disks or its TPM, by UUID or usage.
     package var secrets: [String]?
     package var macAddresses: [String]?
+    /// A part of its definition that could write or send past the gate; empty for none, nil if unknown.
+    package var gateBypass: String?
 
     package enum DiskUse: String, Codable, Sendable {
         case read, write, share

@@ -1,6 +1,7 @@
 /// What `pool check` says about the storage below a VM's disks.
 package enum StorageFindings {
-    private static let longestLeaseSeconds = 30
+    /// The servers' default; it outlasts STP and a moved cable.
+    private static let shortestLeaseSeconds = 60
 
     /// The weak spots of `disks`, the VM's `GuestNeeds.storages`; `facts` are those of each host, by name.
     package static func about(_ vm: String, disks: [String], facts: [String: HostFacts]) -> [PoolCheckReport
@@ -54,9 +55,10 @@ package enum StorageFindings {
                 "\(mount.folder) is not mounted with NFSv4.1 or later, plain TCP and sec=sys: a dead host's locks"
                 + " stay until its lease runs out, which can take 105 s"
         }
-        guard let lease = mount.leaseSeconds, lease > longestLeaseSeconds else { return nil }
+        guard let lease = mount.leaseSeconds, lease < shortestLeaseSeconds else { return nil }
         return
-            "the server of \(mount.folder) has a lease of \(lease) s: if the master cannot free a dead host's locks,"
-            + " the VM waits that long. Set lease-time=20 (Linux) or Lease_Lifetime = 20 (nfs-ganesha)"
+            "the server of \(mount.folder) has a lease of \(lease) s: a longer outage of the network can cost the VM a"
+            + " restart. The master frees a dead host's locks itself, so set lease-time (Linux) or Lease_Lifetime"
+            + " (nfs-ganesha) as high as the server allows; 300 s outlasts a switch's reboot"
     }
 }

@@ -33,6 +33,8 @@ struct GuestSupervisor {
         /// Silence of the agent counts only after this.
         var excusedAt: MonotonicInstant
         var strandedSince: MonotonicInstant?
+        /// Since when its I/O fails, although this host reads its disks.
+        var failingSince: MonotonicInstant?
         /// Since when it is paused for none of the reasons in `Guest.Pause`.
         var stalledSince: MonotonicInstant?
         var unpausedAt = MonotonicInstant.distantPast
@@ -54,6 +56,8 @@ struct GuestSupervisor {
     static let unsentWrites = "has ended, but its last writes may still reach its disk"
     /// Snapshots and migrations pause a guest for a moment.
     private static let stallLimit = TimeSpan.seconds(20)
+    /// Longer than a probe needs to find a disk lost.
+    private static let failureLimit = TimeSpan.seconds(30)
     private static let unpauseInterval = TimeSpan.seconds(2)
     /// How long a guest that was killed, or has ended, may take to be proved gone.
     static let proofLimit = TimeSpan.seconds(30)
@@ -93,6 +97,9 @@ struct GuestSupervisor {
             state.excusedAt = now
         }
         state.strandedSince = seen.lostDisk != nil && seen.hasRefuge ? state.strandedSince ?? now : nil
+        let isFailing =
+            guest.pause == .diskError && guest.hasFailedIO && seen.lostDisk == nil && seen.hasStatefile
+        state.failingSince = isFailing ? state.failingSince ?? now : nil
         guard seen.vm.isWantedOn, seen.vm.spec.priority != .unprotected, seen.vm.startOrders.count == 1,
             guest.state == .running || guest.state == .paused, state.kill == nil
         else { return nil }
@@ -105,18 +112,14 @@ struct GuestSupervisor {
             now - since >= .milliseconds(limit * 1000)
         {
             state.kill = ("was killed because only this host had lost \(disk), for \(limit) s", now, nil)
-        } else if let limit = policy.heartbeatSeconds, limit > 0, let answeredAt = seen.agentAnsweredAt,
-            now - max(answeredAt, state.excusedAt) > .milliseconds(limit * 1000)
-        {
+        } else if let (cause, standing) = ailment(seen, state, now: now) {
             if seen.vm.holds.isEmpty,
                 seen.vm.heartbeatRestarts(before: seen.wallSeconds).count < policy.restartBudget
                     ?? VMPolicy.defaultRestartBudget
             {
-                state.kill = ("was killed because its guest agent was silent for \(limit) s", now, .heartbeat)
+                state.kill = ("was killed because \(cause)", now, .heartbeat)
             } else {
-                state.error =
-                    "has a silent guest agent, and is left running: "
-                    + (seen.vm.holds.reason ?? "its restart-budget is used up")
+                state.error = "\(standing): " + (seen.vm.holds.reason ?? "its restart-budget is used up")
             }
         }
         if let kill = state.kill { return .kill(why: kill.why) }
@@ -125,6 +128,21 @@ struct GuestSupervisor {
         else { return nil }
         state.unpausedAt = now
         return .unpause
+    }
+
+    /// A fault that a restart may cure, in words for the kill and for a guest that is left alone.
+    private func ailment(_ seen: Observation, _ state: State, now: MonotonicInstant) -> (String, String)? {
+        // An NFS client that has lost its locks with its lease fails the open file for good.
+        if now - (state.failingSince ?? now) > GuestSupervisor.failureLimit {
+            return (
+                "its disk works again, but not through its open file", "is paused by an I/O error that lasts"
+            )
+        }
+        guard let limit = seen.vm.spec.policy?.heartbeatSeconds, limit > 0,
+            let answeredAt = seen.agentAnsweredAt,
+            now - max(answeredAt, state.excusedAt) > .milliseconds(limit * 1000)
+        else { return nil }
+        return ("its guest agent was silent for \(limit) s", "has a silent guest agent, and is left running")
     }
 
     /// The orders whose guests should have been proved gone by now.

@@ -179,6 +179,9 @@ extension RestartDecider {
                 return
             }
             clear(vm, startOrder, arrival.failure == nil ? refusal ?? result.text : result.text, &transaction)
+        case .lapsed where arrival.cancellation == nil && arrival.failure == nil:
+            // Nothing has failed, so the request stands.
+            transaction.add(.move(vm: name, .cleared(orderID, "the order to prepare for it is void")))
         case .lapsed: clear(vm, startOrder, "the order to prepare for it is void", &transaction)
         case .withdrawn: clear(vm, startOrder, "the VM is to be off", &transaction)
         case .pending, .unknown:

@@ -141,9 +141,9 @@ extension RestartDecider {
         case nil, .requested: preferred = vm.homeHost ?? (isFree ? vm.home?.host : nil)
         case .crashed, .found:
             preferred = isFree || vm.search != nil ? vm.release?.host : nil
-
-        case .moved: preferred = vm.release?.host
-        case .hostLost, .failedStart, .orderVoid: preferred = nil
+        // A host that gives its gate up for the VM makes the order void by that.
+        case .moved, .orderVoid: preferred = vm.release?.host
+        case .hostLost, .failedStart: preferred = nil
         }
         return transaction.need(of: vm, preferred: preferred, barred: barred)
     }

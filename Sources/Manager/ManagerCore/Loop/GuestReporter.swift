@@ -20,6 +20,12 @@ final class GuestReporter: LoopPart {
     /// The daemon needs them for a tombstone, so it is told of a change in the same turn ([WRITE-3]).
     var routes = WriteRoutes() { didSet { if routes != oldValue { reported = nil } } }
 
+    /// Whether the pool's VMs that run or start here pass the gate; nil while the record is unknown.
+    private var passage: GatePassage? { didSet { if passage != oldValue { reported = nil } } }
+    /// By UUID or name: the VMs that were to run here lately. One whose order became void is expected again.
+    private var arrivals: [String: (needs: GuestNeeds, at: MonotonicInstant)] = [:]
+    private var examined: (version: RecordVersion?, at: MonotonicInstant) = (nil, .distantPast)
+
     /// How often an unchanged report is repeated.
     private static let interval = TimeSpan.seconds(2)
 
@@ -28,12 +34,38 @@ final class GuestReporter: LoopPart {
         self.reader = reader
     }
 
+    /// Follows whether the VMs here pass the gate; call it before each turn's starts ([GATE-1]).
+    func watchGate(_ now: MonotonicInstant) {
+        let isOld = now - examined.at > GuestReporter.interval
+        if digest.version != examined.version || passage == .unknown || isOld { examineGate() }
+    }
+
+    private func examineGate() {
+        examined = (digest.version, host.now())
+        guard digest.version != nil, let record = core?.agent.record else { return passage = nil }
+        let unordered = driver.guests().filter { $0.orderID == nil }.compactMap(\.uuid)
+        arrivals = arrivals.filter { examined.at - $1.at < StartHook.limit }
+        let vms = digest.own.map(\.vm) + unordered.compactMap { record.vm(uuid: $0) }
+        for vm in vms { if let needs = vm.needs { arrivals[vm.uuid ?? vm.name] = (needs, examined.at) } }
+        let volumes = tracker?.volumes ?? [:]
+        passage = GatePassage(
+            of: vms.map { ($0.name, $0.needs) }
+                + arrivals.sorted { $0.key < $1.key }.map { ($1.needs.name ?? $0, $1.needs) },
+            volumes: volumes
+        ) { places in
+            // The disks of the other VMs are examined in advance, so that a failover does not wait for that.
+            host.gatePassages(of: places.union(digest.needs.storages.map { volumes[$0]?.target ?? $0 }))
+        }
+    }
+
     func reportIfDue(_ guests: Presence, _ now: MonotonicInstant) {
         if guests != reported || now - reportedAt > GuestReporter.interval { report(guests) }
     }
 
     /// Returns the end of this host's lease; until the next report, the host does not leave or withdraw.
-    func permit(in liveset: LivesetSnapshot) throws(StartRefusal) -> MonotonicInstant {
+    func permit(_ vms: [GuestNeeds], in liveset: LivesetSnapshot) throws(StartRefusal) -> MonotonicInstant {
+        for needs in vms { arrivals[needs.uuid ?? ""] = (needs, host.now()) }
+        examineGate()
         report(.pool)
         return try daemon.permit(epoch: liveset.epoch, masterNumber: liveset.masterNumber)
     }
@@ -44,6 +76,7 @@ final class GuestReporter: LoopPart {
         if reader.canRead(host.now()) { command.beat = core?.slotBeat }
         command.hasWritten = hasWritten
         command.routes = routes
+        command.passage = passage
         reported = (try? daemon.report(command)) == nil ? nil : guests
         reportedAt = host.now()
     }

@@ -1,3 +1,4 @@
+package import DaemonAPI
 package import ManagerAPI
 package import PoolModel
 
@@ -10,6 +11,8 @@ package protocol HostPort {
     var wallSeconds: Int64 { get }
     /// The disk paths among `wanted` that this host does not have.
     func missingStorages(of wanted: Set<String>) -> MissingStorages
+    /// Whether writes to these paths and servers pass the gate; it leaves out those not examined yet.
+    func gatePassages(of wanted: Set<String>) -> [String: GatePassage]
     /// Runs a readiness check for the VM of an order, and returns whether it has passed.
     func isReady(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool
     /// Tells the service manager that the loop is not hung.

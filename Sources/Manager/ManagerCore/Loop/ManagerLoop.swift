@@ -119,6 +119,7 @@ package final class ManagerLoop: LoopPart {
         follower.keepCopy()
         let missing = digest.needs.missing(places: tracker?.volumes ?? [:], probe: host.missingStorages)
         let guests = driver.guests()
+        reporter.watchGate(now)
         controller.supervise(guests, missing, now)
         controller.watchWrites(guests, now)
         watchMaster(now)

@@ -81,10 +81,14 @@ final class Protector: LoopPart {
 
     /// A member protects a running guest only with a permit, or it could withdraw with it ([LEAVE-5]).
     private func mayProtect(_ uuids: [String]) -> Bool {
-        guard let liveset = view.liveset, liveset.isMember, liveset.poolState == .active,
-            uuids.contains(where: { definitions?.domains?[$0]?.isRunning == true })
+        let running = uuids.filter { definitions?.domains?[$0]?.isRunning == true }
+        guard let liveset = view.liveset, liveset.isMember, liveset.poolState == .active, !running.isEmpty
         else { return true }
-        return (try? reporter.permit(in: liveset)) != nil
+        let needs = running.compactMap {
+            definitions?.definition(DefinitionQuery(uuid: $0, former: "", isHome: true, isWantedOn: true))?
+                .needs
+        }
+        return (try? reporter.permit(needs, in: liveset)) != nil
     }
 
     private func protect(_ uuids: [String], _ spec: VMSpec, isChosen: Bool, by: String) -> (

@@ -251,7 +251,7 @@ final class StartGate: LoopPart {
             )
         }
         do throws(StartRefusal) {
-            _ = try reporter.permit(in: liveset)
+            _ = try reporter.permit([start.needs], in: liveset)
             return nil
         } catch {
             return .wait("this host may not start a VM now: \(error)")

@@ -1,4 +1,5 @@
 package import CephAccess
+package import DaemonAPI
 import LinuxPlatform
 package import ManagerAPI
 import PoolModel
@@ -7,6 +8,13 @@ import Statefile
 /// Disks that the emulator reaches over TCP by itself, such as iSCSI and NBD.
 struct NetworkBackend: DiskBackend {
     func owns(_ place: String) -> Bool { place.hasPrefix("tcp:") }
+
+    func passage(of place: String) -> GatePassage {
+        let servers = place.split(separator: " or ").map { server in
+            if case .tcp(let host, _) = ReadinessCheck(String(server)) { host } else { "" }
+        }
+        return GatePassage(of: place, servers: servers)
+    }
 
     /// One server of a disk is enough.
     func probe(_ place: String) -> DiskFault? {
@@ -36,6 +44,9 @@ package struct RBDBackend: DiskBackend {
     }
 
     package func probe(_ place: String) -> DiskFault? { NetworkBackend().probe(place) }
+
+    /// An OSD on this host orders a write before any later access to its object, or discards it.
+    package func passage(of place: String) -> GatePassage { .passes }
 
     /// These clients stay dead even if their host is back, so `obstacle` is not asked.
     package func evict(_ client: DiskClient, unless obstacle: () -> String?) throws(DiskError) -> Bool {

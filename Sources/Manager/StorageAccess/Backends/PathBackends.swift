@@ -1,3 +1,4 @@
+package import DaemonAPI
 package import Health
 import LinuxPlatform
 package import ManagerAPI
@@ -13,6 +14,15 @@ extension PathBackend {
 
     package func condition(of path: String) -> Condition.Code? {
         BlockStack().isOnDRBD(path) ? .diskOnDRBD : nil
+    }
+
+    package func passage(of path: String) -> GatePassage {
+        guard path.hasPrefix("/"), SmallFile.exists(path) else { return .unknown }
+        return switch BlockStack().writePath(of: path) {
+        case .local: .passes
+        case .network(let servers): GatePassage(of: path, servers: servers)
+        case .unknown: .bypasses(GateObstacle(.vmDisk, path))
+        }
     }
 
     /// Errors that say nothing about the storage, such as a missing permission, do not count.

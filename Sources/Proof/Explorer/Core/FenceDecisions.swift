@@ -32,8 +32,10 @@ struct FenceDecisions {
     /// The turn that finds `leaseLeft` ticks of lease and then stalls for `stop` ticks.
     func turn(leaseLeft: Int, stop: Int) -> Turn { turns[leaseLeft * (longestStop + 1) + stop] }
 
-    /// Runs one turn of the production loop.
-    static func turn(_ timing: Timing, leaseLeft: TimeSpan, stop: TimeSpan) -> Turn {
+    /// Runs one turn of the production loop; for `permitLeft` it may wait behind a sealed gate.
+    static func turn(_ timing: Timing, leaseLeft: TimeSpan, stop: TimeSpan, permitLeft: TimeSpan = .zero)
+        -> Turn
+    {
         let waker = NoWaker()
         let link = FenceLink(fence: waker, engine: waker, guestStopper: waker)
         let checked = MonotonicInstant(nanoseconds: 1_000_000_000_000)
@@ -43,8 +45,10 @@ struct FenceDecisions {
             clock: ScriptedClock(script: script),
             watchdog: ScriptedWatchdog(script: script),
             trigger: ScriptedTrigger(script: script),
+            gate: permitLeft > .zero ? script : nil,
             timing: timing
         )
+        link.permitIsolation(until: checked + permitLeft)
         link.renew(until: checked + leaseLeft)
         _ = loop.turn()
         let latches: Bool
@@ -57,12 +61,15 @@ struct FenceDecisions {
 }
 
 /// The inputs and recorded outputs of one scripted turn.
-private final class FenceScript {
+private final class FenceScript: GatePort {
     private let readings: [MonotonicInstant]
     private var next = 0
     var feeds = 0
 
     init(readings: [MonotonicInstant]) { self.readings = readings }
+
+    var sealedAt: MonotonicInstant { readings[0] }
+    func open(until end: MonotonicInstant) {}
 
     /// Returns the next clock reading; the last one repeats.
     func read() -> MonotonicInstant {

@@ -18,6 +18,8 @@ struct ExploredHost: Sendable {
     var resetsAt: MonotonicInstant?
     /// The timeout that the watchdog was last given.
     var watchdog = PoolTimes.timing.watchdog
+    /// When its gate closes; `distantFuture` without one.
+    var gateUntil = MonotonicInstant.distantFuture
     /// The id of the pool configuration on its disk; 0 for none.
     var configuration: UInt32 = 0
 
@@ -29,6 +31,8 @@ struct ExploredHost: Sendable {
     var isOpen = false
     /// The lease word; `distantPast` before the first lease of the run.
     var lease = MonotonicInstant.distantPast
+    /// Until when the fence loop may feed without a lease.
+    var permitUntil = MonotonicInstant.distantPast
     /// When the latched fence loop resets the host; it never feeds again.
     var firesAt: MonotonicInstant?
     /// The engine is frozen until then.
@@ -63,14 +67,14 @@ struct ExploredHost: Sendable {
     /// Ends the daemon's run and leaves the watchdog device unchanged.
     mutating func endRun() {
         (round, isOpen, lease, firesAt) = (nil, false, .distantPast, nil)
-        (engineStandsUntil, standsUntil, checkedAt) = (nil, nil, nil)
+        (engineStandsUntil, standsUntil, checkedAt, permitUntil) = (nil, nil, nil, .distantPast)
         (number, adopted, isActing, lastGoodRound) = (.none, .zero, false, .distantPast)
     }
 
     /// Nothing runs here any more.
     mutating func losePower() {
         endRun()
-        (hasPower, resetFails, resetsAt) = (false, false, nil)
+        (hasPower, resetFails, resetsAt, gateUntil) = (false, false, nil, .distantFuture)
         (dangerous, hasGuests) = (nil, false)
     }
 }
@@ -91,6 +95,8 @@ extension ExploredHost: StateCodable {
         if let round { coder.takeOut(round) }
         coder.code(&isOpen)
         coder.code(&lease)
+        coder.code(&gateUntil)
+        coder.code(&permitUntil)
         coder.code(&firesAt, blank: .distantPast)
         coder.code(&engineStandsUntil, blank: .distantPast)
         coder.code(&standsUntil, blank: .distantPast)

@@ -9,7 +9,9 @@ extension Pool {
     func checkDead(_ host: HostIndex, upTo number: IncarnationNumber, says witness: HostIndex) {
         guard number != .none else { return }
         state.hosts[host.row].deadUpTo = max(state.hosts[host.row].deadUpTo, number)
-        guard let alive = state.hosts[host.row].dangerous, alive <= number else { return }
+        guard let alive = state.hosts[host.row].dangerous, alive <= number,
+            now - (PoolTimes.timing.drainTime ?? .zero) < state.hosts[host.row].gateUntil
+        else { return }
         broken("SAFE-1", "\(witness) considers \(host) number \(number) dead, but it may still run VMs")
     }
 

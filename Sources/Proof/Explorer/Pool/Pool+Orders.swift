@@ -9,6 +9,7 @@ extension Pool {
         for index in orders[row].list.indices where state.hosts[row].hasPower {
             switch orders[row].list[index] {
             case .renewLease(let end): if renewLease(row, until: end) { answers.append(.guestsRun) }
+            case .permitIsolation(let end): state.hosts[row].permitUntil = end
             case .broadcastHeartbeat: broadcast(row)
             case .startRound:
                 let order = RoundOrder(orders[row].round, issuedAt: now)
@@ -77,6 +78,7 @@ extension Pool {
         checkDisarm(row, permit)
         (state.hosts[row].isOpen, state.hosts[row].resetsAt) = (false, nil)
         (state.hosts[row].lease, state.hosts[row].firesAt) = (.distantPast, nil)
+        if hasGates { setGate(row, until: .distantFuture) }
     }
 
     private func hear(_ announcement: Announcement, from row: Int) {
@@ -94,6 +96,8 @@ extension Pool {
             report("\(host) \(acting ? "acts" : "no longer acts") as master of view \(epoch)")
             state.hosts[row].isActing = acting
             if acting { checkActing(row, epoch) }
+        case .isolated: report("\(host) waits behind its gate")
+        case .isolationEnded: report("\(host) has a lease again")
         case .livingOnVouches: report("\(host) lives on vouches")
         case .livingOnAllLost: report("\(host) lives on all-lost echoes")
         case .livingOnMajority: report("\(host) lives in a majority")

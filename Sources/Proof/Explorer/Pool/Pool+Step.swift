@@ -127,12 +127,20 @@ extension Pool {
     /// Lets the fence loop act on a lease check that it made `stop` ago.
     private func feed(_ row: Int, leaseLeft: TimeSpan, stop: TimeSpan) {
         guard state.hosts[row].isOpen, state.hosts[row].firesAt == nil else { return }
-        let turn = fenceTurn(leaseLeft: max(leaseLeft, .zero), stop: stop)
+        let permitLeft = max(state.hosts[row].permitUntil, now - stop) - (now - stop)
+        let turn = fenceTurn(leaseLeft: max(leaseLeft, .zero), stop: stop, permitLeft: permitLeft)
+        if hasGates, leaseLeft > .zero { setGate(row, until: state.hosts[row].lease) }
         if turn.feeds {
             state.hosts[row].resetsAt = resetIfFedNow(row)
-            checkFeed(row)
+            if now < state.hosts[row].gateUntil { checkFeed(row) }
         }
         if turn.latches { latch(row, firesAt: turn.feeds ? now : now + .seconds(1)) }
+    }
+
+    /// Stores an instant in a host's gate.
+    func setGate(_ row: Int, until end: MonotonicInstant) {
+        state.hosts[row].gateUntil = end
+        checkDead(HostIndex(row), upTo: state.hosts[row].deadUpTo, says: HostIndex(row))
     }
 
     /// When the watchdog resets a host that feeds it now and never again.

@@ -59,9 +59,14 @@ final class Pool {
     /// A daemon may be restarted with the long watchdog, which makes longer ages matter.
     var plansRestarts = false
 
+    /// Every host has a gate.
+    var hasGates = false
     /// An upper bound for every age that a rule compares.
     var horizon: TimeSpan {
-        PoolTimes.horizon(hosts: state.hosts.count)
+        max(
+            PoolTimes.horizon(hosts: state.hosts.count),
+            hasGates ? PoolTimes.isolationLimit + PoolTimes.step * 2 : .zero
+        )
             + (plansRestarts ? PoolTimes.restartAllowance * 2 + PoolTimes.step : .zero)
     }
 
@@ -92,6 +97,9 @@ final class Pool {
             settings.enableTimeout = PoolTimes.enableTimeout
             (settings.channelLimit, settings.restartAllowance) = (
                 PoolTimes.channelLimit, PoolTimes.restartAllowance
+            )
+            (settings.isolationLimit, settings.returnWait) = (
+                PoolTimes.isolationLimit, PoolTimes.channelLimit
             )
             settings.mutation = mutation
             return settings
@@ -171,6 +179,7 @@ final class Pool {
         runs[row] = Run(Birth(settings, start, at: now))
         step(row) { engine, now, orders in engine.begin(now: now, into: &orders) }
         if host.cableIsOut { reportLinks(row) }
+        if hasGates { request(.gate(true), of: HostIndex(row)) }
         // VMs outlive a daemon that crashes.
         guard host.hasGuests else { return }
         step(row) { engine, now, orders in
@@ -221,13 +230,19 @@ final class Pool {
     private struct TurnQuestion: Hashable {
         let leaseLeft: TimeSpan
         let stop: TimeSpan
+        let permitLeft: TimeSpan
     }
 
     /// The fence loop's decision when it finds `leaseLeft` and then stalls for `stop` before the feed.
-    func fenceTurn(leaseLeft: TimeSpan, stop: TimeSpan) -> FenceDecisions.Turn {
-        let question = TurnQuestion(leaseLeft: leaseLeft, stop: stop)
+    func fenceTurn(leaseLeft: TimeSpan, stop: TimeSpan, permitLeft: TimeSpan) -> FenceDecisions.Turn {
+        let question = TurnQuestion(leaseLeft: leaseLeft, stop: stop, permitLeft: permitLeft)
         if let known = turns[question] { return known }
-        let turn = FenceDecisions.turn(PoolTimes.timing, leaseLeft: leaseLeft, stop: stop)
+        let turn = FenceDecisions.turn(
+            PoolTimes.timing,
+            leaseLeft: leaseLeft,
+            stop: stop,
+            permitLeft: permitLeft
+        )
         turns[question] = turn
         return turn
     }

@@ -117,7 +117,9 @@ struct PoolSearch {
         pool.advance(&script)
         report.transitions += 1
         report.depth = max(report.depth, trail.count + beyond)
-        if plan.start == .whole, plan.deviations - script.budget == 1 { pool.checkSingleFault() }
+        if plan.start == .whole || plan.start == .gated, plan.deviations - script.budget == 1 {
+            pool.checkSingleFault()
+        }
         return script
     }
 

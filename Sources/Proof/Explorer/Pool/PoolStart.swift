@@ -33,6 +33,18 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
     case withdrawing
     /// The daemon of the last host is to be restarted, and exits as soon as it may.
     case restarting
+    /// Every host has just found that it has a gate.
+    case gating
+    /// Every host has long been marked as gated.
+    case gated
+    /// The last of them has just lost its path and its network.
+    case isolated
+    /// All of them wait behind their gates.
+    case allIsolated = "all-isolated"
+    /// All of them have just lost both channels, and the last one its power.
+    case isolatedStalled = "isolated-stalled"
+    /// All others wait behind their gates, and the last one has rebooted and has its path again.
+    case isolatedForming = "isolated-forming"
 
     /// Enough steps to exceed every age that a rule compares, so earlier events no longer matter.
     private static func calm(_ pool: Pool) -> Int {
@@ -41,7 +53,7 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
 
     /// Whether a pool of this size can reach the state; one host of two lives on vouches only for L.
     package func exists(hosts: Int) -> Bool {
-        ![.vouched, .stalled, .divided, .growing, .shrinking].contains(self) || hosts > 2
+        ![.vouched, .stalled, .isolatedStalled, .divided, .growing, .shrinking].contains(self) || hosts > 2
     }
 
     /// Brings a new pool to this state; returns false if that fails, which is a bug.
@@ -49,6 +61,7 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
         let last = pool.state.hosts.count - 1
         pool.state.hosts[last].isIdle = self == .leaving || self == .withdrawing
         pool.plansRestarts = self == .restarting
+        pool.hasGates = [.gated, .isolated, .allIsolated, .isolatedStalled, .isolatedForming].contains(self)
         if self == .growing || self == .shrinking { pool.configure(vacant: self == .growing ? last : nil) }
         for row in pool.state.hosts.indices where self != .growing || row != last { pool.boot(row) }
         guard self != .forming else { return true }
@@ -63,6 +76,8 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
         switch self {
         case .forming, .whole:
             return true
+        case .gating, .gated, .isolated, .allIsolated, .isolatedStalled, .isolatedForming:
+            return leadBehindGates(pool, last)
         case .growing:
             pool.wantedVacant = HostSet()
             return true
@@ -123,10 +138,34 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
             return pool.state.hosts.allSatisfy { pool.ground(of: $0.row) == .allLost }
         }
     }
+
+    private func leadBehindGates(_ pool: Pool, _ last: HostIndex) -> Bool {
+        let all = HostSet(first: pool.state.hosts.count)
+        guard self != .gating else {
+            pool.hasGates = true
+            for host in all { pool.request(.gate(true), of: host) }
+            return true
+        }
+        guard pool.state.views.last?.entries.hosts(where: \.isGated) == all else { return false }
+        for host in self == .gated ? HostSet() : self == .isolated ? HostSet(last) : all {
+            (pool.state.hosts[host.row].pathIsLost, pool.state.hosts[host.row].cableIsOut) = (true, true)
+            pool.reportLinks(host.row)
+        }
+        if self == .isolatedStalled { pool.switchOff(last.row) }
+        guard self == .allIsolated || self == .isolatedForming else { return true }
+        guard pool.run(until: { state in state.hosts.allSatisfy { $0.gateUntil < state.now } }) else {
+            return false
+        }
+        guard self == .isolatedForming else { return true }
+        pool.switchOff(last.row)
+        pool.state.hosts[last.row].pathIsLost = false
+        pool.boot(last.row)
+        return true
+    }
 }
 
 extension Pool {
-    fileprivate func request(_ request: OperatorRequest, of host: HostIndex) {
+    func request(_ request: OperatorRequest, of host: HostIndex) {
         step(host.row) { engine, now, orders in _ = engine.requested(request, now: now, into: &orders) }
     }
 

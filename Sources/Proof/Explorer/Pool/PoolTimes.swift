@@ -30,6 +30,9 @@ enum PoolTimes {
     /// A. The long W exceeds D, so that a certificate that does not wait for it comes too early.
     static let restartAllowance = TimeSpan.seconds(30)
 
+    /// Long enough for a host to form a pool around the isolated ones.
+    static let isolationLimit = TimeSpan.seconds(60)
+
     /// Tm exceeds D, so that a certificate that does not wait for it comes too early.
     static func majorityLease(hosts: Int) -> TimeSpan { hosts > 2 ? .seconds(34) : .zero }
 

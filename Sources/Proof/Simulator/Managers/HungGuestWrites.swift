@@ -69,7 +69,8 @@ extension World {
 
     /// No VM begins to run while a write of an earlier run can still arrive.
     func checkHungWrites(before domain: SimulatedHypervisor.Domain, on host: SimulatedHost) {
-        for other in hosts + clones where other.hypervisor?.hung.places[domain.vm] != nil {
+        for other in hosts + clones
+        where other.hypervisor?.hung.places[domain.vm] != nil && (other === host || !isHeldBack(other)) {
             broken(
                 "LATE-WRITE",
                 "\(domain.guest.name) starts on \(host.index), and an older write still hangs on \(other.index)"

@@ -57,6 +57,10 @@ final class SimulatedDaemonSocket: DaemonPort {
         let run = try answeringRun()
         run.guestLedger.managerReported(running: guests.running)
         run.hasHeardManager = true
+        if host.gate != nil {
+            run.guestLedger.take(guests.passage)
+            world.showGate(of: host)
+        }
         if let beat = guests.beat { run.round.beat = beat }
         if guests.hasWritten == true {
             // One datagram in four is lost, so that the slots must carry the news.
@@ -71,7 +75,9 @@ final class SimulatedDaemonSocket: DaemonPort {
     func permit(epoch: UInt64, masterNumber: UInt32) throws(StartRefusal) -> MonotonicInstant {
         do {
             // The engine learns of the guest first, so that it cannot leave or disarm unaware of it.
-            try report(GuestsCommand(running: true))
+            var guests = GuestsCommand(running: true)
+            guests.passage = host.run?.guestLedger.passage
+            try report(guests)
             world.runNow(.engine, of: host)
             let run = try answeringRun()
             let command = PermitStartCommand(epoch: epoch, masterIncarnation: masterNumber)
@@ -79,6 +85,8 @@ final class SimulatedDaemonSocket: DaemonPort {
                 command,
                 status: run.engineLoop.status(),
                 isFencing: run.isFencing,
+                mayBypassGate: host.gate?.isInPlace == true && run.guestLedger.passage != .passes
+                    && !host.settings.mutation.bypassStartsAtOnce,
                 now: host.now
             )
             return MonotonicInstant(nanoseconds: permit.leaseUntilNanoseconds)

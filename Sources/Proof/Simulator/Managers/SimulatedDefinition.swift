@@ -28,6 +28,7 @@ struct SimulatedDefinition: Hashable {
     var needs: GuestNeeds {
         var needs = GuestNeeds()
         (needs.uuid, needs.storages, needs.disks) = (name, [diskName(disk)], [diskName(disk): .write])
+        needs.gateBypass = ""
         for spare in 0..<spareCount { needs.disks?["\(name)/spare\(spare)"] = .write }
         return needs
     }

@@ -168,7 +168,7 @@ final class SimulatedHypervisor: HypervisorDriver {
     private func finishTransfer(_ index: Int) {
         let domain = running[index]
         if let (place, orderID) = domain.destination, let other = world.machine(place).hypervisor, !isDown,
-            !other.isDown,
+            !other.isDown, host.gate?.isClosed != true, other.host.gate?.isClosed != true,
             !world.fabric.isCut(0, from: host.index, to: other.host.index),
             let target = other.running.firstIndex(where: {
                 $0.guest.orderID == orderID && $0.vm == domain.vm && $0.guest.state == .incoming

@@ -1,3 +1,4 @@
+import DaemonAPI
 import ManagerAPI
 import ManagerCore
 import PoolModel
@@ -11,6 +12,10 @@ final class SimulatedProbes {
     private var running: [String: [String]] = [:]
 
     init(of host: SimulatedHost) { self.host = host }
+
+    func passages(of wanted: Set<String>) -> [String: GatePassage] {
+        Dictionary(uniqueKeysWithValues: wanted.map { ($0, host.gate?.passage ?? .passes) })
+    }
 
     /// A probe ends at the next call, unless its server hangs.
     func missing(of wanted: Set<String>, now: MonotonicInstant) -> MissingStorages {

@@ -86,12 +86,12 @@ final class SimulatedRecordStore: RecordPort {
     func complete() -> Bool {
         guard let job else { return false }
         let manners = world.settings.storage
-        var waits = host.path == .stalled && (!manners.givesUp || world.time < deadline)
+        var waits = host.managersPath == .stalled && (!manners.givesUp || world.time < deadline)
         // The quarantine of [VIEW-3].
         if case .open = job {
             world.blocklistFormerManagers(of: host)
             waits =
-                !world.logIn(host, done: &logins) || host.path != .healthy
+                !world.logIn(host, done: &logins) || host.managersPath != .healthy
                 || (world.hosts + world.clones).contains {
                     $0.index == host.index && !$0.lateRecordWrites.isEmpty
                 }
@@ -101,7 +101,7 @@ final class SimulatedRecordStore: RecordPort {
             return false
         }
         let fails =
-            host.path != .healthy || opened != nil && opened != formatCount
+            host.managersPath != .healthy || opened != nil && opened != formatCount
             || world.managerRandom.oneIn(manners.failsOneIn)
         switch job {
         case .open:
@@ -150,10 +150,10 @@ final class SimulatedRecordStore: RecordPort {
     private func beginNext() {
         guard job == nil else { return }
         if let payload = nextWrite.take() {
-            hasIssuedWrite = host.path == .healthy
+            hasIssuedWrite = host.managersPath == .healthy
             begin(.write(payload))
         } else if case (let number, var scope)? = nextReading.take() {
-            let isOpen = host.path == .healthy && opened == formatCount
+            let isOpen = host.managersPath == .healthy && opened == formatCount
             let count = isOpen ? world.managerRandom.below(rowCount + 1) : 0
             let rows = scope.rows ?? Set(0..<HostIndex.limit)
             scope.rows = rows.filter { $0 >= count }

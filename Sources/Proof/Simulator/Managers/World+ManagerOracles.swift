@@ -22,6 +22,7 @@ extension World {
         let (bit, what) = (UInt64(1) << UInt64(domain.vm), "\(domain.guest.name) starts on \(host.index)")
         checkCopies(of: domain, on: host)
         checkHungWrites(before: domain, on: host)
+        if domain.guest.orderID != nil || isBoot && requests.override == nil { checkPassage(on: host) }
         checkDisk(of: domain.definition, on: host, isBoot: isBoot, what)
         // Only a boot in an active pool needs a lease at that instant; `checkCopies` judges the rest.
         let isOff = host.manager?.loop.liveset?.poolState == .disabled
@@ -67,7 +68,8 @@ extension World {
         {
             broken("TWICE", "\(domain.guest.name) shares its disk with another guest on \(host.index)")
         }
-        for other in hosts + clones where other !== host && other.guests & (1 << UInt64(domain.vm)) != 0 {
+        for other in hosts + clones
+        where other !== host && other.guests & (1 << UInt64(domain.vm)) != 0 && !isHeldBack(other) {
             broken("TWICE", "\(domain.guest.name) runs on \(host.index) and still on \(other.index)")
         }
     }

@@ -1,3 +1,4 @@
+import DaemonAPI
 import DaemonRules
 import LivesetEngine
 import ManagerAPI
@@ -26,6 +27,7 @@ final class ManagerRun {
         func missingStorages(of wanted: Set<String>) -> MissingStorages {
             probes.missing(of: wanted, now: now())
         }
+        func gatePassages(of wanted: Set<String>) -> [String: GatePassage] { probes.passages(of: wanted) }
         func isReady(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool { true }
         func showLife() {}
         func powerOff() -> String? { "only a scenario switches a simulated host off" }

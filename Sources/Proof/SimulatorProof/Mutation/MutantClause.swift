@@ -78,6 +78,11 @@
             case .restartUnmarked: "RESTART-1"
             case .restartNotInD: "RESTART-2"
             case .markClearedEarly: "RESTART-3"
+            case .isolatedUnmarked, .bypassStartsAtOnce: "GATE-1"
+            case .gateTakesDuration, .fedUnsealed: "GATE-2"
+            case .returnReadsFirst, .returnWithoutViews: "GATE-3"
+            case .certifiedBeforeRemoval, .gatedDeadEarly: "GATE-4"
+            case .returnersNotAwaited, .isolatedHeardStays: "GATE-5"
             case .majorityIgnored, .stopsUndated, .anyCertificateStops, .agesEndAfterD, .onlyLastView,
                 .onlyViewOfSlot, .unknownViewsSkipped, .joiningSlotStops, .onlySlotsStop:
                 "DEAD-1"

@@ -96,9 +96,9 @@ extension Template {
             world.run(for: .seconds(20))
             world.setAgents(of: victim, manner)
             // With a full disk it cannot withdraw, so it fences itself when its cables are cut.
-            func clearDiskAfterReset(_ world: World) {
+            @Sendable func clearDiskAfterReset(_ world: World) {
                 guard world.fenceCount(of: victim) == 0 else { return world.failPersists(victim, false) }
-                world.at(world.now + .seconds(1), clearDiskAfterReset)
+                world.at(world.now + .seconds(1), do: clearDiskAfterReset)
             }
             if manner == .cutsCables {
                 world.failPersists(victim)

@@ -23,7 +23,10 @@ struct FaultSource {
         // The features of a mixed world are drawn more often than the others, so that they meet.
         // But a lost statefile ends most of them.
         let features = SwarmFault.ofMixedWorlds.filter { $0 != .recovery }
-        kinds = (SwarmFault.allCases + features + features).filter { !without.contains($0) }
+        let gates = Array(repeating: SwarmFault.gate, count: settings.hosts.gated.isEmpty ? 0 : 10)
+        kinds = (SwarmFault.allCases.filter { $0 != .gate } + features + features + gates).filter {
+            !without.contains($0)
+        }
     }
 
     var hosts: Int { settings.hostCount }
@@ -136,13 +139,11 @@ struct FaultSource {
         case .migration: migration(host)
         case .maintenance: manager(host, .beginMaintenance, then: .endMaintenance)
         case .byHand: byHand(host)
+        case .gate: isolate(host)
         case .rules: rules(host)
         case .hungWrite: hungWrite(host)
         case .recordArea: act(.manager(.spoilRecord, host))
-        case .fenceAgent where chance.oneIn(4):
-            act(.manager(.miswireAgent, host))
-            strike(host, .cutStorage, thenMend: .plugStorage)
-            strike(host, .silenceNetwork, thenMend: .plugNetwork)
+        case .fenceAgent where chance.oneIn(4): miswire(host)
         case .fenceAgent: agentFault(host)
         case .nfsLocks: deathWithLocks(host)
         case .wholeArray: wholeArray()
@@ -172,6 +173,35 @@ struct FaultSource {
             let pause = span(timing.watchdog / 4, timing.watchdog)
             fault(.crashDaemon, host, after: pause * step)
         }
+    }
+
+    private mutating func miswire(_ host: HostSet) {
+        act(.manager(.miswireAgent, host))
+        strike(host, .cutStorage, thenMend: .plugStorage)
+        strike(host, .silenceNetwork, thenMend: .plugNetwork)
+    }
+
+    private mutating func isolate(_ host: HostSet) {
+        let victims = chance.oneIn(2) ? host : HostSet(first: hosts)
+        let length = timing.grace / 2 + length()
+        fault(chance.oneIn(2) ? .cutNetwork : .silenceNetwork, victims)
+        fault(chance.oneIn(4) ? .failStorage : .cutStorage, victims)
+        for victim in victims {
+            let back = length + (chance.oneIn(2) ? .zero : span(.zero, timing.grace * 3))
+            for plug in [HostFault.plugNetwork, .plugStorage] {
+                fault(
+                    plug,
+                    HostSet(victim),
+                    after: back + (chance.oneIn(3) ? span(.zero, timing.grace * 2) : .zero)
+                )
+            }
+        }
+        if settings.hosts.guests > 0, chance.oneIn(3) { hungWrite(host) }
+        let mishaps: [HostFault] = [
+            .loseFilter, .loseSeal, .bypassGate, .crashDaemon, .restartDaemon, .reboot,
+        ]
+        if chance.oneIn(2) { fault(mishaps[chance.below(mishaps.count)], host, after: span(.zero, length)) }
+        if chance.oneIn(2) { pause(length) }
     }
 
     private mutating func array() {

@@ -98,6 +98,8 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case hungWrite
     /// An operator migrates, edits, copies, clones, releases and overrides, often during another fault.
     case byHand
+    /// One host or all are cut off from both channels, and often a barrier or a daemon fails meanwhile.
+    case gate
 
     package static let ofManagers: [SwarmFault] = [
         .manager, .hypervisor, .vm, .migration, .maintenance, .recordArea,

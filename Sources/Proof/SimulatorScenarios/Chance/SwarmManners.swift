@@ -120,6 +120,14 @@ struct SwarmManners {
         if own.oneIn(3) {
             add("empty {hosts}", .hosts(HostSet(bits: 1 + UInt64(own.below((1 << min(plan.hosts, 8)) - 1)))))
         }
+        // The gate has the third million of seeds, as RADOS has the second.
+        if plan.seed / 1_000_000 == 2 {
+            let some = HostSet(bits: 1 + UInt64(own.below((1 << min(plan.hosts, 8)) - 1)))
+            add("gated {hosts}", .hosts(own.oneIn(3) ? some : HostNames.all))
+            if own.oneIn(3) {
+                add("isolation-limit {span}", .span(Timing(plan.timing).grace * (1 + own.below(8))))
+            }
+        }
         if chance.oneIn(6) { add("on-storage-loss {storage-loss}", .phrase("fence")) }
         if chance.oneIn(6) { add("on-even-partition {even-partition}", .phrase("tie-break")) }
         if chance.oneIn(6) { add("storage-loss-limit {span}", .span(Timing(plan.timing).grace * 3)) }

@@ -96,7 +96,7 @@ package struct Chronicle: Sendable {
         case .guestStarted(let vm): start(vm, entry)
         case .certified, .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority,
             .holdChanged,
-            .mastership, .disarmed, .withdrawing:
+            .mastership, .disarmed, .withdrawing, .isolated, .isolationEnded:
             break
         default:
             // The rest are not decisions: faults, chatter and observations of peers.

@@ -50,6 +50,10 @@ package enum HostFault: String, CaseIterable, Sendable {
     case doubtGuestStops = "doubt guest stops on"
     case proveGuestStops = "prove guest stops on"
     case forgetFences = "forget self-fences of"
+    case loseFilter = "remove gate filter of"
+    case loseSeal = "remove gate seal of"
+    /// The VMs that come to an empty host write past its gate.
+    case bypassGate = "bypass gate of"
     case beginRehearsal = "begin rehearsal on"
     case endRehearsal = "end rehearsal on"
 
@@ -96,6 +100,8 @@ package enum HostFault: String, CaseIterable, Sendable {
         case .doubtGuestStops: world.setGuestStopProof(host, false)
         case .proveGuestStops: world.setGuestStopProof(host, true)
         case .forgetFences: world.forgetSelfFences(host)
+        case .loseFilter, .loseSeal: world.loseBarrier(of: host, isFilter: self == .loseFilter)
+        case .bypassGate: world.bypassGate(of: host)
         case .beginRehearsal: world.beginRehearsal(on: host)
         case .endRehearsal: world.endRehearsal(on: host)
         }
@@ -111,7 +117,7 @@ package enum HostFault: String, CaseIterable, Sendable {
         case .powerOff, .reboot, .crashDaemon, .cutStorage, .failStorage, .loseSession, .tearWrite,
             .failWrite, .failRead, .spoilOldBallot, .cutNetwork, .silenceNetwork, .clogNetwork, .breakSysrq,
             .failWatchdog, .failFeeds, .lockWatchdog, .failFile, .spoilFile, .fillDisk, .doubtGuestStops,
-            .loseFile, .startClone, .startOfflineClone, .startNamesake:
+            .loseFile, .startClone, .startOfflineClone, .startNamesake, .loseFilter, .loseSeal, .bypassGate:
             false
         }
     }

@@ -137,6 +137,7 @@ package struct Setting: Equatable, Sendable {
         world("daemon-restart-time {span} to {span}") { $0.hosts.daemonRestartTime = range($1) },
         world("planned-restart-time {span} to {span}") { $0.hosts.plannedRestartTime = range($1) },
         world("empty {hosts}") { $0.hosts.empty = $1.hosts(0) },
+        world("gated {hosts}") { $0.hosts.gated = $1.hosts(0) },
         world("own-file-time {span} to {span}") { $0.hosts.persistTime = range($1) },
         world("guest-stop-time {span} to {span}") { $0.hosts.guestStopTime = range($1) },
         world("guest-stop-proved {yesno}") { $0.hosts.provesGuestStop = $1.isYes(0) },
@@ -165,6 +166,7 @@ package struct Setting: Equatable, Sendable {
         },
         policy("storage-loss-limit {span}") { $0.storageLossLimit = $1.span(0) },
         policy("path-loss-limit {span}") { $0.channelLimit = $1.span(0) },
+        policy("isolation-limit {span}") { $0.isolationLimit = $1.span(0) },
         policy("times {profile}") { settings, fields in
             let times = Timing(fields.value(0, Words.profile))
             // A daemon does not start with a D above the pool's largest.

@@ -45,6 +45,8 @@ extension EventRecord {
                     + " it can [LEAVE-5]",
                 fields: context.fields()
             )
+        case .isolated(let end): self = EventRecord.isolated(until: end, context)
+        case .isolationEnded(let length): self = EventRecord.isolationEnded(after: length, context)
         case .holdOutGaveWay:
             self.init(
                 .heldOut,
@@ -64,6 +66,22 @@ extension EventRecord {
                 fields: context.fields(["REASON": "watchdog"])
             )
         }
+    }
+
+    private static func isolated(until end: MonotonicInstant, _ context: AnnouncementContext) -> EventRecord {
+        let sentence =
+            "this host has lost the statefile and its peers, and its gate is closed: its VMs run, without disks"
+            + " and network; it resets in \(Int((end - context.now).inSeconds)) s, or when it learns that the pool"
+            + " has removed it [GATE-2]"
+        return EventRecord(.isolated, .error, sentence, fields: context.fields())
+    }
+
+    private static func isolationEnded(after length: TimeSpan, _ context: AnnouncementContext) -> EventRecord
+    {
+        let sentence =
+            "this host was cut off for \(Int(length.inSeconds)) s, and is still a member: its gate is open again,"
+            + " and its VMs go on [GATE-3]"
+        return EventRecord(.isolationEnded, .notice, sentence, fields: context.fields())
     }
 
     private static func selfFence(

@@ -78,7 +78,8 @@ extension EventRecord {
             .livingOnVouches, .livingOnAllLost, .livingOnMajority, .mastershipChanged, .waitingToJoin,
             .selfFence,
             .readBackMismatch,
-            .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay, .withdrawing:
+            .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay, .withdrawing, .isolated,
+            .isolationEnded:
             preconditionFailure("only announcements about sight come here")
         }
     }
@@ -159,7 +160,8 @@ extension EventRecord {
             .peerHeard,
             .peerSlotStale, .peerSlotFresh, .holdChanged, .netOKChanged, .mastershipChanged, .waitingToJoin,
             .selfFence,
-            .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay, .withdrawing:
+            .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay, .withdrawing, .isolated,
+            .isolationEnded:
             preconditionFailure("only announcements about storage come here")
         }
     }

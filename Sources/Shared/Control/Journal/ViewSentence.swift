@@ -46,7 +46,8 @@ extension EventRecord {
             .livingOnVouches,
             .livingOnAllLost, .livingOnMajority, .holdChanged, .netOKChanged, .waitingToJoin, .selfFence,
             .readBackMismatch,
-            .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay, .withdrawing:
+            .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay, .withdrawing, .isolated,
+            .isolationEnded:
             preconditionFailure("only announcements about views come here")
         }
     }

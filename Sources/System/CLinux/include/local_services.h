@@ -50,9 +50,13 @@ int ls_next_signal(int fd);
 void ls_error_text(int code, void *text, size_t size);
 uint32_t ls_own_user(void);
 int32_t ls_own_process(void);
+/* Flushes the standard streams, and ends the process without exit handlers. */
+_Noreturn void ls_end(int32_t status);
 
 /* Whether a TCP port accepts a connection within the time. The name lookup has no limit. */
 bool ls_tcp_accepts(const char *host, const char *port, int milliseconds);
+/* 1 if this host has an address of that name, 0 if not, and -1 if the name has none. */
+int ls_is_own_host(const char *host);
 /* Connects to a numeric address within the time, from a port below 1024 if that is permitted.
  * The socket does not block. */
 int ls_tcp_connect(const char *address, const char *port, int milliseconds);

@@ -7,10 +7,10 @@ import PoolModel
 /// Two kernel layers resend a write over another path when one path fails: dm-multipath and NVMe multipath.
 /// The first attempt may then land late, even after the write was reported as failed.
 package struct BlockStack: Sendable {
-    private typealias Numbers = (major: UInt32, minor: UInt32)
+    typealias Numbers = (major: UInt32, minor: UInt32)
 
     private let root: String
-    private let proc: String
+    let proc: String
 
     /// Deeper than any real stack; sysfs has no cycles, but a test's folder may.
     private static let depthLimit = 8
@@ -144,11 +144,11 @@ package struct BlockStack: Sendable {
         return mount.flatMap { ClusterStorage(filesystem: $0.type[...]) }
     }
 
-    private func words(in path: String, between separator: Character) -> [Substring] {
+    func words(in path: String, between separator: Character) -> [Substring] {
         String(decoding: (try? SmallFile.read(path)) ?? [], as: UTF8.self).split(separator: separator)
     }
 
-    private func layers(of device: Numbers) -> [String] {
+    func layers(of device: Numbers) -> [String] {
         layers("\(root)/dev/block/\(device.major):\(device.minor)", depth: 0)
     }
 

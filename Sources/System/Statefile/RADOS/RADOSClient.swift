@@ -50,7 +50,14 @@ final class RADOSClient {
     {
         do throws(SystemError) {
             // What an abort prints goes to the parent's journal.
-            return try .start(path, arguments, environment: [], input: socket, errors: 2, extras: [data])
+            return try .start(
+                path,
+                arguments,
+                environment: SocketMark.environment,
+                input: socket,
+                errors: 2,
+                extras: [data]
+            )
         } catch {
             throw CephError(.failed, "\(error); install the package holdfast-ceph again")
         }

@@ -1,0 +1,112 @@
+package import DaemonAPI
+package import NodeRuntime
+package import PoolModel
+
+/// The two barriers of a host's gate ([GATE-2]); they outlive the daemon.
+///
+/// The *filter* on each port closes by the kernel's clock. The *seal* does not depend on ports, and is set
+/// once the lease has ended. Only the monitor's thread calls these methods, which may block.
+package protocol GateBarriers: GatePort {
+    /// The instant that was stored last; nil before the first.
+    var deadline: MonotonicInstant? { get }
+    var sealedAt: MonotonicInstant { get set }
+    /// Whether this or a former run has put the filter on the ports.
+    var isInPlace: Bool { get }
+    /// Puts the filter on each port that lacks it; false if a port that had it has lost it.
+    func cover() throws(GateObstacle) -> Bool
+    func uncover()
+    /// Whether a packet of the daemon has passed the filter with its mark.
+    var hasSeenMark: Bool { get }
+    var hasSeal: Bool { get }
+    func seal() throws(GateObstacle)
+    func unseal() throws(GateObstacle)
+    /// Whether no port holds a packet that it was given before the gate closed.
+    func arePortsDrained() -> Bool
+}
+
+/// Puts a host's gate in place, watches it, and removes it when no peer relies on it ([GATE-1], [GATE-2]).
+///
+/// The daemon and the simulator run it. It never moves the deadline: only the fence loop does that.
+package struct GateMonitor {
+    /// Whether the gate is in force, as far as the monitor can publish; nil while that is unknown.
+    package private(set) var holds: Bool?
+    /// Why it is not.
+    package private(set) var obstacle: GateObstacle?
+    /// Nil until the first look, because a former run may have left a seal.
+    private var isSealed: Bool?
+    /// A barrier has been missing since the gate closed, so this host must reset.
+    private var isBreached = false
+    private var failure: (obstacle: GateObstacle, at: MonotonicInstant)?
+
+    /// How long a kernel that has refused a barrier is left alone.
+    private static let retryPause = TimeSpan.seconds(60)
+
+    package init() {}
+
+    /// Runs one turn, and returns the latest time for the next.
+    ///
+    /// `passage` is the word on the host and its VMs. `publish` passes `holds` on to the engine. `mayBeGated`
+    /// then asks the engine, and answers true in doubt.
+    package mutating func turn(
+        _ barriers: some GateBarriers,
+        passage: GatePassage,
+        now: MonotonicInstant,
+        publish: (Bool?) -> Void,
+        mayBeGated: () -> Bool
+    ) -> MonotonicInstant {
+        let deadline = barriers.deadline ?? .distantFuture
+        let isClosed = barriers.isInPlace && now >= deadline
+        if now - (failure?.at ?? now) > Self.retryPause { failure = nil }
+        let isDue = passage == .passes && failure == nil && now < deadline && deadline != .distantFuture
+        do throws(GateObstacle) {
+            try keep(barriers, isWanted: isDue, isClosed: isClosed, now: now)
+        } catch {
+            (failure, isBreached, barriers.sealedAt) = ((error, now), isClosed, .distantPast)
+        }
+        // A host that has disarmed has opened its gate for ever.
+        if barriers.isInPlace, barriers.deadline == .distantFuture { barriers.uncover() }
+        judge(barriers, passage)
+        publish(holds)
+        let isUnwanted = obstacle != nil && obstacle?.kind != .markUnseen
+        if barriers.isInPlace, !isClosed, isUnwanted, !mayBeGated() { barriers.uncover() }
+        return isClosed
+            ? now + .milliseconds(100) : min(now + .seconds(1), deadline > now ? deadline : .distantFuture)
+    }
+
+    private mutating func keep(
+        _ barriers: some GateBarriers,
+        isWanted: Bool,
+        isClosed: Bool,
+        now: MonotonicInstant
+    )
+        throws(GateObstacle)
+    {
+        let wasSealed = isSealed ?? barriers.hasSeal
+        isSealed = wasSealed
+        guard isClosed else {
+            (isBreached, barriers.sealedAt) = (false, .distantPast)
+            // The filter is whole before the seal goes, because the lease may end again meanwhile.
+            if barriers.isInPlace || isWanted { _ = try barriers.cover() }
+            if wasSealed { try barriers.unseal() }
+            return isSealed = false
+        }
+        let isWhole = Result { () throws(GateObstacle) in try barriers.cover() }
+        if !barriers.hasSeal {
+            (isBreached, isSealed) = (isBreached || wasSealed, true)
+            try barriers.seal()
+        }
+        if try !isWhole.get() { isBreached = true }
+        barriers.sealedAt = !isBreached && barriers.arePortsDrained() ? now : .distantPast
+    }
+
+    private mutating func judge(_ barriers: some GateBarriers, _ passage: GatePassage) {
+        if case .bypasses(let reason) = passage {
+            obstacle = reason
+        } else {
+            let isUnproved = barriers.isInPlace && !barriers.hasSeenMark
+            obstacle = failure?.obstacle ?? (isUnproved ? GateObstacle(.markUnseen) : nil)
+        }
+        let isInForce = obstacle == nil && barriers.isInPlace && !isBreached
+        holds = passage == .unknown && isInForce ? nil : isInForce
+    }
+}

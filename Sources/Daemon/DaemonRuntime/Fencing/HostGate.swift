@@ -1,0 +1,111 @@
+import Config
+import DaemonAPI
+import DaemonRules
+import LinuxPlatform
+import NodeRuntime
+import PoolModel
+import PortGate
+import Statefile
+import Synchronization
+
+/// This host's gate: the filter on its ports, and the seal in its firewall ([GATE-2]).
+final class HostGate: GateBarriers, Sendable {
+    private struct State {
+        /// The ports that had the filter at the last look; nil while it is not in place.
+        var covered: Set<Port>?
+        /// Those that have been empty since the gate closed at `drainedAfter`.
+        var drained: Set<Port> = []
+        var drainedAfter: MonotonicInstant?
+        let sshPorts = GateSurvey.sshPorts()
+    }
+
+    let filter: GateFilter
+    private let state = Mutex(State())
+    private let sealed = Atomic<Int64>(MonotonicInstant.distantPast.nanoseconds)
+    let monitor: Waker
+
+    /// Takes over what an earlier daemon has left; `monitor` wakes the thread that keeps the gate.
+    init(monitor: Waker) {
+        self.monitor = monitor
+        filter = GateFilter(adoptingFrom: (try? Port.survey().ports) ?? [])
+        if filter.isLoaded { state.withLock { $0.covered = [] } }
+    }
+
+    /// Why this host cannot use a gate, whatever its VMs are; nil if it can.
+    static func obstacle(_ settings: DaemonSettings) -> GateObstacle? {
+        guard settings.fencing.usesGate else { return GateObstacle(.switchedOff) }
+        if let card = GateSurvey().bypass { return GateObstacle(.card, card) }
+        if settings.heartbeat.networks.allSatisfy({ $0.interface(among: try? OwnPorts()) == "lo" }) {
+            return GateObstacle(.loopback)
+        }
+        guard BlockStack().isLocal("/") else { return GateObstacle(.remoteRoot) }
+        // The kernel's program would read another clock than the daemon.
+        let offsets = String(
+            decoding: (try? SmallFile.read("/proc/self/timens_offsets")) ?? [],
+            as: UTF8.self
+        )
+        if offsets.contains(where: { $0.isNumber && $0 != "0" }) {
+            return GateObstacle(.unavailable, "the clock has an offset")
+        }
+        return (try? Port.shaping(among: Port.survey().ports))?.first.map {
+            GateObstacle(.shapingQueue, $0.name)
+        }
+    }
+
+    func open(until end: MonotonicInstant) {
+        filter.open(until: end)
+        if sealedAt != .distantPast || end == .distantFuture { monitor.wake() }
+    }
+
+    var deadline: MonotonicInstant? { filter.deadline }
+    var sealedAt: MonotonicInstant {
+        get { MonotonicInstant(nanoseconds: sealed.load(ordering: .acquiring)) }
+        set { sealed.store(newValue.nanoseconds, ordering: .releasing) }
+    }
+    var isInPlace: Bool { state.withLock { $0.covered != nil } }
+    var hasSeenMark: Bool { filter.hasSeenMark }
+    var hasSeal: Bool { isInPlace ? GateSeal.isWhole : GateSeal.hasRemains }
+
+    func cover() throws(GateObstacle) -> Bool {
+        let (covered, sshPorts) = state.withLock { ($0.covered, $0.sshPorts) }
+        return try attempt {
+            if !filter.isLoaded {
+                try GateSeal.set(sshPorts: sshPorts, isTrial: true)
+                try filter.load()
+            }
+            // The fence loop stores one at its next feed.
+            guard filter.hasDeadline else { return true }
+            let (ports, addresses) = try Port.survey()
+            filter.exempt(addresses: addresses, sshPorts: sshPorts)
+            state.withLock { $0.covered = Set(ports) }
+            let bare = try ports.filter { try !filter.cover($0) }
+            return covered?.isDisjoint(with: bare) ?? true
+        }
+    }
+
+    func uncover() {
+        guard let ports = try? Port.survey().ports else { return }
+        ports.forEach(filter.uncover)
+        state.withLock { $0.covered = nil }
+    }
+
+    func seal() throws(GateObstacle) {
+        try attempt { try GateSeal.set(sshPorts: state.withLock { $0.sshPorts }) }
+    }
+    func unseal() throws(GateObstacle) { try attempt { try GateSeal.remove() } }
+
+    /// A port that was empty once holds only packets that the closed gate has let through.
+    func arePortsDrained() -> Bool {
+        state.withLock { state in
+            if exchange(&state.drainedAfter, with: deadline) != state.drainedAfter { state.drained = [] }
+            let open = Array((state.covered ?? []).subtracting(state.drained))
+            let empty = open.isEmpty ? [] : (try? Port.empty(among: open)) ?? []
+            state.drained.formUnion(empty)
+            return empty.count == open.count
+        }
+    }
+
+    private func attempt<Value>(_ body: () throws -> Value) throws(GateObstacle) -> Value {
+        do { return try body() } catch { throw GateObstacle(.unavailable, "\(error)") }
+    }
+}

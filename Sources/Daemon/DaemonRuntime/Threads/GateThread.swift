@@ -1,0 +1,93 @@
+import Config
+import Control
+import DaemonAPI
+import DaemonRules
+import LinuxPlatform
+import LivesetEngine
+import NodeRuntime
+import PoolModel
+import PortGate
+
+/// Runs the `GateMonitor`, on a thread of its own because it runs `nft`.
+struct GateThread {
+    private let shared: DaemonSharedState
+    private let parts: RunningParts
+    private let gate: HostGate
+    private let log: DaemonLog
+    private var monitor = GateMonitor()
+    private var host: (obstacle: GateObstacle?, at: MonotonicInstant) = (nil, .distantPast)
+    private var logged = ""
+
+    /// How often the host's cards and queues are examined.
+    private static let surveyInterval = TimeSpan.seconds(10)
+
+    static func start(_ gate: HostGate, _ shared: DaemonSharedState, _ parts: RunningParts, _ log: DaemonLog)
+        throws(SystemError)
+    {
+        // A seal that comes late resets the host.
+        _ = try PlatformThread.start(name: "hf-gate", priority: LoopPriority.storage) {
+            var thread = GateThread(shared: shared, parts: parts, gate: gate, log: log)
+            while true { _ = gate.monitor.wait(until: thread.turn()) }
+        }
+    }
+
+    private init(shared: DaemonSharedState, parts: RunningParts, gate: HostGate, log: DaemonLog) {
+        (self.shared, self.parts, self.gate, self.log) = (shared, parts, gate, log)
+    }
+
+    private mutating func turn() -> MonotonicInstant {
+        let now = BootClock().now()
+        if now - host.at > Self.surveyInterval, now < gate.deadline ?? .distantFuture {
+            host = (HostGate.obstacle(shared.settings), now)
+        }
+        let passage = host.obstacle.map(GatePassage.bypasses) ?? shared.guests.settledPassage
+        let next = monitor.turn(gate, passage: passage, now: BootClock().now()) { [shared, parts] holds in
+            shared.note(gateHolds: holds)
+            _ = shared.showGuests(to: parts.engineClient)
+        } mayBeGated: { [shared, parts] in
+            !shared.showGuests(to: parts.engineClient) || !parts.engineClient.refreshStatus()
+                || parts.engine.status.read()?.mayBeGated != false
+        }
+        shared.note(gateObstacle: monitor.obstacle)
+        report()
+        return shared.settings.fencing.usesGate || gate.isInPlace ? next : .distantFuture
+    }
+
+    private mutating func report() {
+        // The first heartbeat settles that.
+        guard monitor.obstacle?.kind != .markUnseen, monitor.obstacle != nil || monitor.holds == true else {
+            return
+        }
+        let text =
+            monitor.obstacle.map { "this host does not use the gate: \($0)" }
+            ?? "this host uses the gate: if it is cut off, it waits instead of resetting [GATE-1]"
+        if exchange(&logged, with: text) != text { log.note(.gate, .info, text) }
+    }
+}
+
+extension DaemonRouter {
+    /// Closes the gate for a moment; the lease and the watchdog are not touched.
+    static func addGateTest(_ router: inout AdminRouter, _ requests: OperatorRequests) {
+        router.on(CloseGateCommand.self) { _, _ throws(AdminFailure) in
+            let parts = try requests.parts()
+            guard let gate = parts.gate, gate.isInPlace, let status = parts.engine.status.read() else {
+                throw AdminFailure(
+                    .wrongPhase,
+                    "this host does not use the gate; 'holdfast pool check' says why"
+                )
+            }
+            guard status.isStorageLive else {
+                throw AdminFailure(.wrongPhase, "this host has lost the statefile; nothing was tested")
+            }
+            // A statefile behind the kernel's initiator is away meanwhile.
+            let end = BootClock().now() + min(status.timing.grace / 4, .seconds(2))
+            gate.filter.close(until: end)
+            requests.log.note(.gate, .notice, "the gate is closed for a moment, for a test")
+            return GateClosed(
+                fromNanoseconds: BootClock().now().nanoseconds,
+                untilNanoseconds: end.nanoseconds,
+                mark: GateFilter.mark
+            )
+        }
+    }
+}

@@ -1,0 +1,167 @@
+import PoolModel
+
+/// What the engine knows of this host's gate.
+struct GateState: BitwiseCopyable, StateCodable {
+    /// The shell's word on whether everything passes the gate.
+    enum Proof: UInt8, BitwiseCopyable { case unknown, holds, lacking }
+
+    var proof = Proof.unknown
+    /// The newest view for which this run has proposed to change its mark.
+    var changeIn = Epoch.zero
+    /// The end of the last lease, while this host waits for another.
+    var isolatedSince: MonotonicInstant?
+    var returnedAt = MonotonicInstant.distantPast
+    /// When the last proof before that return was issued.
+    var cutOffAt = MonotonicInstant.distantPast
+    /// Until when the fence loop may feed without a lease.
+    var permitUntil = MonotonicInstant.distantPast
+
+    mutating func code(in coder: inout StateCoder) {
+        coder.code(&proof)
+        coder.code(&changeIn)
+        coder.code(&isolatedSince, blank: .distantPast)
+        coder.code(&returnedAt)
+        coder.code(&cutOffAt)
+        coder.code(&permitUntil)
+    }
+}
+
+extension Slot {
+    /// Its owner's gate was in force when it was written; a slot states no other age for its owner.
+    var isGateInForce: Bool {
+        get { grantAges[owner] != .none }
+        set { grantAges[owner] = newValue ? GrantAge(milliseconds: 0) : .none }
+    }
+}
+
+// A fence that can be taken back ([GATE-1] to [GATE-5], docs/decisions/0240).
+extension Engine {
+    /// The feature level from which a view can mark a host as gated.
+    private static let gateLevel: UInt16 = 5
+
+    // MARK: The mark
+
+    /// Whether a ballot of this host may yet decide a view with another mark for it.
+    private var isMarkInDoubt: Bool {
+        gate.changeIn > adopted.epoch
+            || book.record.bal != .none && book.record.proposal.epoch > adopted.epoch
+                && changesMark(book.record.proposal)
+    }
+
+    private func changesMark(_ view: View) -> Bool {
+        view.includes(own, incarnation.number) && view.entries[own].isGated != adopted.entries[own].isGated
+    }
+
+    /// Whether peers may rely on this host's gate, so that it must stay in place.
+    var mayBeGated: Bool {
+        switch life {
+        // A ballot of the former run may still land.
+        case .member:
+            gate.proof == .holds || adopted.entries[own].isGated || isMarkInDoubt
+                || !round.hadGoodAfterQuarantine
+        case .resuming, .fencing, .departing: watchdog != .closed || life == .resuming
+        case .surveying, .numbering, .joining, .holding, .arming, .renouncing, .gone, .disabled, .unguarded:
+            false
+        }
+    }
+
+    /// Remembers that phase 2 of a ballot begins with `view`.
+    mutating func noteProposal(_ view: View) {
+        if life == .member, changesMark(view) { gate.changeIn = view.epoch }
+    }
+
+    /// Sets or clears this host's mark in the next view, and returns whether that is a reason to propose it.
+    mutating func markGate(in view: inout View) -> Bool {
+        Self.dropIdleGates(in: &view)
+        guard view.state == .active, adopted.featureLevel >= Self.gateLevel else { return false }
+        switch gate.proof {
+        case .unknown: break
+        case .holds: if watchdog.isOpen, !isLeaving { view.entries[own].isGated = true }
+        case .lacking: view.entries[own].isGated = false
+        }
+        if changesMark(view) { mark(view.entries[own].isGated ? .gate1Marked : .gate1Cleared) }
+        return changesMark(view) || isMarkInDoubt
+    }
+
+    /// A mark ends with its life, and a member's also with the active pool.
+    static func dropIdleGates(in view: inout View) {
+        for host in view.entries.hosts(where: \.isGated) {
+            let standing = view.entries[host].standing
+            view.entries[host].isGated = standing == .removed || standing == .member && view.state == .active
+        }
+    }
+
+    /// How long this host waits before it proposes only its mark, so that the hosts of a new pool take turns.
+    var markingTurn: TimeSpan {
+        guard gate.proof == .holds else { return .zero }
+        return timing.ballotBackoffStep
+            * members.subtracting(adopted.entries.hosts(where: \.isGated)).rank(of: own)
+    }
+
+    // MARK: Isolation
+
+    /// Whether this host waits behind its gate when it has no lease, instead of resetting.
+    func mayIsolate(at now: MonotonicInstant) -> Bool {
+        guard gate.proof == .holds, life == .member, adopted.state == .active, watchdog.isOpen,
+            adopted.entries[own].isGated && !isMarkInDoubt || mutation.isolatedUnmarked,
+            round.hadGoodAfterQuarantine, !mayWithdraw, !fence.isUnguarding, !givesWayToStorage(at: now)
+        else { return false }
+        return now - (gate.isolatedSince ?? now) < settings.isolationLimit
+    }
+
+    /// Begins or continues the wait after the end of the lease; false if the host has to stop instead.
+    mutating func staysIsolated(now: MonotonicInstant, into orders: inout Orders) -> Bool {
+        guard mayIsolate(at: now) else {
+            if now - (gate.isolatedSince ?? now) >= settings.isolationLimit { mark(.gate2Limit) }
+            return false
+        }
+        guard gate.isolatedSince == nil else { return true }
+        mark(.gate2Isolated)
+        gate.isolatedSince = lease.until
+        orders.append(.announce(.isolated(until: lease.until + settings.isolationLimit)))
+        return true
+    }
+
+    /// Ends the wait if a proof has given a lease again.
+    mutating func noteReturn(now: MonotonicInstant, into orders: inout Orders) {
+        guard let since = gate.isolatedSince.take() else { return }
+        mark(lease.ground == .storage ? .gate3ByStorage : .gate3ByPromise)
+        (gate.cutOffAt, gate.returnedAt, wantsHeartbeat) = (since - timing.grace, now, true)
+        orders.append(.announce(.isolationEnded(now - gate.cutOffAt)))
+    }
+
+    /// Renews the word on which the fence loop feeds without a lease; a hung engine gives none ([SAFE-4]).
+    mutating func permitIsolation(now: MonotonicInstant, into orders: inout Orders) {
+        guard gate.proof == .holds, lease.hasStarted, lease.until - now < timing.shortLease,
+            gate.permitUntil - now < timing.isolationPermit * 3 / 4, mayIsolate(at: now)
+        else { return }
+        gate.permitUntil = now + timing.isolationPermit
+        orders.append(.permitIsolation(until: gate.permitUntil))
+    }
+
+    // MARK: The others
+
+    /// Whether the life that `entry` names has the shorter D: it is marked, and has no slower times.
+    func hasGatedBound(_ host: HostIndex, _ entry: ViewEntry) -> Bool {
+        let record = peers[host.row]
+        return entry.isGated && record.verdict == .valid && record.newest.number == entry.number
+            && record.slot.incarnation.number == entry.number && record.slot.isGateInForce
+            && record.largestD <= timing.certainlyDead && record.largestG <= timing.grace
+    }
+
+    /// Whether `host` may be behind its gate, and this host has itself only just returned.
+    func isAwaitedBack(_ host: HostIndex, at now: MonotonicInstant) -> Bool {
+        guard adopted.entries[host].isGated, !peers[host.row].gaveNotice, !mutation.returnersNotAwaited
+        else { return false }
+        return gate.isolatedSince != nil
+            || now - gate.returnedAt < settings.returnWait
+                && (peers[host.row].heardAt <= gate.returnedAt || peers[host.row].isolatedSince != nil)
+    }
+
+    /// Whether `host` is heard, but has said for long that it gets no lease.
+    func isIsolatedInVain(_ host: HostIndex, at now: MonotonicInstant) -> Bool {
+        guard let since = peers[host.row].isolatedSince, !mutation.isolatedHeardStays else { return false }
+        return hearsMember(host, at: now) && now - since >= timing.networkTimeout
+            && stillness(of: host, at: now) >= timing.gatedRemovalWait
+    }
+}
