@@ -19,7 +19,7 @@ static inline int hf_libvirt_watch(
 /* Other events go to the lifecycle callback too, under these event numbers. */
 enum {
     HF_LIBVIRT_CHANGED = 1000, HF_LIBVIRT_DISK_ERROR, HF_LIBVIRT_POWER_BUTTON, HF_LIBVIRT_RESET,
-    HF_LIBVIRT_DISK_PAUSE
+    HF_LIBVIRT_DISK_PAUSE, HF_LIBVIRT_WATCHDOG
 };
 
 struct hf_libvirt_relay {
@@ -79,10 +79,13 @@ static inline void hf_libvirt_on_power(
     virConnectPtr c, virDomainPtr d, const char *event, long long seconds, unsigned micros,
     const char *details, void *relay
 ) {
-    hf_libvirt_relay(c, d, strcmp(event, "RESET") ? HF_LIBVIRT_POWER_BUTTON : HF_LIBVIRT_RESET, relay);
+    int kind = strcmp(event, "RESET") == 0 ? HF_LIBVIRT_RESET
+        : strcmp(event, "WATCHDOG") == 0   ? HF_LIBVIRT_WATCHDOG
+                                           : HF_LIBVIRT_POWER_BUTTON;
+    hf_libvirt_relay(c, d, kind, relay);
 }
 
-/* Registers `changed` for QEMU's events of the power and reset buttons. `release` is called in any case. */
+/* Registers `changed` for QEMU's events of the buttons and the watchdog. `release` is called in any case. */
 static inline void hf_libvirt_watch_power(
     virConnectPtr connection, virConnectDomainEventCallback changed, void *context, virFreeCallback release
 ) {
@@ -90,7 +93,7 @@ static inline void hf_libvirt_watch_power(
     if (!relay) return release(context);
     *relay = (struct hf_libvirt_relay){changed, context, release};
     if (virConnectDomainQemuMonitorEventRegister(
-            connection, NULL, "^(POWERDOWN|RESET)$", hf_libvirt_on_power, relay, hf_libvirt_end_relay,
+            connection, NULL, "^(POWERDOWN|RESET|WATCHDOG)$", hf_libvirt_on_power, relay, hf_libvirt_end_relay,
             VIR_CONNECT_DOMAIN_QEMU_MONITOR_EVENT_REGISTER_REGEX
         ) < 0)
         hf_libvirt_end_relay(relay);

@@ -75,7 +75,16 @@ enum CapacityBound {
             sum,
             bond in
             let width = bond.kind == .racksApart ? load.bonds.racks.map(\.count).max() ?? 1 : 1
-            return sum + width * (bond.members.count + bond.anchors.count - 1)
+            guard let amounts = bond.amounts else {
+                return sum + width * (bond.members.count + bond.anchors.count - 1)
+            }
+            // To close a host, the others must take so much of its room that too little is left.
+            var (others, closed) = (amounts.values.reduce(0, +) - (amounts[vm] ?? 0), 0)
+            let own = mates.reduce(0) { $0 + (amounts[$1] ?? 0) }
+            for room in load.alive.map({ bond.room[$0.row] }).sorted() where room - own < others {
+                (others, closed) = (others - max(0, room - own + 1), closed + 1)
+            }
+            return sum + closed
         }
         return (mates.reduce(0) { $0 + load.vms[$1].size }, closed)
     }

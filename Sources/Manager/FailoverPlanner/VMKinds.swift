@@ -43,7 +43,10 @@ struct VMKinds: Hashable, Sendable {
         var groups = [hosts]
         let required = bonds.all.filter(\.isRequired)
         let racks = required.contains { $0.kind == .racksApart } ? Set(bonds.racks) : []
-        for reach in reaches + racks + Set(required.flatMap(\.anchors)).map(HostSet.init) {
+        let stocks = required.flatMap { bond in
+            Set(bond.room).map { room in HostSet(rows: bond.room.indices.filter { bond.room[$0] == room }) }
+        }
+        for reach in reaches + racks + stocks + Set(required.flatMap(\.anchors)).map(HostSet.init) {
             groups = groups.flatMap { [$0.intersection(reach), $0.subtracting(reach)] }
                 .filter { !$0.isEmpty }
         }

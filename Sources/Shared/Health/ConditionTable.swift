@@ -132,6 +132,7 @@ extension Condition {
         case vmNotRunning = "vm-not-running"
         case vmAtRisk = "vm-at-risk"
         case vmCutOff = "vm-cut-off"
+        case vmOffBridge = "vm-off-bridge"
         case ruleBroken = "rule-broken"
         case overCommitted = "over-committed"
         case noRoom = "no-room"
@@ -144,6 +145,7 @@ extension Condition {
         case vmCannotMigrate = "vm-cannot-migrate"
         case vmMedium = "vm-medium"
         case deadUplink = "dead-uplink"
+        case localNetwork = "local-network"
         case duplicateMAC = "duplicate-mac"
         case nfsMount = "nfs-mount"
         case diskOnDRBD = "disk-on-drbd"
@@ -1065,6 +1067,14 @@ extension Condition.Kind {
             alert: Alert(.vmCutOff)
         ),
         Self(
+            .vmOffBridge,
+            .error,
+            "{vm} runs, but its port {tap} is no longer on the bridge {bridge}",
+            consequence: "The VM is cut off from its network.",
+            remedy: "Bring the bridge back. If the port has a VLAN, also run 'holdfast vm migrate {vm}'.",
+            alert: Alert(.vmCutOff)
+        ),
+        Self(
             .ruleBroken,
             .error,
             consequence: "The VMs do not run where the operator wants them.",
@@ -1149,6 +1159,13 @@ extension Condition.Kind {
             .warning,
             consequence: "On that host the VM is cut off from its network. The host is its last choice.",
             remedy: "Check the cable and the switch port; 'ip link' shows NO-CARRIER."
+        ),
+        Self(
+            .localNetwork,
+            .warning,
+            consequence:
+                "On another host the VM loses its neighbours on that network, and its forwarded ports.",
+            remedy: "Put the VM on a bridge that all hosts have, or keep the neighbours together with a rule."
         ),
         Self(
             .duplicateMAC,

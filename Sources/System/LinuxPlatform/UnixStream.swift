@@ -99,7 +99,7 @@ package final class UnixListener: Sendable {
     /// Listens at `path`; only the owner and the members of `group`, if it exists, may connect.
     package init(at path: String, sharedWith group: String? = nil) throws(LocalError) {
         // As in `connect`.
-        descriptor = unsafe ls_listen(path, 16, 0o600)
+        descriptor = unsafe ls_listen(path, 1024, 0o600)
         guard descriptor >= 0 else { throw LocalError("bind", result: descriptor) }
         isShared = if let group { unsafe ls_share(path, group) == 0 } else { false }
     }

@@ -20,7 +20,7 @@ struct FitnessTests {
         var (fixture, decider) = (PoolFixture(), RestartDecider())
         for host in 0..<3 {
             var facts = HostFacts(daemonError: "not asked in this test")
-            (facts.cpuCount, facts.gaps) = (4, gaps[host])
+            facts.gaps = gaps[host]
             fixture.reports[host]?.facts = facts
         }
         var request = Registration(name: "db", memoryMiB: 100, definition: "x")
@@ -99,19 +99,17 @@ struct FitnessTests {
         #expect(fixture.place("db") == 0)
     }
 
-    @Test("networks, processors and their model count as well")
+    @Test("networks and the processor model count as well")
     func others() {
         var gaps = HostGaps()
         (gaps.networks, gaps.cpuModels) = (["br0"], ["Skylake"])
-        let (fixture, _) = pool(needs { $0.cpuCount = 2 }, [HostGaps(), gaps, HostGaps()])
+        let (fixture, _) = pool(needs { _ in }, [HostGaps(), gaps, HostGaps()])
         let fitness = HostFitness(fixture.reports, hosts: fixture.liveset.hosts, record: fixture.record)
         #expect(fitness.gap(needs { $0.networks = ["br0"] }, on: 1) == "is not on the network br0")
         #expect(
             fitness.gap(needs { $0.cpuModel = "Skylake" }, on: 1)
                 == "does not support the CPU model Skylake"
         )
-        #expect(fitness.gap(needs { $0.cpuCount = 8 }, on: 0) == "has 4 CPUs, 8 are needed")
-        #expect(fitness.gap(needs { $0.cpuCount = 4 }, on: 0) == nil)
     }
 
     @Test("a VM that one host alone could run is named, and does not spoil the plan of the others")

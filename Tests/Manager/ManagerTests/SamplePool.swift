@@ -34,9 +34,7 @@ struct SamplePool {
         let name = ["web", "db", "mail", "build", "cache", "desk"][below(6)] + "-team\(below(40))-\(made)"
         var needs = GuestNeeds()
         (needs.name, needs.uuid) = (name, hex(8, 4, 4, 4, 12, joint: "-"))
-        (needs.memoryMiB, needs.cpuCount, needs.networks) = (
-            1024 << below(5), 1 << below(4), ["br\(below(12))"]
-        )
+        (needs.memoryMiB, needs.networks) = (1024 << below(5), ["br\(below(12))"])
         needs.macAddresses = ["52:54:00:" + hex(2, 2, 2, joint: ":")]
         needs.storages = (below(4) == 0 ? ["", "-1"] : [""]).map { "/srv/images/\(name)\($0).qcow2" }
         needs.disks = Dictionary(uniqueKeysWithValues: needs.storages.map { ($0, .write) })
@@ -137,7 +135,7 @@ struct SamplePool {
             <domain type="kvm"><name>\(needs.name ?? "")</name><uuid>\(needs.uuid ?? "")</uuid>
               <metadata><os id="\(system)"/></metadata>
               <memory unit="KiB">\(memory)</memory><currentMemory unit="KiB">\(memory)</currentMemory>
-              <vcpu placement="static">\(needs.cpuCount ?? 1)</vcpu>
+              <vcpu placement="static">\(1 << below(4))</vcpu>
               <os><type arch="x86_64" machine="pc-q35-7.\(below(3))">hvm</type>\(firmware ?? "")</os>
               <features><acpi/><apic/></features><cpu mode="host-passthrough" check="none" migratable="on"/>
               <clock offset="utc"><timer name="rtc" tickpolicy="catchup"/><timer name="hpet" present="no"/></clock>

@@ -165,6 +165,7 @@ extension PoolCheckReport {
                     case .duplicateMAC: .duplicateMAC
                     case .medium: .vmMedium
                     case .uplink: .deadUplink
+                    case .localNetwork: .localNetwork
                     case .nfs: .nfsMount
                     case .migration: .vmCannotMigrate
                     case .obstacle: unstartable.contains(finding.vm) ? .vmCannotStart : .vmObstacle

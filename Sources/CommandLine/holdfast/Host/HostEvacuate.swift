@@ -42,6 +42,14 @@ struct HostEvacuate: ParsableCommand {
                 isDry: dryRun
             )
         } else {
+            // No master takes this request, but the manager then knows why its guests stop.
+            if status.poolState == .disabled, !dryRun, name == status.host,
+                let own = try? connection.host(name)
+            {
+                var shutdown = MaintenanceRequest(host: own.row, isOn: true)
+                shutdown.endingBoot = ""
+                _ = try? connection.submit(shutdown, by: asker.name, wait: 0.5)
+            }
             let outsider = status.phase == .member ? name : status.host
             try output.say("\(outsider) is not a member of an active pool: nothing is moved")
         }

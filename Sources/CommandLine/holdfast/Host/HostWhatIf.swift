@@ -39,6 +39,8 @@ struct HostWhatIf: ParsableCommand {
             "  \(restart.wave). \(ink.strong(restart.vm)) runs on \(restart.target) after about"
                 + " \(dead + restart.afterSeconds) s"
                 + (restart.hasReadinessCheck ? "; later groups wait until it is ready" : "")
+                + (restart.notChecked.map { ink.warning("; not checked: " + $0.joined(separator: ", ")) }
+                    ?? "")
         }
         lines += report.losses.map { loss in
             (loss.isProtected ? ink.bad("  ! ") : ink.warning("  ~ "))

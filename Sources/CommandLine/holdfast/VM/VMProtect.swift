@@ -4,6 +4,7 @@ import DaemonAPI
 import Foundation
 import LinuxPlatform
 import ManagerAPI
+import Mounts
 import PoolModel
 
 /// Which libvirt VMs a command is about.
@@ -69,10 +70,21 @@ extension RequestCommand {
         throws(CommandFailure) -> [String]
     {
         var refusals: [String] = []
-        for (host, vms) in Dictionary(grouping: vms, by: { $0.home ?? "" }).sorted(by: { $0.key < $1.key }) {
+        var (bar, count, total) = (ProgressBar(output), 0, vms.count)
+        // A manager takes a portion in one turn, which must stay short.
+        let portions = Dictionary(grouping: vms, by: { $0.home ?? "" }).sorted { $0.key < $1.key }.flatMap {
+            host,
+            own in
+            stride(from: 0, to: own.count, by: 100).map { (host, own.dropFirst($0).prefix(100)) }
+        }
+        for (host, vms) in portions {
+            if portions.count > 1 {
+                bar.show("\(ProgressBar.bar(count, of: total))  \(count) of \(total) VMs")
+            }
+            count += vms.count
             var request = ProtectionRequest(host: host, uuids: vms.compactMap(\.uuid), spec: spec)
             request.isChosen = isChosen
-            let status = try submit(request)
+            let status = try submit(request, waitingAtLeast: waiting.wait > 0 && total > 20 ? 60 : 0)
             guard let answer = status.answers?[host] else {
                 let names = vms.map(\.name).joined(separator: ", ")
                 guard status.state == .pending else {
@@ -103,6 +115,8 @@ struct VMProtect: RequestCommand {
             Each VM stays an ordinary libvirt VM, and is neither started nor stopped. The pool takes over from its \
             autostart. The command also works while high availability is off, and in a rehearsal.
 
+            For a VM with UEFI or a TPM, it offers to make a folder for that state beside the VM's disk.
+
             It prints what stands in the way of a failover. The exit status is 3 if no other host could start a VM.
 
             EXAMPLE: holdfast vm protect web database
@@ -116,6 +130,7 @@ struct VMProtect: RequestCommand {
         completion: .list(VMSpec.keys.map { $0 + "=" })
     )
     var set: [Assignment] = []
+    @OptionGroup var confirmation: Confirmation
     @OptionGroup var asker: Operator
     @OptionGroup var waiting: Waiting
     @OptionGroup var connection: Connection
@@ -164,10 +179,46 @@ struct VMProtect: RequestCommand {
         )
     }
 
+    /// Returns whether the pool has got the folder.
+    private func offer(stateFolder folder: String, _ outcome: inout ProtectionOutcome) -> Bool {
+        let parent = URL(filePath: folder).deletingLastPathComponent().resolvingSymlinksInPath().path
+        guard (try? MountTable())?.mount(holding: parent)?.isLocal == false else { return false }
+        let offer =
+            "To restart VMs with UEFI or a TPM elsewhere, the pool keeps copies of that state in \(folder)."
+        guard (try? confirmation.ask(offer)) != nil else {
+            outcome.notes.append(
+                "note: with --yes, this command makes \(folder) for UEFI variables and TPM state"
+            )
+            return false
+        }
+        do {
+            try FileManager.default.createDirectory(
+                atPath: folder,
+                withIntermediateDirectories: true,
+                attributes: [.posixPermissions: 0o700]
+            )
+            let change = PoolSettingsChange(["guest-state-directory": folder])
+            try submit(change).requireAnswer()
+            outcome.notes.append("UEFI variables and TPM state are kept in \(folder) (guest-state-directory)")
+        } catch {
+            outcome.obstacles.append(
+                "\(folder) is not the guest-state-directory: \((error as? CommandFailure)?.message ?? error.localizedDescription)"
+            )
+            return false
+        }
+        // The other hosts find the first copies within seconds.
+        for _ in Polling(for: .seconds(15), every: .seconds(1))
+        where (try? connection.check(nil))?.bound == nil { break }
+        return true
+    }
+
     private func report(_ uuids: Set<String?>, _ outcome: ProtectionOutcome, restartsAtShutdown: Bool) throws
     {
         var outcome = outcome
-        let check = try connection.check(nil)
+        var check = try connection.check(nil)
+        if let folder = check.stateFolder, offer(stateFolder: folder, &outcome) {
+            check = try connection.check(nil)
+        }
         let after = try connection.ask(.manager, VMListCommand())
         outcome.vms = after.vms.filter { uuids.contains($0.uuid) }
         let names = Set(outcome.vms.map(\.name))

@@ -41,13 +41,18 @@ struct VMTestFailover: ParsableCommand {
                 outcome.result = .failed
                 outcome.text = reason
             }
+            if outcome.result == .proved, host != vm.host {
+                outcome.untried += (check.notChecked?[name] ?? []).filter { !outcome.untried.contains($0) }
+            }
             outcomes[host] = outcome
         }
         try output.show(CommandAnswers.Trials(hosts: outcomes)) { ink in
             var table = TextTable(["HOST", "RESULT", "NOTE"])
             for (host, outcome) in outcomes.sorted(by: { $0.key < $1.key }) {
                 let isProved = outcome.result == .proved
-                let word = TextTable.Cell(outcome.result.rawValue) { ink in
+                let word = TextTable.Cell(
+                    isProved && !outcome.untried.isEmpty ? "proved in part" : outcome.result.rawValue
+                ) { ink in
                     { isProved ? ink.good($0) : ink.bad($0) }
                 }
                 table.add([.init(host), word, .init(outcome.text)])

@@ -76,6 +76,6 @@ package struct HostFilter {
 
     package static func noStorage(_ storage: String) -> String { "does not reach \(storage)" }
     package static func noNetwork(_ network: String) -> String { "is not on the network \(network)" }
-    package static func fewCPUs(_ has: Int, _ needs: Int) -> String { "has \(has) CPUs, \(needs) are needed" }
+    static func fewCPUs(_ has: Int, _ needs: Int) -> String { "has \(has) CPUs, \(needs) are needed" }
     package static func noModel(_ model: String) -> String { "does not support the CPU model \(model)" }
 }

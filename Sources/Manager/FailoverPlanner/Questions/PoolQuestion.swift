@@ -36,9 +36,11 @@ package struct PoolQuestion {
         Rebalancer(now, failures: failures, budget: 1_500_000).plan()
     }
 
-    /// One migration of these VMs that is an improvement by itself; nil if there is none.
+    /// The first step of `rebalancing`, if only these VMs may migrate; nil if there is none.
     package func improvement(among vms: Set<String>, failures: Int) -> Rebalancing.Move? {
-        Rebalancer(now, failures: failures, budget: 200_000).step(among: vms)
+        var rebalancer = Rebalancer(now, failures: failures, budget: 200_000)
+        (rebalancer.work, rebalancer.movable) = (600_000, vms)
+        return rebalancer.plan().moves.first
     }
 
     /// The answer, for `failures` more failures.

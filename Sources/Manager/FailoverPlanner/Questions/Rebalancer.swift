@@ -52,7 +52,9 @@ struct Rebalancer {
     private var rules: PlacementRules { pool.filter.rules }
 
     /// The work of one search for a sequence, in the units of `ToleranceSearch`; it takes about a second.
-    private static let work = 6_000_000
+    var work = 6_000_000
+    /// The VMs that may migrate; nil for all.
+    var movable: Set<String>?
 
     /// `budget` limits each look at the failures to tolerate.
     init(_ pool: PlannedPool, failures: Int, budget: Int) {
@@ -86,18 +88,12 @@ struct Rebalancer {
         return Rebalancing(moves: moves(of: best, from: start), remaining: remaining)
     }
 
-    func step(among names: Set<String>) -> Rebalancing.Move? {
-        let start = start
-        let next = suspects(start).filter(names.contains).lazy.compactMap { bestMove(of: $0, start) }.first
-        return next.flatMap { moves(of: $0, from: start).first }
-    }
-
     // MARK: Searching
 
     private func search(from start: State) -> State {
         let first = suspects(start)
         let names = first + Set(vms.keys).subtracting(first).sorted(by: isLarger)
-        var (best, work) = (start, Self.work)
+        var (best, work) = (start, work)
         var (open, seen) = ([start.cost: [start]], Set([start.moved]))
         while let cost = open.keys.min(), best.score > Score() || cost + 1 < best.cost {
             for state in open.removeValue(forKey: cost) ?? [] {
@@ -137,6 +133,7 @@ struct Rebalancer {
 
     /// The states after the VM's group has moved to one host, the emptiest first.
     private func successors(of name: String, _ state: State) -> [State] {
+        guard movable?.contains(name) != false else { return [] }
         let group = rules.group(of: name).compactMap { vms[$0] }
         return pool.load.alive.sorted { state.free[$0.row] > state.free[$1.row] }.compactMap { host in
             var next = state

@@ -9,6 +9,10 @@ package struct Bond: Hashable, Sendable {
     var members: [Int]
     /// The hosts of the rule's other VMs, which are not restarted and so are lost with their hosts.
     var anchors: [HostIndex] = []
+    /// If the members may share a host while it has enough of something: how much each takes.
+    var amounts: [Int: Int]?
+    /// By row, how much of that the anchors leave.
+    var room: [Int] = []
 }
 
 /// The bonds of a `PoolLoad`.
@@ -65,6 +69,9 @@ package struct Bonds: Hashable, Sendable {
         let left = all.map { bond in
             var bond = bond
             bond.members = bond.members.compactMap { places[$0] }
+            bond.amounts = bond.amounts?.reduce(into: [:]) { all, own in
+                places[own.key].map { all[$0] = own.value }
+            }
             return bond
         }
         return Bonds(left, racks: racks, vmCount: vms.count)
@@ -89,6 +96,13 @@ extension PoolLoad {
             for member in group {
                 hosts = hosts.intersection(vms[member].allowed)
                 for bond in bonds.required(of: member) {
+                    if let amounts = bond.amounts {
+                        let needed = group.reduce(0) { $0 + (amounts[$1] ?? 0) }
+                        var room = bond.room
+                        for (other, amount) in amounts { homes[other].map { room[$0.row] -= amount } }
+                        for host in hosts where room[host.row] < needed { hosts.remove(host) }
+                        continue
+                    }
                     let taken = places(in: bond).reduce(HostSet()) {
                         $0.union(bonds.domain(of: $1, in: bond))
                     }

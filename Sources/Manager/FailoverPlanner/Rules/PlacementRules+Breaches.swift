@@ -42,6 +42,11 @@ extension PlacementRules {
     func weight(ofBreach rule: PlacementRule, usable: HostSet, _ place: (String) -> HostIndex?) -> Int {
         let places = rule.vms.compactMap(place)
         guard rule.kind != .hosts else { return places.reduce(0) { $0 + steps(from: $1, rule, usable) } }
+        if rule.amounts != nil {
+            return Set(places).reduce(0) { sum, host in
+                sum + (rule.excess(of: rule.vms.filter { place($0) == host }, on: hosts[host.row]) ?? 0)
+            }
+        }
         let near = places.map { places.count(where: domain(of: $0, in: rule).contains) }
         guard rule.separates else { return places.count - (near.max() ?? 0) }
         let pairs = (near.reduce(0, +) - places.count) / 2
@@ -72,7 +77,7 @@ extension PlacementRules {
         func joining(_ vm: String) -> [PlacementRule] {
             (groups[vm] ?? []).flatMap(rules(of:)).filter { $0.kind == .together }
         }
-        for rule in rules where rule.separates {
+        for rule in rules where rule.separates && rule.amounts == nil {
             for vm in rule.vms {
                 guard let mate = groups[vm]?.first(where: { $0 != vm && rule.vms.contains($0) }) else {
                     continue

@@ -78,10 +78,20 @@ package struct PlacementRules: Sendable {
         for rule in rules(of: vm)
         where rule.isRequired && rule.separates && (rule.isClaim == true || !onlyClaims) {
             let domain = domain(of: host, in: rule)
+            if rule.amounts != nil,
+                rule.excess(
+                    of: rule.vms.filter { $0 == vm || places($0).contains(host) },
+                    on: hosts[host.row]
+                ) == 0
+            {
+                continue
+            }
             guard
                 let other = rule.vms.first(where: { $0 != vm && places($0).contains(where: domain.contains) })
             else { continue }
-            if rule.isClaim == true { return "has given \(rule.name) to \(other)" }
+            if rule.isClaim == true {
+                return "has given \(rule.amounts == nil ? "" : "its ")\(rule.name) to \(other)"
+            }
             return (places(other).contains(host) ? "has \(other)" : "is in the rack of \(other)")
                 + ", and the rule '\(rule.name)' keeps them apart"
         }
@@ -125,9 +135,19 @@ package struct PlacementRules: Sendable {
         let bonds = (joined + others).compactMap { rule -> Bond? in
             let members = rule.vms.compactMap { indices[$0] }
             guard !members.isEmpty else { return nil }
-            let anchors = rule.vms.filter { indices[$0] == nil }.flatMap(places)
-            return members.count + anchors.count < 2
-                ? nil : Bond(kind: rule.kind, isRequired: rule.isRequired, members: members, anchors: anchors)
+            let others = rule.vms.filter { indices[$0] == nil }
+            var bond = Bond(
+                kind: rule.kind,
+                isRequired: rule.isRequired,
+                members: members,
+                anchors: others.flatMap(places)
+            )
+            if let amounts = rule.amounts {
+                bond.amounts = Dictionary(members.map { ($0, amounts[vms[$0].name] ?? 0) }) { $1 }
+                bond.room = hosts.map { rule.capacities?[$0] ?? .max }
+                for vm in others { for host in places(vm) { bond.room[host.row] -= amounts[vm] ?? 0 } }
+            }
+            return members.count + bond.anchors.count < 2 ? nil : bond
         }
         return Bonds(bonds, racks: racks, vmCount: vms.count)
     }

@@ -96,21 +96,9 @@ extension DomainXML {
         }
     }
 
-    /// The files in which libvirt keeps its UEFI variables and TPM state.
-    package var firmware: [String] {
-        let tpms = devices.all("tpm").compactMap { $0["backend"]?.attributes }.filter {
-            $0["type"] == "emulator"
-        }
-        let states = tpms.map {
-            "/var/lib/libvirt/swtpm/\(uuid)/"
-                + ($0["version"] == "1.2" ? "tpm1.2/tpm-00.permall" : "tpm2/tpm2-00.permall")
-        }
-        return (nvram.map { [$0] } ?? []) + states
-    }
-
     /// libvirt derives the default from the domain's name.
     var nvram: String? {
-        guard let os = tree["os"] else { return nil }
+        guard let os = tree["os"], os["varstore"] == nil else { return nil }
         if let source = os["nvram"]?["source"] { return source.attributes["file"] }
         if let path = os["nvram"]?.text.trimmed, !path.isEmpty { return path }
         let loader = os["loader"]?.attributes ?? [:]
@@ -125,9 +113,7 @@ extension DomainXML {
     package var migrationBlockers: [String] {
         var found =
             ties.map { "passed-through device, \($0)" }
-            + devices.children.filter { !DomainXML.migratable.contains($0.name) }.map {
-                "<\($0.name)> device"
-            }
+            + devices.children.filter { !DomainXML.mayMigrate($0) }.map { "<\($0.name)> device" }
         let arguments = tree["qemu:commandline"]?.children ?? []
         if arguments.contains(where: { $0.attributes["value"] == "-device" }) {
             found.append("device on QEMU's command line")
@@ -148,6 +134,12 @@ extension DomainXML {
             found.append("CPU with the feature invtsc")
         }
         return found
+    }
+
+    /// `StartChecks.virtiofsObstacle` judges a shared folder, because that depends on the host.
+    private static func mayMigrate(_ device: XMLTree) -> Bool {
+        migratable.contains(device.name) || device["driver"]?.attributes["type"] == "virtiofs"
+            || device.name == "hostdev" && device["source"]?.attributes["missing"] == "yes"
     }
 
     private static let migratable: Set = [
@@ -182,6 +174,7 @@ extension DomainXML {
     package func renamed(_ newName: String) -> XMLTree {
         var tree = tree
         tree["name"]?.text = newName
+        if newName != name { tree["os"]?["varstore"]?.attributes["path"] = varstore }
         if newName != name, let nvram, tree["os"]?["nvram"]?["source"] == nil {
             let attributes = tree["os"]?["nvram"]?.attributes ?? [:]
             tree["os"]?["nvram"] = XMLTree("nvram", attributes, text: nvram)

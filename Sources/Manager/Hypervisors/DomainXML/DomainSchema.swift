@@ -18,6 +18,8 @@ package enum DomainSchema {
         package let text: String
         /// Nil if it is not in the table.
         package let coverage: Coverage?
+        /// The first path that it names.
+        package var path: String?
     }
 
     /// Each row has a prefix for its words: `/` for the elements of the domain, `devices/` for devices,
@@ -59,22 +61,23 @@ package enum DomainSchema {
             "source backend backingStore dataStore auth encryption host config knownHosts identity"
         ),
         ("", .holdfast, "loader nvram kernel initrd dtb shim acpi hugepages vcpupin emulatorpin iothreadpin"),
+        ("", .holdfast, "varstore"),
         (
             "", .holdfast,
             "memory memnode nodemask device path log rom script filterref portForward local listen"
         ),
         ("", .holdfast, "gl binary server cid adapter partition"),
-        ("", .libvirt, "type firmware driver model"),
+        ("", .libvirt, "type firmware driver model profile"),
         ("", .notChecked, "vcpusched iothreadsched emulatorsched cachetune memorytune reservations pagesize"),
         (
             "", .notChecked,
-            "virtualport vlan backenddomain certificate database profile idmap block char interface"
+            "virtualport vlan backenddomain certificate database idmap block char interface"
         ),
         ("", .notChecked, "root init initarg initenv initdir inituser initgroup"),
         ("disk=", .holdfast, "file block dir network volume nvme vhostuser vhostvdpa"),
         ("interface=", .needless, "user null default"),
-        ("interface=", .holdfast, "network bridge direct ethernet hostdev vdpa vhostuser server udp"),
-        ("interface=", .notChecked, "client mcast internal vds passt"),
+        ("interface=", .holdfast, "network bridge direct ethernet hostdev vdpa vhostuser server udp passt"),
+        ("interface=", .notChecked, "client mcast internal vds"),
         ("filesystem=", .holdfast, "mount"),
         ("filesystem=", .libvirt, "file block bind ram template"),
         ("hostdev=", .holdfast, "pci usb scsi mdev"),
@@ -90,8 +93,7 @@ package enum DomainSchema {
         ("smartcard=", .holdfast, "passthrough"),
         ("smartcard=", .notChecked, "host host-certificates"),
         ("rng=", .holdfast, "random egd builtin"),
-        ("tpm=", .holdfast, "emulator passthrough external"),
-        ("tpm=", .notChecked, "file dir"),
+        ("tpm=", .holdfast, "emulator passthrough external file dir"),
         ("memory=", .holdfast, "dimm nvdimm virtio-mem virtio-pmem"),
         ("memory=", .notChecked, "sgx-epc"),
         ("crypto=", .libvirt, "qemu builtin"),
@@ -117,14 +119,22 @@ package enum DomainSchema {
             guard !element.name.contains(":") else {
                 return [Part(text: "<\(element.name)>", coverage: .notChecked)]
             }
-            let own = Part(text: "<\(element.name)>", coverage: table["/" + element.name])
+            let own = Part(
+                text: "<\(element.name)>",
+                coverage: table["/" + element.name],
+                path: element.firstPath
+            )
             if element.name == "devices" { return element.children.flatMap(parts(ofDevice:)) }
             return [own] + (containers.contains(element.name) ? inner(element.children, of: element) : [])
         }
     }
 
     private static func parts(ofDevice device: XMLTree) -> [Part] {
-        let own = Part(text: "<\(device.name)>", coverage: table["devices/" + device.name])
+        let own = Part(
+            text: "<\(device.name)>",
+            coverage: table["devices/" + device.name],
+            path: device.firstPath
+        )
         guard own.coverage != nil else { return [own] }
         let ends = device.all("source") + device.all("backend")
         let kinds =
@@ -134,13 +144,15 @@ package enum DomainSchema {
         // The source of an NVMe disk says 'pci'.
         let named = kinds.compactMap(\.self).filter { device.name != "disk" || $0 != "pci" }.map { kind in
             let coverage = table["\(device.name)=\(kind)"] ?? table["=" + kind]
-            return Part(text: "<\(device.name)> of type \(kind)", coverage: coverage)
+            return Part(text: "<\(device.name)> of type \(kind)", coverage: coverage, path: own.path)
         }
         return [own] + named + inner(device.children + ends.flatMap(\.children), of: device)
     }
 
     private static func inner(_ elements: [XMLTree], of parent: XMLTree) -> [Part] {
-        elements.map { Part(text: "<\($0.name)> in <\(parent.name)>", coverage: table[$0.name]) }
+        elements.map {
+            Part(text: "<\($0.name)> in <\(parent.name)>", coverage: table[$0.name], path: $0.firstPath)
+        }
     }
 }
 

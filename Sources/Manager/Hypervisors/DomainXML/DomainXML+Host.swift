@@ -9,6 +9,10 @@ package enum HostNeed: Hashable, Sendable {
     /// One file, or two with the endings `.in` and `.out`.
     case pipe(String)
     case emulator(String)
+    /// A program that libvirt looks for by its name.
+    case program(String)
+    /// A program that libvirt finds by its description for QEMU, such as virtiofsd for the type `fs`.
+    case vhostUser(type: String)
     case storagePool(String)
     case network(String, portGroup: String?)
     case bridge(String)
@@ -71,7 +75,7 @@ extension DomainXML {
     /// All but the access to its disks, whose paths depend on the host.
     package var hostNeeds: [HostNeed] {
         var needs = volumes.compactMap(\.volume).map { HostNeed.storagePool($0.pool) }
-        needs += ties.map(HostNeed.device) + pathNeeds + networkNeeds
+        needs += ties.map(HostNeed.device) + pathNeeds + networkNeeds + helpers
         needs += secrets.map(HostNeed.secret) + ports.map(HostNeed.port) + claims.map(HostNeed.claim)
         needs += allDevices.filter { $0.name == "emulator" }.map { .emulator($0.text.trimmed) }
         let pins = (tree.all("vcpu") + (tree["cputune"]?.children ?? [])).map { $0.attributes["cpuset"] }
@@ -105,9 +109,8 @@ extension DomainXML {
             files.append(device["model"]?["acceleration"]?.attributes["rendernode"])
             made += [device["log"]?.attributes["file"], device["path"]?.text.trimmed]
             switch device.name {
-            case "filesystem": files += [source["dir"], source["socket"]]
+            case "filesystem": files.append(source["socket"])
             case "lease": files.append(device["target"]?.attributes["path"])
-            case "memory": made.append(device["source"]?["path"]?.text.trimmed)
             case "rng": files.append(device["backend"]?.text.trimmed)
             // libvirt looks there even for an optional device.
             case "hostdev" where device.attributes["type"] == "usb": files.append("/sys/bus/usb/devices")
@@ -122,6 +125,8 @@ extension DomainXML {
             files += [source["identity"]?.attributes["keyfile"], source["host"]?.attributes["socket"]]
             files.append(source["dataStore"].flatMap { DomainDisk($0).path })
         }
+        files += (sharedData + argumentPaths.opened).map { $0 }
+        made += argumentPaths.made.map { $0 }
         var pipes: [HostNeed] = []
         for end in characterEnds + allDevices.filter({ $0.attributes["type"] == "vhostuser" }) {
             guard let source = end["source"], let path = source.attributes["path"] else { continue }
@@ -137,18 +142,22 @@ extension DomainXML {
         }
         let folders = made.compactMap(\.self).map { String($0[..<($0.lastIndex(of: "/") ?? $0.startIndex)]) }
         // libvirt makes its own folders.
+        let own = [
+            "/run/libvirt/", "/var/run/libvirt/", "/var/lib/libvirt/qemu/channel",
+            "/var/lib/libvirt/qemu/domain-",
+        ]
         return files.compactMap(\.self).filter { $0.hasPrefix("/") }.map(HostNeed.path) + pipes
-            + folders.filter { $0.hasPrefix("/") && !$0.contains("/libvirt/") }.map(HostNeed.folder)
+            + folders.filter { $0.hasPrefix("/") && !own.contains(where: $0.hasPrefix) }.map(HostNeed.folder)
     }
 
     /// Whether its UEFI variables exist already, so that no template is needed.
     package func hasVariablesFile(isMissing: (String) -> Bool) -> Bool {
-        nvram.map { !isMissing($0) } ?? true
+        (varstore ?? nvram).map { !isMissing($0) } ?? true
     }
 
     /// The file from which libvirt makes its UEFI variables, if the definition names one.
     package var variablesTemplate: [String] {
-        tree["os"]?["nvram"]?.attributes["template"].map { [$0] } ?? []
+        ["nvram", "varstore"].compactMap { tree["os"]?[$0]?.attributes["template"] }
     }
 
     private var networkNeeds: [HostNeed] {

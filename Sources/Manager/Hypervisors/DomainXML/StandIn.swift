@@ -77,6 +77,9 @@ package struct StandIn {
         var os = own
         os.children.removeAll { !["type", "firmware", "loader", "bios"].contains($0.name) }
         if own["kernel"] != nil { skip("its kernel") }
+        if let template = own["varstore"]?.attributes["template"] {
+            os["varstore"] = XMLTree("varstore", ["template": template, "path": folder + "/varstore.json"])
+        }
         let loader = own["loader"]?.attributes ?? [:]
         if loader["type"] == "pflash", loader["readonly"] != "yes" {
             os["loader"] = skip("its writable firmware")

@@ -78,7 +78,9 @@ struct DiskFile: Hashable, Sendable {
                 device: DeviceIdentity().of(status.device).map { .named(id: $0) } ?? .anonymous
             )
         }
-        guard status.kind == .regular, let table = try? MountTable() else { return nil }
+        guard status.kind == .regular || status.kind == .directory, let table = try? MountTable() else {
+            return nil
+        }
         let isLocal = table.mount(holding: DiskImages.resolved(path))?.isLocal == true
         let device = "\(status.filesystem.major):\(status.filesystem.minor)"
         return DiskHomes.File(inode: status.inode, localDevice: isLocal ? device : nil)
@@ -128,8 +130,16 @@ struct DiskRegister: Sendable {
     }
 
     /// Says which of the `rivals` is such a VM; `rivals` gives the name of a VM that counts.
-    func clash(_ list: [DiskFile], of uuid: String, rivals: (String) -> String?) -> String? {
+    ///
+    /// The disk of a VM that `isOff` may be read.
+    func clash(
+        _ list: [DiskFile],
+        of uuid: String,
+        isOff: (String) -> Bool = { _ in false },
+        rivals: (String) -> String?
+    ) -> String? {
         for (user, own, other) in sharers(of: list, besides: uuid) {
+            if own.use == .read && isOff(user) || other.use == .read && isOff(uuid) { continue }
             guard let name = rivals(user) else { continue }
             let alias = other.path == own.path ? "" : " (as \(other.path))"
             return

@@ -46,6 +46,7 @@ final class DomainRun {
         self.isUnmanaged = isUnmanaged
         changedAt = now
         askedAt = now
+        progress = StartProgress(now: record.startedAt)
     }
 
     /// A domain that somebody else started.
@@ -91,6 +92,7 @@ final class DomainRun {
     /// This run of the manager made it and has never asked libvirt to resume it.
     var isNeverResumed = false
     let gate = CreationGate()
+    var progress: StartProgress
     /// Since when its start is being broken off by force, and the libvirtd that has it.
     var stuck: (since: MonotonicInstant, daemon: ProcessIdentity?)?
     /// Nothing is left that could carry its start on.
@@ -146,6 +148,7 @@ final class DomainRun {
             detail: record.process.map { "pid \($0.pid)" } ?? "domain \(record.uuid)"
         )
         guest.address = address
+        guest.isWatched = step == .creating
         guest.migrationBlocker = migrationBlocker
         guest.uuid = record.uuid.isEmpty ? nil : record.uuid
         if step == .running, !isStranded {

@@ -12,10 +12,13 @@ struct FirmwareFile: Hashable, Sendable {
     let uuid: String
     /// The folders for copies: this host's own, then the pool's shared one.
     let stores: [String]
+    var isTPM = false
 
     private static let limitBytes = 64 << 20
     private var name: String { String(path.split(separator: "/").last ?? "") }
-    private var copyName: String { uuid + (name.hasSuffix(".permall") ? "." + name : ".nvram") }
+    private var copyName: String {
+        uuid + (name.hasSuffix(".permall") ? "." + name : isTPM ? ".tpm" : ".nvram")
+    }
 
     /// Above every file time in seconds.
     static let firstSerial = 10_000_000_000

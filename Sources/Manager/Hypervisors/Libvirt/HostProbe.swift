@@ -11,6 +11,8 @@ struct HostProbe: Sendable {
         var obstacle: String?
         /// The interfaces that lead from a network or bridge to other hosts.
         var uplinks: [String] = []
+        /// It is a network that no other host is on.
+        var isLocal = false
         /// A secret's digest, or whatever else shows a change.
         var stamp: String?
     }
@@ -69,6 +71,11 @@ struct HostProbe: Sendable {
             return lacking(HostProbe.obstacle(ofLink: name) == nil, "has an interface \(name) already")
         // libvirt's validation judges it.
         case .emulator(let path): return Outcome(stamp: (try? FileStatus.of(path)).map { "\($0.modified)" })
+        case .program(let name):
+            return lacking(HostProbe.program(name) == nil, "does not have the program \(name)")
+        case .vhostUser(let type):
+            let name = type == "fs" ? "virtiofsd" : "vhost-user-\(type)"
+            return lacking(HostProbe.vhostUserProgram(type: type) == nil, "does not have the program \(name)")
         case .storagePool(let name):
             return lacking(!connection.hasActivePool(name), "has no active storage pool '\(name)'")
         case .network(let name, let portGroup): return network(name, portGroup: portGroup)
@@ -98,7 +105,7 @@ struct HostProbe: Sendable {
             let highest = DomainXML.highest(in: [SmallFile.firstLine(of: "/sys/devices/system/node/online")])
             return lacking(number > highest ?? 0, "has no NUMA node \(number), to which the VM is pinned")
         case .hugePages(let size, let total):
-            let free = HostProbe.freeHugeMiB(size)
+            let free = HostProbe.hugeMiB(size, "free")
             return lacking(free < total, "has \(free) MiB in free huge pages, \(total) are needed")
         case .securityModel(let name):
             let isLacking = !securityModels.isEmpty && !securityModels.contains(name)
@@ -140,6 +147,7 @@ struct HostProbe: Sendable {
         // libvirt's own bridges have no cable.
         let isOwn = [nil, "nat", "route", "open"].contains(tree["forward"]?.attributes["mode"])
         var outcome = Outcome(uplinks: isOwn ? [] : bridge.map { [$0] } ?? cards)
+        outcome.isLocal = isOwn
         let isPlain = ([tree] + groups).allSatisfy { $0["virtualport"] == nil }
         let obstacle =
             bridge.map { HostProbe.obstacle(ofLink: $0, isBridge: isPlain) }
@@ -181,11 +189,45 @@ struct HostProbe: Sendable {
         return "has no IOMMU for the device \(device); switch it on in the firmware and the kernel"
     }
 
-    private static func freeHugeMiB(_ size: Int) -> Int {
+    /// How much of a counted thing no guest has, and how much there is; nil if this host does not count it.
+    func stock(of need: HostNeed) -> (name: String, free: Int, total: Int)? {
+        if case .hugePages(let size, _) = need {
+            let free = HostProbe.hugeMiB(size, "free") - HostProbe.hugeMiB(size, "resv")
+            return (GuestNeeds.hugePages(sizeMiB: size), max(free, 0), HostProbe.hugeMiB(size, "nr"))
+        }
+        guard case .network(let name, _) = need,
+            let forward = connection.network(name).flatMap({ try? XMLTree(parsing: $0.text) })?["forward"],
+            ["hostdev", "passthrough"].contains(forward.attributes["mode"])
+        else { return nil }
+        let cards = forward.all("interface") + forward.all("address")
+        let free = cards.count { $0.attributes["connections"] ?? "0" == "0" }
+        return cards.isEmpty ? nil : (GuestNeeds.cards(ofNetwork: name), free, cards.count)
+    }
+
+    /// Where libvirt would find a program.
+    static func program(_ name: String) -> String? {
+        ["/usr/sbin", "/usr/bin", "/sbin", "/bin", "/usr/local/sbin", "/usr/local/bin", "/usr/libexec"]
+            .map { $0 + "/" + name }.first(where: SmallFile.exists)
+    }
+
+    /// The program of the first description with this type (QEMU's docs/interop/vhost-user.json).
+    static func vhostUserProgram(type: String) -> String? {
+        struct Description: Decodable { let type, binary: String }
+        let paths = ["/etc/qemu/vhost-user", "/usr/share/qemu/vhost-user"].flatMap { folder in
+            ((try? Folder.names(in: folder)) ?? []).sorted().map { folder + "/" + $0 }
+        }
+        return paths.compactMap {
+            try? JSONDecoder().decode(Description.self, from: Data(SmallFile.read($0)))
+        }
+        .first { $0.type == type && SmallFile.exists($0.binary) }?.binary
+    }
+
+    /// `counter` is one of the kernel's, such as `free`.
+    private static func hugeMiB(_ size: Int, _ counter: String) -> Int {
         let line = lines("/proc/meminfo").first { $0.hasPrefix("Hugepagesize:") }
         let kibibytes = size == 0 ? line.flatMap { Int($0.filter(\.isNumber)) } ?? 0 : size << 10
-        let free = SmallFile.firstLine(of: "/sys/kernel/mm/hugepages/hugepages-\(kibibytes)kB/free_hugepages")
-        return (free.flatMap { Int($0) } ?? 0) * kibibytes / 1024
+        let path = "/sys/kernel/mm/hugepages/hugepages-\(kibibytes)kB/\(counter)_hugepages"
+        return (SmallFile.firstLine(of: path).flatMap { Int($0) } ?? 0) * kibibytes / 1024
     }
 
     static func lines(_ path: String) -> [String] {

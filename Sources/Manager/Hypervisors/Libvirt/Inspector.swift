@@ -232,7 +232,8 @@ final class Inspector: Sendable {
             return Mobility(refusal: processor.flatMap(checks.refusal(ofProcessor:)))
         }
         return Mobility(
-            migrationObstacle: runDirectory.flatMap { checks.tpmObstacle(statusFile: "\($0)/\(name).xml") },
+            migrationObstacle: runDirectory.flatMap { checks.tpmObstacle(statusFile: "\($0)/\(name).xml") }
+                ?? checks.virtiofsObstacle,
             processor: checks.chosenProcessor(state: snapshot.texts[uuid]?.state)
         )
     }

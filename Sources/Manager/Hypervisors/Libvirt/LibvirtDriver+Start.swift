@@ -24,9 +24,16 @@ extension LibvirtDriver {
         run.askedAt = now
         switch run.step {
         case .creating:
-            throw .preparing(name: order.name, reason: "libvirt is creating its domain")
+            throw .preparing(
+                name: order.name,
+                reason: run.progress.work?.rawValue ?? "libvirt is creating its domain"
+            )
         case .parked:
             try release(run, permit)
+            // Switches still send its frames to the former host, until it sends one itself.
+            if order.hasChangedHost, !definition.networks.isEmpty, let connection = monitor.connection {
+                sideQueue.add { try? connection.announceAddresses(of: definition.uuid) }
+            }
         case .released:
             throw .preparing(
                 name: order.name,
@@ -84,6 +91,8 @@ extension LibvirtDriver {
         try files.write(record)
         let run = DomainRun(record, .creating, now: now)
         run.migrationBlocker = definition.migrationBlocker
+        let places = definition.volumes.compactMap { $0.identity.flatMap { volumes[$0]?.target } }
+        run.progress = StartProgress(disks: definition.storages + places, now: now)
         // Discard a late event from an earlier run of this domain.
         _ = monitor.takeEnding(definition.uuid)
         run.isAwaited = true

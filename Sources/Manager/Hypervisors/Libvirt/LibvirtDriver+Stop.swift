@@ -193,7 +193,7 @@ extension LibvirtDriver {
         case .shutDown: .shutDown
         case .saved: .saved
         case .destroyed, .switchedOff: .destroyed
-        case .crashed, .migrated, .failed, .unknown: .crashed
+        case .crashed, .migrated, .failed, .watchdog, .unknown: .crashed
         }
     }
 }

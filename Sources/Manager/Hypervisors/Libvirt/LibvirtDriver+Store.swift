@@ -10,6 +10,8 @@ final class Chores: Sendable {
         let key: String
         /// Nil while it is under way.
         var endedAt: MonotonicInstant?
+        /// When its outcome was first returned.
+        var shownAt: MonotonicInstant?
         var error: LibvirtError?
     }
 
@@ -181,10 +183,13 @@ extension LibvirtDriver: DefinitionStore {
         _ body: @escaping @Sendable (Housekeeping) throws(LibvirtError) -> Void
     ) -> Chores.Chore? {
         guard !isBusy(uuid), let connection = monitor.connection else { return nil }
-        if let chore = chores.all.withLock({ $0[uuid] }), chore.key == key, let endedAt = chore.endedAt,
-            clock.now() - endedAt < LibvirtDriver.retryInterval, chore.error != nil || key.hasPrefix("define")
+        // However long the list has taken, its caller has yet to learn the outcome.
+        if let chore = chores.all.withLock({ $0[uuid] }), chore.key == key,
+            chore.error != nil || key.hasPrefix("define")
         {
-            return chore
+            let shownAt = chore.shownAt ?? clock.now()
+            chores.all.withLock { $0[uuid]?.shownAt = shownAt }
+            if clock.now() - shownAt < LibvirtDriver.retryInterval { return chore }
         }
         chores.all.withLock { $0[uuid] = Chores.Chore(key: key) }
         let work = Housekeeping(uuid: uuid, connection: connection, folders: address.folders)

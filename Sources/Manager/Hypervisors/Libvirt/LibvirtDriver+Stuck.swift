@@ -10,18 +10,15 @@ extension LibvirtDriver {
     /// How long libvirt has to return after the emulator of a stuck start was killed.
     private static let unwindLimit = TimeSpan.seconds(5)
 
-    /// How long libvirt may take to create a domain; a large VM needs time to get its memory.
-    private static func creationLimit(memoryMiB: Int) -> TimeSpan {
-        .milliseconds(min(60 + memoryMiB / 512, 280) * 1000)
-    }
-
     func breakStuckStart(_ run: DomainRun, _ now: MonotonicInstant) {
         guard run.record.phase == .starting, !run.isCutOff else { return }
-        let limit = LibvirtDriver.creationLimit(memoryMiB: run.record.memoryMiB)
-        let isLate = now - run.record.startedAt > limit
+        if run.step == .creating { run.progress.look(now: now) { emulator.process(of: run.record.name) } }
+        // Huge pages and pinned memory are not counted as the emulator's while it gets them.
+        let limit = run.progress.limit + .milliseconds(min(run.record.memoryMiB / 512, 220) * 1000)
+        let isLate = now - run.progress.at > limit
         if run.step == .creating, isLate {
             let reason =
-                "libvirt did not create it within \(limit); see 'journalctl -u libvirtd' on this host"
+                "libvirt did not create it, and nothing has happened for \(limit); see 'journalctl -u libvirtd' on this host"
             run.step = .failing(.failed(name: run.record.name, reason: reason))
         }
         guard run.isCondemned || run.wasStopped, run.isAwaited || error != nil else { return }

@@ -31,7 +31,7 @@ extension LibvirtDriver: GuestTracker {
     ///
     /// Every start checks again.
     package func obstacle(to definition: String) -> String? {
-        let (inspector, begun) = (inspector, clock.now())
+        let (inspector, snapshot, begun) = (inspector, snapshot, clock.now())
         if begun - looking.since > .seconds(10) { looking = (begun, .zero) }
         guard looking.spent < .seconds(1), let connection = monitor.connection,
             let domain = try? DomainXML(definition)
@@ -40,7 +40,11 @@ extension LibvirtDriver: GuestTracker {
         let reason = BoundedCall.within(.seconds(1)) { () -> String? in
             let knowledge = inspector.knowledge(connection)
             let files = StartChecks(domain: domain, connection: connection).placed.files
-            let clash = knowledge.register.clash(files, of: domain.uuid) { knowledge.vms[$0]?.name }
+            let clash = knowledge.register.clash(files, of: domain.uuid) {
+                knowledge.vms[$0]?.isWantedOn != true && snapshot?.domain($0) == nil
+            } rivals: {
+                knowledge.vms[$0]?.name
+            }
             guard clash == nil else { return clash }
             do throws(LibvirtError) { try connection.validate(domain.tree) } catch {
                 if error.kind == .definition { return error.description }

@@ -34,6 +34,30 @@ package struct LibvirtFolders: Sendable {
         }
     }
 
+    /// How the files of one domain look; libvirt replaces one of them at each change.
+    struct Stamp: Equatable, Sendable {
+        let name: String
+        let id: Int32?
+        /// The time and the inode of its status, its definition, and the folders of its snapshots and checkpoints.
+        let files: [SIMD2<Int64>?]
+
+        var hasHistory: Bool { files.suffix(2).contains { $0 != nil } }
+    }
+
+    /// `id` is nil unless the domain runs.
+    func stamp(of name: String, id: Int32?, runDirectory: String) -> Stamp {
+        let paths = [
+            id.map { _ in "\(runDirectory)/\(name).xml" }, "\(definitions)/\(name).xml",
+            "\(state)/snapshot/\(name)", "\(state)/checkpoint/\(name)",
+        ]
+        let files = paths.map { path in
+            path.flatMap { try? FileStatus.of($0) }.map {
+                SIMD2($0.modified, Int64(truncatingIfNeeded: $0.inode))
+            }
+        }
+        return Stamp(name: name, id: id, files: files)
+    }
+
     /// Tells the hook whom to ask, and what to refuse without an answer.
     func list(_ uuids: Set<String>, disks: Set<String>) throws(SystemError) {
         let lists = [

@@ -14,6 +14,19 @@ struct LibvirtSnapshot: Sendable {
     /// By UUID.
     let texts: [String: DomainTexts]
     let stored: [String: StoredDomain]
+    private let places: [String: Int]
+
+    init(
+        begun: MonotonicInstant,
+        domains: [LibvirtDomain],
+        texts: [String: DomainTexts],
+        stored: [String: StoredDomain]
+    ) {
+        (self.begun, confirmed, self.domains, self.texts, self.stored) = (
+            begun, begun, domains, texts, stored
+        )
+        places = Dictionary(zip(domains.map(\.uuid), 0...)) { first, _ in first }
+    }
 
     /// The running and the defined ones together, by UUID.
     var known: [String: KnownDomain] {
@@ -29,14 +42,14 @@ struct LibvirtSnapshot: Sendable {
         return known
     }
 
-    func domain(_ uuid: String) -> LibvirtDomain? { domains.first { $0.uuid == uuid } }
+    func domain(_ uuid: String) -> LibvirtDomain? { places[uuid].map { domains[$0] } }
 }
 
 /// Keeps the connection to libvirt and a list of what runs, on a thread of its own.
 ///
 /// The list is made again for each event that libvirt sends, and every ten seconds in case one was lost.
 /// Snapshots, checkpoints and many edits send no event. But libvirt then replaces a file, so the times of its
-/// folders are checked twice a second.
+/// folders are checked twice a second. `DomainCache` reads only what has changed.
 final class LibvirtMonitor: Sendable {
     private struct SharedState {
         var connection: LibvirtConnection?
@@ -44,7 +57,7 @@ final class LibvirtMonitor: Sendable {
         var endings: [String: DomainEnding.How] = [:]
         var error: String? = "it was not reached yet"
         var errorSince: MonotonicInstant
-        /// When a call was begun that has not ended; nil between calls.
+        /// When libvirt last answered during a list; nil between lists.
         var askedAt: MonotonicInstant?
         var hints: [String: (how: DomainEnding.How, at: MonotonicInstant)] = [:]
         var lastEndings: [String: (how: DomainEnding.How, at: Date)] = [:]
@@ -55,10 +68,10 @@ final class LibvirtMonitor: Sendable {
         var failedIO: Set<String> = []
         var definitionChanges: [String: Bool] = [:]
         var isListWanted = false
+        /// The domains of the events since the last list.
+        var named: Set<String> = []
     }
-    private let uri: String
-    private let runDirectory: String?
-    private let folders: LibvirtFolders?
+    private let address: LibvirtAddress
     private let changed: @Sendable () -> Void
     private let shared: Mutex<SharedState>
     private let waker: Waker
@@ -73,10 +86,8 @@ final class LibvirtMonitor: Sendable {
     private static let buttonLimit = TimeSpan.seconds(900)
 
     init(_ address: LibvirtAddress, changed: @escaping @Sendable () -> Void) throws(SystemError) {
-        uri = address.uri
-        runDirectory = address.runDirectory
+        self.address = address
         self.changed = changed
-        folders = address.folders
         shared = Mutex(SharedState(errorSince: BootClock().now()))
         waker = try Waker()
         _ = try PlatformThread.start(name: "hf-virt-watch") { [self] in run() }
@@ -140,13 +151,10 @@ final class LibvirtMonitor: Sendable {
             do throws(LibvirtError) {
                 let connection = try connect()
                 var surroundings = LibvirtSurroundings()
-                var history: (times: [Int64?]?, readAt: MonotonicInstant) = (nil, .distantPast)
+                var cache = DomainCache(connection, address) { [weak self] in self?.refresh() }
                 while connection.isAlive, !shared.withLock({ $0.isClosed }) {
-                    let (modified, times) = (folderTimes, folders?.historyTimes)
-                    let rereads =
-                        times == nil || times != history.times || clock.now() - history.readAt > .seconds(60)
-                    if rereads { history = (times, clock.now()) }
-                    try list(connection, rereadsHistory: rereads)
+                    let modified = folderTimes
+                    try list(connection, &cache)
                     let capabilities = surroundings.capabilities(connection)
                     shared.withLock { $0.capabilities = capabilities }
                     var lookedAt = clock.now()
@@ -159,7 +167,7 @@ final class LibvirtMonitor: Sendable {
                         lookedAt = clock.now()
                     }
                 }
-                lose("the connection to \(uri) was closed")
+                lose("the connection to \(address.uri) was closed")
             } catch {
                 lose(error.description)
             }
@@ -170,7 +178,7 @@ final class LibvirtMonitor: Sendable {
 
     private func connect() throws(LibvirtError) -> LibvirtConnection {
         ask()
-        return try LibvirtConnection(uri: uri) { [weak self] event in self?.heard(event) }
+        return try LibvirtConnection(uri: address.uri) { [weak self] event in self?.heard(event) }
     }
 
     private func ask() {
@@ -179,8 +187,8 @@ final class LibvirtMonitor: Sendable {
     }
 
     private var folderTimes: [Int64?] {
-        [runDirectory.flatMap(LibvirtFolders.time)]
-            + (folders.map { $0.definitionTimes + $0.historyTimes } ?? [])
+        [address.runDirectory.flatMap(LibvirtFolders.time)]
+            + (address.folders.map { $0.definitionTimes + $0.historyTimes } ?? [])
     }
 
     private func heard(_ event: DomainEvent) {
@@ -201,94 +209,48 @@ final class LibvirtMonitor: Sendable {
             guard shared.withLock({ $0.diskErrors.insert(uuid).inserted }) else { return }
         case .diskPause(let uuid, let isFull):
             return shared.withLock {
+                $0.named.insert(uuid)
                 if isFull { $0.failedIO.remove(uuid) } else { $0.failedIO.insert(uuid) }
             }
         case .hint(let uuid, let how):
-            return shared.withLock { $0.hints[uuid] = how.map { ($0, clock.now()) } }
+            return shared.withLock { shared in
+                // A watchdog with the action `shutdown` presses the power button itself.
+                if how == .switchedOff, let former = shared.hints[uuid], former.how == .watchdog,
+                    clock.now() - former.at < .seconds(2)
+                {
+                    return
+                }
+                shared.hints[uuid] = how.map { ($0, clock.now()) }
+            }
         case .undefined(let uuid): shared.withLock { $0.definitionChanges[uuid] = false }
-        case .changed: break
+        case .changed(let uuid): shared.withLock { _ = $0.named.insert(uuid) }
         case .defined(let uuid):
-            shared.withLock { $0.definitionChanges[uuid] = true }
+            shared.withLock {
+                $0.definitionChanges[uuid] = true
+                $0.named.insert(uuid)
+            }
             changed()
         }
         refresh()
     }
 
-    private func texts(of domain: LibvirtDomain, _ connection: LibvirtConnection) throws(LibvirtError)
-        -> DomainTexts
-    {
-        var texts = snapshot?.texts[domain.uuid] ?? DomainTexts(state: "", live: "")
-        let state = try connection.text(of: domain.uuid, .state)
-        if state != texts.state {
-            texts.state = state
-            texts.live = try connection.text(of: domain.uuid, .live)
-        }
-        return texts
-    }
-
-    /// A domain that cannot be read keeps what was read before; it may be changing or going away.
-    private func stored(_ connection: LibvirtConnection, rereadsHistory: Bool) throws(LibvirtError)
-        -> [String: StoredDomain]
-    {
-        let former = snapshot?.stored ?? [:]
-        var found: [String: StoredDomain] = [:]
-        let saved = try connection.savedUUIDs()
-        for domain in try connection.definedDomains() {
-            let (uuid, old) = (domain.uuid, former[domain.uuid])
-            let kept = rereadsHistory ? nil : old?.history
-            guard let text = try? connection.text(of: uuid, .stored),
-                let history = kept ?? (try? connection.history(of: uuid))
-            else {
-                found[uuid] = old
-                continue
-            }
-            var new = StoredDomain(
-                domain: domain,
-                text: text,
-                history: history,
-                hasManagedSave: saved.contains(uuid)
-            )
-            new.domain.memoryMiB =
-                (text == old?.text ? old?.domain.memoryMiB : try? DomainXML(text).memoryMiB) ?? 0
-            new.domain.digest = text == old?.text ? old?.domain.digest : ContentHash.of(text)
-            found[uuid] = new == old ? old : new
-        }
-        return found
-    }
-
-    private func list(_ connection: LibvirtConnection, rereadsHistory: Bool) throws(LibvirtError) {
+    private func list(_ connection: LibvirtConnection, _ cache: inout DomainCache) throws(LibvirtError) {
         ask()
         let begun = clock.now()
-        let (former, domains) = (self.snapshot, try connection.domains())
-        var found: [String: DomainTexts] = [:]
-        for domain in domains { found[domain.uuid] = try? texts(of: domain, connection) }
-        if found != former?.texts {
-            // A persistent domain that has just ended answers with its stored definition, which may be stale.
-            let active = Set(try connection.domains().map(\.uuid))
-            found = found.filter { active.contains($0.key) }
-        }
-        let stored = try stored(connection, rereadsHistory: rereadsHistory)
-        // A snapshot between the two readings would pair the old disk in use with the new stored one.
-        for (uuid, texts) in found
-        where stored[uuid] != former?.stored[uuid] && (try? connection.text(of: uuid, .state)) != texts.state
-        {
-            found[uuid] = nil
-            refresh()
-        }
-        let snapshot = LibvirtSnapshot(
-            begun: begun,
-            confirmed: begun,
-            domains: domains,
-            texts: found,
-            stored: stored
-        )
+        let (former, named) = shared.withLock { ($0.snapshot, exchange(&$0.named, with: [])) }
+        let snapshot = try cache.list(named: named, begun: begun, answered: ask)
         shared.withLock { shared in
             shared.connection = connection
             shared.snapshot = snapshot
             shared.error = nil
             shared.askedAt = nil
         }
-        if domains != former?.domains || found != former?.texts || stored != former?.stored { changed() }
+        guard let former else { return changed() }
+        if (snapshot.domains, snapshot.texts, snapshot.stored) != (
+            former.domains, former.texts, former.stored
+        ) {
+            changed()
+        }
     }
 
     private func lose(_ text: String) {

@@ -19,7 +19,6 @@ struct LibvirtSurroundings {
             cpuModels = models.isEmpty ? nil : models
         }
         var capabilities = HostCapabilities()
-        capabilities.cpuCount = ProcessInfo.processInfo.activeProcessorCount
         capabilities.cpuModels = cpuModels
         if let networks = try? connection.activeNetworks() {
             // Bridges and the interfaces of macvtap devices.

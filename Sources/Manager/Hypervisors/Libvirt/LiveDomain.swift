@@ -56,7 +56,8 @@ final class LiveDomain {
             MediaMonitor.names(of: state?.tree.missingMedia(recorded: $0.next) ?? [])
         }
         if texts == nil { missingMedia = nil }
-        var result = former ?? texts.flatMap { RecordedDomain(text: $0.live) }
+        let live = texts.flatMap { try? XMLTree(parsing: $0.live) }?.withoutTransientOverlays(state: state)
+        var result = former ?? live.flatMap { RecordedDomain(text: $0.document) }
         if let stored = inputs.stored {
             result = RecordedDomain(text: stored.text)
             // A namesake on this host has made the pool choose that name.
@@ -75,8 +76,8 @@ final class LiveDomain {
             return nil
         }
         var holds: [Hold] = []
-        if let texts {
-            guard let live = try? XMLTree(parsing: texts.live) else { return nil }
+        if texts != nil {
+            guard let live else { return nil }
             result?.follow(
                 live.withMedia(of: former?.next),
                 state: state,
@@ -114,13 +115,16 @@ extension DomainXML {
         needs.uuid = uuid
         needs.memoryMiB = memoryMiB
         needs.overheadMiB = overheadMiB
-        needs.cpuCount = cpuCount
         needs.cpuModel = cpuModel
         needs.storages = storages + diskServers + volumes.compactMap(\.identity)
         needs.networks = networks
         func list(_ items: [String]) -> [String]? { items.isEmpty ? nil : items }
         needs.devices = list(ties.map(\.description))
-        needs.migrationBlocker = needs.devices?.first.map { "it has a passed-through device, \($0)" }
+        needs.migrationBlocker =
+            needs.devices?.first.map { "it has a passed-through device, \($0)" }
+            ?? unknownState.map { "it may keep state in \($0), which this version of Holdfast cannot carry" }
+        needs.counted = countedNeeds
+        needs.sharedData = list(sharedData)
         needs.claims = list(claims)
         needs.notChecked = list(notChecked)
         needs.secrets = list(secrets)

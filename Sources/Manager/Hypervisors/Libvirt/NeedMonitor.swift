@@ -1,3 +1,4 @@
+import Health
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
@@ -9,7 +10,7 @@ import Synchronization
 /// An inspection is too costly to repeat often. But it notes the outcome of each `HostNeed`, and those are
 /// cheap, and shared by many VMs. Each duty has its own lane, because files and libvirt can hang.
 final class NeedMonitor: Sendable {
-    private enum Duty: String, CaseIterable { case needs, files, autostart, uplinks }
+    private enum Duty: String, CaseIterable { case needs, files, autostart, uplinks, taps }
 
     /// What the last inspection of a VM has found.
     struct Entry: Sendable {
@@ -22,12 +23,14 @@ final class NeedMonitor: Sendable {
         let text: String
         let name: String
         let claims: Set<String>
+        let amounts: [String: Int]
 
         init?(_ text: String) {
             guard let domain = try? DomainXML(text) else { return nil }
             self.text = text
             name = domain.name
             claims = Set(domain.hostNeeds.compactMap(\.claim))
+            amounts = domain.needs.amounts
         }
     }
 
@@ -41,6 +44,9 @@ final class NeedMonitor: Sendable {
         var probe: HostProbe?
         var jobs: [String: String] = [:]
         var deadUplinks: [String] = []
+        var localNetworks: Set<String> = []
+        var capacities: [String: Int] = [:]
+        var lostTaps: [String: TapMonitor.Tap] = [:]
         var secrets: [String: String] = [:]
         var sentences: [String] = []
         var fileRounds = 0
@@ -60,11 +66,21 @@ final class NeedMonitor: Sendable {
     func begin(runDirectory: String?, changed: @escaping @Sendable (String) -> Void) {
         let owed = Mutex<Set<String>>([])
         let links = Mutex((Uplinks(), DomainJobs(folder: runDirectory)))
+        let taps = Mutex(TapMonitor())
         prober.track(Dictionary(uniqueKeysWithValues: Duty.allCases.map { ($0, $0.rawValue) }))
         prober.start { [self] duties, report in
             let (duty, begun) = (duties[0], BootClock().now())
             switch duty {
-            case .needs: compare(changed) { need, _ in !need.isFile }
+            case .needs:
+                compare(changed) { need, _ in !need.isFile }
+                count()
+            case .taps:
+                let lost = taps.withLock {
+                    $0.look(monitor.snapshot, pool: shared.withLock { $0.pool }) { sentence in
+                        shared.withLock { $0.sentences.append(sentence) }
+                    }
+                }
+                shared.withLock { $0.lostTaps = lost }
             case .files:
                 let round = shared.withLock { exchange(&$0.fileRounds, with: $0.fileRounds + 1) }
                 compare(changed) { need, entry in need.isFile && (entry.isWantedOn || round % 5 == 0) }
@@ -104,6 +120,13 @@ final class NeedMonitor: Sendable {
         let entry = Entry(outcomes: Dictionary(zip(needs, outcomes)) { $1 }, isWantedOn: vm.isWantedOn)
         shared.withLock { shared in
             shared.entries[vm.uuid] = entry
+            for case (.network(let name, _), let outcome) in entry.outcomes {
+                if outcome.isLocal {
+                    shared.localNetworks.insert(name)
+                } else {
+                    shared.localNetworks.remove(name)
+                }
+            }
             for case (.secret(let name), let outcome) in entry.outcomes {
                 shared.secrets[name] = outcome.stamp
             }
@@ -116,6 +139,15 @@ final class NeedMonitor: Sendable {
         shared.withLock { shared in
             inspection.jobs = shared.jobs.isEmpty ? nil : shared.jobs
             inspection.deadUplinks = shared.deadUplinks.isEmpty ? nil : shared.deadUplinks
+            inspection.localNetworks = shared.localNetworks.isEmpty ? nil : shared.localNetworks.sorted()
+            inspection.capacities = shared.capacities.isEmpty ? nil : shared.capacities
+            for (uuid, tap) in shared.lostTaps {
+                let lost = Condition(.vmOffBridge, .vm(uuid), ["tap": tap.name, "bridge": tap.bridge])
+                inspection.conditions = (inspection.conditions ?? [:]).merging(
+                    [uuid: [lost]],
+                    uniquingKeysWith: +
+                )
+            }
             inspection.secrets = shared.secrets.isEmpty ? nil : shared.secrets
         }
     }
@@ -161,6 +193,19 @@ final class NeedMonitor: Sendable {
                 changed(uuid)
             }
         }
+    }
+
+    /// Finds how much this host has of each counted thing: what is free, and what the pool's VMs have here.
+    private func count() {
+        guard let connection = monitor.connection else { return }
+        let (entries, running, pool) = shared.withLock { ($0.entries, $0.running, $0.pool) }
+        let needs = Set(entries.values.lazy.flatMap(\.outcomes.keys).filter(\.mayBeCounted))
+        var capacities: [String: Int] = [:]
+        for (name, free, total) in needs.compactMap(probe(connection).stock) {
+            let own = running.reduce(0) { $0 + (pool.contains($1.key) ? $1.value.amounts[name] ?? 0 : 0) }
+            capacities[name] = min(free + own, total)
+        }
+        shared.withLock { [capacities] in $0.capacities = capacities }
     }
 
     /// The interfaces below each of `GuestNeeds.networks`.
@@ -219,10 +264,12 @@ extension HostNeed {
         case .path, .disk, .folder, .pipe, .emulator: true
         case .storagePool, .network, .bridge, .link, .tapName, .networkFilter, .address, .port, .secret,
             .device,
-            .processor, .memoryNode, .hugePages, .securityModel, .claim:
+            .program, .vhostUser, .processor, .memoryNode, .hugePages, .securityModel, .claim:
             false
         }
     }
+
+    fileprivate var mayBeCounted: Bool { if case .hugePages = self { true } else { networkName != nil } }
 
     fileprivate var networkName: String? { if case .network(let name, _) = self { name } else { nil } }
 }

@@ -1,3 +1,4 @@
+import LinuxPlatform
 import ManagerAPI
 
 /// The fixed disks of a definition that are files or devices of this host.
@@ -9,10 +10,12 @@ struct PlacedDisks {
     private let place: (DomainDisk) -> String?
     /// With the network disks.
     private let writtenNames: Set<String>
+    private let sharedData: [String]
 
     init(_ domain: DomainXML, place: @escaping (DomainDisk) -> String?) {
         uuid = domain.uuid
         self.place = place
+        sharedData = domain.sharedData
         writtenNames = Set(domain.disks.filter { $0.use != .read }.compactMap(\.name))
         all = domain.disks.filter { !$0.isRemovable }.compactMap { disk in
             place(disk).map { (disk, disk.name ?? $0, $0) }
@@ -41,12 +44,13 @@ struct PlacedDisks {
 
     /// The files that only this VM writes, and all of its devices, by their names in `GuestNeeds.disks`.
     var homes: [String: DiskHomes.File] {
-        let written = Set(all.filter { $0.disk.use == .write }.map(\.name))
+        let written = Set(all.filter { $0.disk.use == .write }.map(\.name) + sharedData)
         return found.filter { written.contains($0.key) || $0.value.device != nil }
     }
 
     private var found: [String: DiskHomes.File] {
-        all.reduce(into: [:]) { found, placed in
+        let data = sharedData.reduce(into: [String: DiskHomes.File]()) { $0[$1] = DiskFile.home(of: $1) }
+        return all.reduce(into: data) { found, placed in
             for base in placed.disk.chain.dropFirst() { found[base] = DiskFile.home(of: base) }
             found[placed.name] = DiskFile.home(of: placed.path)
         }
@@ -67,8 +71,10 @@ struct PlacedDisks {
                     + " /dev/disk/by-id, or release and protect the VM if you have replaced its disk"
             }
             if isForced { continue }
-            return "has another file at \(name) than the one that the VM wrote last; mount the shared"
-                + " storage there, or confirm this file with 'holdfast vm start --force'"
+            let kind =
+                name.hasPrefix("/") && (try? FileStatus.of(name))?.kind == .directory ? "folder" : "file"
+            return "has another \(kind) at \(name) than the one that the VM wrote last; mount the shared"
+                + " storage there, or confirm this \(kind) with 'holdfast vm start --force'"
         }
         return nil
     }

@@ -1,5 +1,6 @@
 import LinuxPlatform
 import ManagerAPI
+import PoolModel
 
 /// What libvirt would otherwise find out only in a migration.
 extension StartChecks {
@@ -7,7 +8,7 @@ extension StartChecks {
     ///
     /// `statusFile` is libvirt's own file for the domain. No call of libvirt shows what it has noted there.
     func tpmObstacle(statusFile: String) -> String? {
-        let isShared = domain.firmware.filter { $0.hasSuffix(".permall") }.contains { path in
+        let isShared = domain.tpmStates.contains { path in
             DiskFile.home(of: path).map { $0.localDevice == nil } == true
         }
         guard isShared, let status = try? SmallFile.read(statusFile, limit: 1 << 20),
@@ -15,6 +16,24 @@ extension StartChecks {
         else { return nil }
         return "its TPM state is on shared storage, where its swtpm cannot migrate; install swtpm 0.8 or"
             + " later and restart the VM, or use guest-state-directory instead"
+    }
+
+    /// Why this host cannot migrate the domain's shared folders; nil if it can, or if there is none.
+    var virtiofsObstacle: String? {
+        let folders = domain.allDevices.filter { $0["driver"]?.attributes["type"] == "virtiofs" }
+        // libvirt judges a daemon that somebody else has started only during the migration.
+        guard let folder = folders.first(where: { $0["source"]?.attributes["socket"] == nil }) else {
+            return nil
+        }
+        let program = folder["binary"]?.attributes["path"] ?? HostProbe.vhostUserProgram(type: "fs") ?? ""
+        let run = try? ProgramRun(
+            program,
+            ["--print-capabilities"],
+            deadline: BootClock().now() + .seconds(5)
+        )
+        let isNew = connection.versions()?.libvirt.lexicographicallyPrecedes([10, 5]) == false
+        return isNew && run?.output.contains("migrate-precopy") == true
+            ? nil : "its shared folder migrates only with libvirt 10.5 and virtiofsd 1.11, or later ones"
     }
 
     /// The processor that libvirt has chosen for a running `host-model` domain; nil for any other.

@@ -90,6 +90,8 @@ struct StartChecks {
                 return element.attributes["type"] = "file"
             }
             guard let path = disk.path else { return }
+            // libvirt does not start while the overlay of a run that has crashed is there.
+            if disk.tree["transient"] != nil { try? SmallFile.remove(path + DomainDisk.transientMark + name) }
             // The chain may have changed since it was recorded. libvirt then reads it from the
             // images.
             if disk.format == "qcow2", disk.images(at: path).map(\.path) != disk.chain {
@@ -129,7 +131,8 @@ struct StartChecks {
 extension DomainXML {
     func firmwareFiles(_ plan: FirmwarePlan, ownStore: String) -> [FirmwareFile] {
         firmware.map {
-            FirmwareFile(path: $0, uuid: uuid, stores: [ownStore] + (plan.directory.map { [$0] } ?? []))
+            let stores = [ownStore] + (plan.directory.map { [$0] } ?? [])
+            return FirmwareFile(path: $0, uuid: uuid, stores: stores, isTPM: tpmStates.contains($0))
         }
     }
 }

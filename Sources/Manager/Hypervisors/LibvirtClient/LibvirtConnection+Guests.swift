@@ -131,6 +131,20 @@ extension LibvirtConnection {
         }
     }
 
+    /// Has QEMU send a frame from each of the guest's MAC addresses, as it does after a migration.
+    ///
+    /// libvirt has no call for that, and marks the domain as tainted by `virDomainQemuMonitorCommand`.
+    func announceAddresses(of uuid: String) throws(LibvirtError) {
+        let command = """
+            {"execute": "announce-self", "arguments": {"initial": 50, "max": 2000, "rounds": 6, "step": 400}}
+            """
+        try unsafe call(uuid, "announce the addresses of") { domain in
+            var answer: UnsafeMutablePointer<CChar>?
+            defer { _ = unsafe LibvirtConnection.take(answer) }
+            return unsafe virDomainQemuMonitorCommand(domain, command, &answer, 0)
+        }
+    }
+
     /// The corresponding C function is `virDomainAbortJob`.
     package func abortJob(_ uuid: String) throws(LibvirtError) {
         try unsafe call(uuid, "abort") { unsafe virDomainAbortJob($0) }

@@ -118,11 +118,18 @@ import Synchronization
 
     /// The active domains, including incoming ones.
     ///
-    /// The corresponding C function is `virConnectListAllDomains`.
-    package func domains() throws(LibvirtError) -> [LibvirtDomain] {
+    /// `known` spares the questions about a domain, by its UUID, name and id. The corresponding C function is
+    /// `virConnectListAllDomains`.
+    package func domains(known: (String, String, Int32) -> LibvirtDomain? = { _, _, _ in nil })
+        throws(LibvirtError) -> [LibvirtDomain]
+    {
         try unsafe list(VIR_CONNECT_LIST_DOMAINS_ACTIVE.rawValue) { domain in
-            unsafe LibvirtConnection.describe(domain)
-        }
+            guard let uuid = unsafe LibvirtConnection.uuid(of: domain),
+                let name = unsafe virDomainGetName(domain)
+            else { return nil }
+            return unsafe known(uuid, String(cString: name), Int32(bitPattern: virDomainGetID(domain)))
+                ?? LibvirtConnection.describe(domain)
+        }.sorted { $0.uuid < $1.uuid }
     }
 
     /// The definitions that libvirt would start by itself.

@@ -65,6 +65,7 @@ package struct DomainEnding: Hashable, Sendable {
         case shutDown = "shut itself down"
         /// It shut down after somebody had pressed its power button.
         case switchedOff = "was shut down by somebody through libvirt"
+        case watchdog = "was shut down by its watchdog"
         case destroyed = "was ended by somebody through libvirt"
         case crashed = "crashed"
         /// It runs on another host now, or may.
@@ -99,5 +100,5 @@ package enum DomainEvent: Sendable {
     case undefined(uuid: String)
     /// The end that follows has this cause, if libvirt calls it a shutdown; nil withdraws the hint.
     case hint(uuid: String, DomainEnding.How?)
-    case changed
+    case changed(uuid: String)
 }

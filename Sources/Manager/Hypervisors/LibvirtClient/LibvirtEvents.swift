@@ -64,9 +64,10 @@ final class DomainListener: Sendable {
         case Int(VIR_DOMAIN_EVENT_SHUTDOWN.rawValue) where detail == VIR_DOMAIN_EVENT_SHUTDOWN_HOST.rawValue:
             listener.changed(.hint(uuid: uuid, .failed))
         case Int(HF_LIBVIRT_POWER_BUTTON): listener.changed(.hint(uuid: uuid, .switchedOff))
+        case Int(HF_LIBVIRT_WATCHDOG): listener.changed(.hint(uuid: uuid, .watchdog))
         // 'virsh reboot' presses the power button too.
         case Int(HF_LIBVIRT_RESET): listener.changed(.hint(uuid: uuid, nil))
-        default: listener.changed(.changed)
+        default: listener.changed(.changed(uuid: uuid))
         }
         return 0
     }

@@ -46,11 +46,7 @@ package final class ProcessDriver: HypervisorDriver {
 
     package var totalMiB: Int { settings.totalMiB }
 
-    package let capabilities = {
-        var capabilities = HostCapabilities()
-        capabilities.cpuCount = ProcessInfo.processInfo.activeProcessorCount
-        return capabilities
-    }()
+    package let capabilities = HostCapabilities()
 
     /// The program that it runs.
     package func needs(of definition: String) -> GuestNeeds {

@@ -43,6 +43,8 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
             case medium
             /// One of its networks has lost its cable on a host.
             case uplink
+            /// One of its networks ends at each host.
+            case localNetwork
             /// It is not in the pool.
             case unprotected
             /// No host can check a part of it before a start.
@@ -60,6 +62,10 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
 
     package var checkedCount = 0
     package var findings: [Finding] = []
+    /// By VM: the parts that no host has checked.
+    package var notChecked: [String: [String]]?
+    /// A `guest-state-directory` beside the disk of a VM that needs one; nil if the pool has one, or needs none.
+    package var stateFolder: String?
     /// The VMs that no host can start.
     package var unstartable: [String] = []
     /// The VMs that no host but their home can start.

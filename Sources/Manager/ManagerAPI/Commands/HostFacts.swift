@@ -25,8 +25,6 @@ package struct HostFacts: Codable, Hashable, Sendable {
     package var migrationURI: String?
     /// Nil unless it migrates over SSH with the pool's own keys.
     package var sshKeys: SSHKeys?
-    /// How many processors it has for VMs; nil: not known.
-    package var cpuCount: Int?
     /// What VMs of the pool need and it does not have; nil: not known.
     package var gaps: HostGaps?
     /// The pool's open incident; nil if there is none, or no receiver of alerts.

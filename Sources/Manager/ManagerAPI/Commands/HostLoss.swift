@@ -22,6 +22,8 @@ package struct HostLossReport: Codable, Sendable, Equatable {
         package var afterSeconds: Int
         /// Later restart groups also wait for its readiness check, which `afterSeconds` leaves out.
         package var hasReadinessCheck: Bool
+        /// What the forecast leaves out, because no host can check it; nil for nothing.
+        package var notChecked: [String]?
 
         package init(vm: String, target: String, wave: Int, afterSeconds: Int, hasReadinessCheck: Bool) {
             self.vm = vm

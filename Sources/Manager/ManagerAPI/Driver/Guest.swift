@@ -32,6 +32,8 @@ package struct Guest: Hashable, Sendable {
     package var migrationBlocker: String?
     /// Its identity; nil if the driver knows only its name.
     package var uuid: String?
+    /// The driver ends its start if that stops making progress, so no other limit is needed.
+    package var isWatched = false
     /// Why it is paused, or was a moment ago.
     package var pause: Pause?
     /// It got an error from a disk, so its file systems may refuse writes.

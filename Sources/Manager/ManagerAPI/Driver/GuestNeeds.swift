@@ -1,7 +1,5 @@
 /// What a VM needs of a host besides memory, as its definition says.
 package struct GuestNeeds: Codable, Hashable, Sendable {
-    /// How many processors it has.
-    package var cpuCount: Int?
     /// The required processor model; nil accepts any model.
     package var cpuModel: String?
     /// The files and devices of the host that hold its disks, and its iSCSI portals as `tcp:HOST:PORT`.
@@ -32,6 +30,10 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     package var devices: [String]?
     /// What only one VM on a host can have, such as `the TCP port 5901`.
     package var claims: [String]?
+    /// What it takes of things that a host has only so many of, by their names in `Inspection.capacities`.
+    package var counted: [String: Int]?
+    /// The shared folders and other paths besides its disks that hold its data.
+    package var sharedData: [String]?
     /// The parts of its definition that no host can check beforehand.
     package var notChecked: [String]?
     /// The hypervisor's secrets that open its disks or its TPM, by UUID or usage.
@@ -47,12 +49,23 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     }
 
     package init() {}
+
+    /// The name of huge pages in `counted`, where their amount is in MiB; a size of 0 is the usual one.
+    package static func hugePages(sizeMiB: Int) -> String {
+        "huge pages of \(sizeMiB == 0 ? 2 : sizeMiB) MiB"
+    }
+
+    /// The name of the cards of a network that gives each to only one VM.
+    package static func cards(ofNetwork name: String) -> String { "cards of the network '\(name)'" }
+
+    /// `counted`, and one card for each of its interfaces, which counts if the network has only so many.
+    package var amounts: [String: Int] {
+        networks.reduce(into: counted ?? [:]) { $0[GuestNeeds.cards(ofNetwork: $1), default: 0] += 1 }
+    }
 }
 
 /// What a host offers to VMs besides memory; nil means unknown and never rules a host out.
 package struct HostCapabilities: Hashable, Sendable {
-    /// How many processors it has.
-    package var cpuCount: Int?
     /// The processor models that VMs can have there.
     package var cpuModels: Set<String>?
     /// The bridges and networks that VMs can be on there.

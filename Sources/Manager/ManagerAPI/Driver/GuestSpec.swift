@@ -19,6 +19,8 @@ package struct GuestSpec: Hashable, Sendable {
     package var firmware = FirmwarePlan()
     /// This host's address for each of `GuestNeeds.devices` that the operator has mapped.
     package var deviceMap: [String: String] = [:]
+    /// It last ran on another host, or may have.
+    package var hasChangedHost = false
     package var formerClients = FormerClients()
 
     /// What identifies it in calls to the driver.

@@ -179,9 +179,13 @@ package struct Inspection: Codable, Hashable, Sendable {
     package var jobs: [String: String]?
     /// The `GuestNeeds.networks` that had a cable on this host and have lost it, sorted.
     package var deadUplinks: [String]?
+    /// The `GuestNeeds.networks` that end at this host, sorted.
+    package var localNetworks: [String]?
+    /// By the names in `GuestNeeds.amounts`: how much this host has for the pool's VMs, whether or not they run.
+    package var capacities: [String: Int]?
     /// By their names in `GuestNeeds.secrets`: a `KeyedDigest` of each value; empty if it is private.
     package var secrets: [String: String]?
-    /// By UUID: what the storage of a VM's disks is known for.
+    /// By UUID: what the storage of a VM's disks is known for, and what has become of its taps.
     package var conditions: [String: [Condition]]?
     /// This host's IP address as Ceph sees it; nil until it has checked an RBD disk.
     package var cephIP: String?

@@ -23,9 +23,14 @@ package struct PlacementRule: Codable, Hashable, Sendable {
     package var failsBack = false
     /// The operator has not made it: `name` is something that only one VM on a host can have.
     package var isClaim: Bool?
+    /// For a claim of something that is counted: how much each VM takes, and how much each host has.
+    ///
+    /// A host that is not named has enough.
+    package var amounts: [String: Int]?
+    package var capacities: [String: Int]?
 
     enum CodingKeys: String, CodingKey {
-        case name, kind, vms, hosts
+        case name, kind, vms, hosts, amounts, capacities
         case isRequired = "required"
         case failsBack = "failback"
         case isClaim = "claim"
@@ -54,9 +59,18 @@ package struct PlacementRule: Codable, Hashable, Sendable {
         isRequired = try fields.decodeIfPresent(Bool.self, forKey: .isRequired) ?? false
         failsBack = try fields.decodeIfPresent(Bool.self, forKey: .failsBack) ?? false
         isClaim = try fields.decodeIfPresent(Bool.self, forKey: .isClaim)
+        amounts = try fields.decodeIfPresent([String: Int].self, forKey: .amounts)
+        capacities = try fields.decodeIfPresent([String: Int].self, forKey: .capacities)
     }
 
     package var separates: Bool { kind == .apart || kind == .racksApart }
+
+    /// For a counted claim: how much more these VMs take than `host` has; nil for any other rule.
+    package func excess(of vms: some Sequence<String>, on host: String) -> Int? {
+        amounts.map { amounts in
+            max(0, vms.reduce(0) { $0 + (amounts[$1] ?? 0) } - (capacities?[host] ?? .max))
+        }
+    }
 
     /// The hosts as `rule add` takes them, the first choice first.
     package var hostWords: String {
@@ -68,6 +82,10 @@ package struct PlacementRule: Codable, Hashable, Sendable {
     package var defect: String? {
         if let twice = vms.first(where: { vm in vms.count { $0 == vm } > 1 }) {
             return "the rule '\(name)' names '\(twice)' twice"
+        }
+        let counts = Array((amounts ?? [:]).values) + (capacities ?? [:]).values
+        guard counts.allSatisfy((0...1 << 40).contains) else {
+            return "the rule '\(name)' has an impossible amount"
         }
         return (kind == .hosts) == (hosts?.isEmpty == false)
             ? nil : "the rule '\(name)' must name hosts if its kind is 'hosts', and only then"

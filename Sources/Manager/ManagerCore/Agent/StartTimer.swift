@@ -15,6 +15,7 @@ struct StartTimer {
         var since: MonotonicInstant
         var triedAt = MonotonicInstant.distantPast
         var lock: String?
+        var hasBegun = false
     }
 
     private var starts: [StartOrderID: Start] = [:]
@@ -25,6 +26,8 @@ struct StartTimer {
     mutating func step(_ orderID: StartOrderID, hasBegun: Bool, now: MonotonicInstant) -> Step {
         var start = starts[orderID] ?? Start(since: now)
         defer { starts[orderID] = start }
+        // The driver tells why a start has failed only once its guest is gone.
+        if exchange(&start.hasBegun, with: hasBegun), !hasBegun { start.since = now }
         let limit = hasBegun ? 300 : 45
         guard now - start.since < .milliseconds(limit * 1000) else { return .giveUp(afterSeconds: limit) }
         guard !hasBegun else { return .attempt }
@@ -33,7 +36,7 @@ struct StartTimer {
         return .attempt
     }
 
-    /// The time in which an order waits for its turn does not count.
+    /// The time in which an order waits for its turn, or in which the driver watches it, does not count.
     mutating func queue(_ orderID: StartOrderID, now: MonotonicInstant) { starts[orderID]?.since = now }
 
     /// Why the order waits for a disk lock; nil if it does not.

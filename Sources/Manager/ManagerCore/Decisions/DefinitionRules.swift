@@ -51,14 +51,22 @@ enum DefinitionRules {
     }
 
     /// Why a VM with these needs cannot be in one pool with `others`.
-    static func clash(_ needs: GuestNeeds?, with others: [VMEntry]) -> String? {
+    ///
+    /// Others may read the disk of a VM that is off, as linked clones do with their template. It then does not
+    /// start while they are on.
+    static func clash(_ needs: GuestNeeds?, isOn: Bool = true, with others: [VMEntry]) -> String? {
         guard let needs, let uuid = needs.uuid else { return nil }
         if let other = others.first(where: { $0.uuid == uuid }) {
             return "the VM '\(other.name)' has the uuid \(uuid) already; give a copy a uuid of its own"
         }
         for (disk, use) in (needs.disks ?? [:]).sorted(by: { $0.key < $1.key }) {
-            guard let other = others.first(where: { $0.needs?.disks?[disk]?.conflicts(with: use) == true })
-            else { continue }
+            let other = others.first { other in
+                guard let theirs = other.needs?.disks?[disk], theirs.conflicts(with: use) else {
+                    return false
+                }
+                return use == .read ? other.isWantedOn || !other.startOrders.isEmpty : isOn || theirs != .read
+            }
+            guard let other else { continue }
             return
                 "the VM '\(other.name)' has the disk \(disk) already, and two users would destroy it; use another"
                 + " disk, or mark it <shareable/> in both"
@@ -115,7 +123,7 @@ enum DefinitionRules {
         if let uuid = vm.uuid, needs?.uuid != uuid {
             return "'\(vm.name)' has the uuid \(uuid), which cannot change; register another VM instead"
         }
-        return clash(needs, with: transaction.record.vms.filter { $0.name != vm.name })
+        return clash(needs, isOn: vm.isWantedOn, with: transaction.record.vms.filter { $0.name != vm.name })
             ?? sizeRefusal(new.text, replacing: vm, transaction)
     }
 

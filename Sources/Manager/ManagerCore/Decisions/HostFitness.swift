@@ -52,7 +52,7 @@ struct HostFitness {
     mutating func follow(_ record: PoolRecord) {
         settings = record.settings
         rules = PlacementRules(
-            record.placementRules,
+            record.placementRules + countedRules(record),
             hosts: hosts,
             racks: hosts.map { record.settings.hosts?[$0]?.rack }
         )
@@ -63,11 +63,28 @@ struct HostFitness {
         }
     }
 
+    /// One rule for each thing that hosts have only so many of, and that several VMs need.
+    private func countedRules(_ record: PoolRecord) -> [PlacementRule] {
+        let names = Set(inspections.flatMap { ($0?.capacities ?? [:]).keys })
+        guard !names.isEmpty else { return [] }
+        let amounts = record.vms.map { ($0.name, $0.needs?.amounts ?? [:]) }
+        return names.sorted().compactMap { name in
+            let takers = amounts.compactMap { vm, own in own[name].map { (vm, $0) } }
+            var rule = PlacementRule(name, .apart, vms: takers.map(\.0), isRequired: true)
+            rule.isClaim = true
+            rule.amounts = Dictionary(uniqueKeysWithValues: takers)
+            rule.capacities = zip(hosts, inspections).reduce(into: [:]) { $0[$1.0] = $1.1?.capacities?[name] }
+            return takers.count > 1 ? rule : nil
+        }
+    }
+
     /// Why a VM with these needs cannot run on `host`, ignoring memory; nil if it can.
     func gap(_ needs: GuestNeeds?, on host: Int) -> String? {
-        guard let needs, let facts = facts[host] else { return nil }
-        if let has = facts.cpuCount, let count = needs.cpuCount, count > has {
-            return HostFilter.fewCPUs(has, count)
+        guard let needs, facts[host] != nil else { return nil }
+        if let capacities = inspections[host]?.capacities,
+            let (name, amount) = needs.amounts.filter({ $0.value > capacities[$0.key] ?? .max }).min(by: <)
+        {
+            return "has too few \(name): \(capacities[name] ?? 0), and \(amount) are needed"
         }
         let gaps = gaps[host]
         if let missing = needs.storages.first(where: gaps.storages.contains) {

@@ -15,7 +15,8 @@ extension RecordTransaction {
                 homes.files.merge(former.files) { $1 }
             }
             homes.files = homes.files.filter { name, file in
-                vm.needs?.disks?[name].map { $0 == .write || file.device != nil } == true
+                vm.needs?.disks?[name].map { $0 == .write || file.device != nil }
+                    ?? (vm.needs?.sharedData?.contains(name) == true)
             }
             if homes != vm.diskHomes { amend(vm.name) { $0.diskHomes = homes } }
         }

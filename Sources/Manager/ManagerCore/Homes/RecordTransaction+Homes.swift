@@ -19,7 +19,11 @@ extension RecordTransaction {
             case .protect(let registration):
                 isAccepted =
                     record.vm(registration.name) == nil
-                    && DefinitionRules.clash(registration.needs, with: record.vms) == nil
+                    && DefinitionRules.clash(
+                        registration.needs,
+                        isOn: registration.isStarted,
+                        with: record.vms
+                    ) == nil
             case .release:
                 // A start that is under way on another host would leave two definitions.
                 let isStarting =

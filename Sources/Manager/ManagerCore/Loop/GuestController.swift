@@ -108,7 +108,11 @@ final class GuestController: LoopPart {
 
     func dealWithGuests() {
         if core?.agent.record?.maintenance == nil { shared.errors["power-off"] = nil }
-        let running = listed(driver.guests())
+        let guests = driver.guests()
+        for case let orderID? in guests.filter(\.isWatched).map({ $0.orderID.flatMap { StartOrderID($0) } }) {
+            starts.queue(orderID, now: host.now())
+        }
+        let running = listed(guests)
         let begun = Set(running.compactMap(\.guest.orderID))
         let limit = core?.agent.record?.settings.parallelStarts ?? 1
         var starting = running.count { $0.guest.state == .starting }

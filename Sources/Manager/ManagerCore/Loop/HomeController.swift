@@ -174,7 +174,9 @@ final class HomeController: LoopPart {
                 decider.store.known?.remove(uuid)
             }
         case .stopped(let uuid, let isByOperator):
+            // During a shutdown, libvirt-guests stops them all. systemd forces its end after 30 minutes.
             guard isOff, let vm = followed?.vms[uuid], vm.isWantedOn,
+                host.now() - shared.shutdownAnnouncedAt > .seconds(1800),
                 isByOperator || vm.spec.onGuestShutdown == .stayOff
             else { return }
             make(.power(isOn: false), of: uuid, by: "")

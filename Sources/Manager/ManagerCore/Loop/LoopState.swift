@@ -20,6 +20,8 @@ final class LoopState {
     var hypervisor = HypervisorReport()
     /// The current problem of each component.
     var errors: [String: String] = [:]
+    /// When `host evacuate` last said that this host shuts down.
+    var shutdownAnnouncedAt = MonotonicInstant.distantPast
 
     init(
         settings: ManagerLoop.Settings,

@@ -165,9 +165,7 @@ package final class ManagerLoop: LoopPart {
     private func facts(_ surveyed: HostFacts?, _ missing: MissingStorages) -> HostFacts? {
         guard var facts = surveyed else { return nil }
         guard digest.version != nil else { return facts }
-        let capabilities = driver.capabilities
-        facts.cpuCount = capabilities.cpuCount
-        facts.gaps = digest.needs.gaps(capabilities, missing: missing.all)
+        facts.gaps = digest.needs.gaps(driver.capabilities, missing: missing.all)
         return facts
     }
 

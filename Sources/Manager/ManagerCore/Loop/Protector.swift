@@ -18,6 +18,10 @@ final class Protector: LoopPart {
     private let reporter: GuestReporter
     /// By the request's id.
     private var tasks: [String: HomeTask] = [:]
+    /// By UUID: the new VMs that could not be protected, when that was, and why.
+    private var refused: [String: (at: MonotonicInstant, texts: [String])] = [:]
+
+    private static let retryInterval = TimeSpan.seconds(10)
 
     init(_ shared: LoopState, homes: HomeController, reporter: GuestReporter) {
         self.shared = shared
@@ -30,7 +34,7 @@ final class Protector: LoopPart {
 
     func work(_ now: MonotonicInstant) {
         guard let followed = homes.followed, core != nil, let domains = definitions?.domains else { return }
-        protectNewVMs(followed, domains)
+        protectNewVMs(followed, domains, now)
         workOnTasks(now)
         guard homes.decider.store.changes != homes.report.changes else { return }
         homes.followRecord()
@@ -44,7 +48,9 @@ final class Protector: LoopPart {
             guard let asked = request.kind as? ProtectionRequest else { continue }
             var task = tasks[request.id] ?? HomeTask(seenAt: now)
             if task.changed == nil, definitions?.hasListed(since: task.seenAt) == true,
-                asked.spec == nil || mayProtect(asked.uuids)
+                asked.spec == nil || mayProtect(asked.uuids),
+                asked.spec == nil || now - task.seenAt > Self.retryInterval
+                    || asked.uuids.allSatisfy(isDescribed)
             {
                 (task.changed, task.refusals) =
                     asked.spec.map {
@@ -59,7 +65,11 @@ final class Protector: LoopPart {
     }
 
     /// Protects the VMs that somebody has defined since the pool's `protect-new-vms` was set.
-    private func protectNewVMs(_ followed: FollowedRecord, _ domains: [String: KnownDomain]) {
+    private func protectNewVMs(
+        _ followed: FollowedRecord,
+        _ domains: [String: KnownDomain],
+        _ now: MonotonicInstant
+    ) {
         let outside = Set(domains.values.filter { $0.isDefined && followed.vms[$0.uuid] == nil }.map(\.uuid))
         var settled = outside
         defer { homes.decider.store.known = settled }
@@ -70,13 +80,28 @@ final class Protector: LoopPart {
         let new = outside.subtracting(known).subtracting(others).subtracting(
             followed.record.released?.map(\.uuid) ?? []
         )
-        guard !new.isEmpty else { return }
-        guard mayProtect(Array(new)) else { return settled.subtract(new) }
+        refused = refused.filter { new.contains($0.key) }
+        // Its predecessor may still be leaving the pool, so a refusal is not final.
+        settled.subtract(new)
+        let due = new.filter { now - (refused[$0]?.at ?? .distantPast) >= Self.retryInterval }.sorted()
+        guard !due.isEmpty, mayProtect(due) else { return }
         var spec = VMSpec()
         spec.priority = .restart
-        for text in protect(new.sorted(), spec, isChosen: true, by: "protect-new-vms").refusals {
-            log.warning(text)
+        for uuid in due {
+            let texts = protect([uuid], spec, isChosen: true, by: "protect-new-vms").refusals
+            if texts != refused[uuid]?.texts { texts.forEach { log.warning($0) } }
+            refused[uuid] = (now, texts)
+            if texts.isEmpty { settled.insert(uuid) }
+            homes.followRecord()
         }
+    }
+
+    private func live(_ uuid: String) -> LiveDefinition? {
+        definitions?.definition(DefinitionQuery(uuid: uuid, former: "", isHome: true, isWantedOn: true))
+    }
+
+    private func isDescribed(_ uuid: String) -> Bool {
+        definitions?.domains?[uuid] == nil || live(uuid) != nil
     }
 
     /// A member protects a running guest only with a permit, or it could withdraw with it ([LEAVE-5]).
@@ -84,10 +109,7 @@ final class Protector: LoopPart {
         let running = uuids.filter { definitions?.domains?[$0]?.isRunning == true }
         guard let liveset = view.liveset, liveset.isMember, liveset.poolState == .active, !running.isEmpty
         else { return true }
-        let needs = running.compactMap {
-            definitions?.definition(DefinitionQuery(uuid: $0, former: "", isHome: true, isWantedOn: true))?
-                .needs
-        }
+        let needs = running.compactMap { live($0)?.needs }
         return (try? reporter.permit(needs, in: liveset)) != nil
     }
 
@@ -98,9 +120,8 @@ final class Protector: LoopPart {
         var transaction = ReportBuilder(view).transaction(followed.record, budget: core?.budget)
         var (changed, refusals) = ([(uuid: String, name: String)](), [String]())
         for uuid in uuids where followed.vms[uuid] == nil {
-            let query = DefinitionQuery(uuid: uuid, former: "", isHome: true, isWantedOn: true)
             let domain = definitions?.domains?[uuid]
-            guard let domain, let live = definitions?.definition(query) else {
+            guard let domain, let live = live(uuid) else {
                 refusals.append(
                     "'\(domain?.name ?? uuid)' is not protected:"
                         + " libvirt on \(settings.host) does not describe it; try again"

@@ -68,7 +68,8 @@ extension RestartDecider {
     private func candidates(forFailback transaction: RecordTransaction) -> Set<String> {
         let rules = (transaction.record.settings.rules ?? []).filter(\.failsBack)
         let broken = rules.isEmpty ? [] : transaction.brokenRules.map(\.name)
-        var names = Set(rules.filter { broken.contains($0.name) }.flatMap(\.vms))
+        // A VM of a rule that holds may have to make way.
+        var names = Set(rules.contains { broken.contains($0.name) } ? rules.flatMap(\.vms) : [])
         guard transaction.record.settings.staysWithoutUplink != true else { return names }
         for vm in transaction.record.vms where vm.spec.priority == .restart {
             guard let host = vm.startOrders.first?.host,

@@ -111,6 +111,7 @@ extension GuestSpec {
         )
         uuid = vm.uuid
         isProtected = vm.spec.priority != .unprotected
+        hasChangedHost = order.cause != .requested && order.cause != .crashed
         overrides = vm.overrides ?? StartOverrides()
         // Every earlier order is released, which takes the proof that its guest is gone.
         if vm.startOrders.count == 1, !order.isRunning { formerClients.ended = vm.diskClients ?? [] }

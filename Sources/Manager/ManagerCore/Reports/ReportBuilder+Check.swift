@@ -37,6 +37,9 @@ extension ReportBuilder {
             func add(_ kind: PoolCheckReport.Finding.Kind, _ text: String) {
                 report.findings.append(PoolCheckReport.Finding(vm: vm.name, text: text, kind: kind))
             }
+            if record.settings.guestStateDirectory == nil, report.stateFolder == nil {
+                report.stateFolder = vm.needs?.suggestedStateFolder
+            }
             addHosts(hosts, for: vm, transaction, to: &report)
             if let doubt = vm.holds.reason { add(.doubt, "it is not started without the operator: \(doubt)") }
             if let text = transaction.comingBinding(of: vm) { add(.obstacle, text) }
@@ -58,8 +61,13 @@ extension ReportBuilder {
                 guard let other = owners[address]?.first(where: { $0 != vm.name }) else { continue }
                 add(.duplicateMAC, "the VM '\(other)' has its MAC address \(address) too")
             }
-            if let parts = transaction.uncheckedParts(of: vm, on: hosts) {
-                add(.notChecked, "not checked: \(parts)")
+            let local = hosts.flatMap { reports[$0]?.hypervisor?.inspection.localNetworks ?? [] }
+            if let network = vm.needs?.networks.first(where: local.contains) {
+                add(.localNetwork, "its network '\(network)' ends at each host")
+            }
+            if case let parts = transaction.uncheckedParts(of: vm, on: hosts), !parts.isEmpty {
+                add(.notChecked, "not checked: \(parts.joined(separator: ", "))")
+                report.notChecked = (report.notChecked ?? [:]).merging([vm.name: parts]) { $1 }
             }
             report.findings += StorageFindings.about(vm.name, disks: vm.needs?.storages ?? [], facts: facts)
         }
@@ -93,6 +101,19 @@ extension ReportBuilder {
         report.findings += transaction.deadUplinks(of: vm, on: hosts).map {
             PoolCheckReport.Finding(vm: vm.name, text: $0, kind: .uplink)
         }
+    }
+}
+
+extension GuestNeeds {
+    /// A folder beside its first disk, if it keeps firmware state in libvirt's own folders.
+    fileprivate var suggestedStateFolder: String? {
+        guard firmware?.contains(where: { $0.hasPrefix("/var/lib/libvirt/") }) == true,
+            let disk = storages.first(where: {
+                disks?[$0] == .write && $0.hasPrefix("/") && !$0.hasPrefix("/dev/")
+            }),
+            let slash = disk.lastIndex(of: "/")
+        else { return nil }
+        return disk[...slash] + "holdfast-state"
     }
 }
 
@@ -133,11 +154,10 @@ extension RecordTransaction {
         }
     }
 
-    fileprivate func uncheckedParts(of vm: VMEntry, on hosts: [Int]) -> String? {
-        let parts =
-            (vm.needs?.notChecked ?? []) + (vm.hookProvidesDisks ? ["the disks that a hook provides"] : [])
+    /// What no host has checked, although a start can fail on it.
+    func uncheckedParts(of vm: VMEntry, on hosts: [Int]) -> [String] {
+        (vm.needs?.notChecked ?? []) + (vm.hookProvidesDisks ? ["the disks that a hook provides"] : [])
             + fitness.privateSecrets(of: vm, on: hosts).map { "the value of the private secret \($0)" }
-        return parts.isEmpty ? nil : parts.joined(separator: ", ")
     }
 
     /// Warns before a first start that keeps firmware state in libvirt's own folders.

@@ -53,13 +53,16 @@ extension ReportBuilder {
                 wave += own.last?.turn ?? 0
             }
             report.restarts += own.map { vm, host, turn in
-                HostLossReport.Restart(
+                var restart = HostLossReport.Restart(
                     vm: vm.name,
                     target: name(host),
                     wave: wave + turn,
                     afterSeconds: seconds + turn * Self.startSeconds,
                     hasReadinessCheck: vm.spec.policy?.ready?.isEmpty == false
                 )
+                let parts = transaction.uncheckedParts(of: vm, on: [host])
+                restart.notChecked = parts.isEmpty ? nil : parts
+                return restart
             }
         }
         report.losses = lost.filter { open.contains($0.name) }.map { vm in

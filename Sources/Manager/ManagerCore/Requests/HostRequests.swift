@@ -6,6 +6,7 @@ extension MaintenanceRequest: MasterRequest, CheckedRequest {
 
     mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {
         guard endingBoot != nil else { return }
+        if host == intake.core?.agent.host { intake.shared.shutdownAnnouncedAt = intake.host.now() }
         endingBoot = host == intake.core?.agent.host ? intake.settings.boot : intake.view.runningBoots[host]
         if endingBoot == nil { throw .failed(name: intake.name(host), reason: "it does not run") }
     }

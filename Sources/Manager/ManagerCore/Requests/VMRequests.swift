@@ -47,7 +47,8 @@ extension Registration: MasterRequest, CheckedRequest {
             ?? DefinitionRules.driverRefusal(spec, of: name, needs)
             ?? DefinitionRules.lengthRefusal(definition)
             ?? DefinitionRules.memoryRefusal(spec.memoryMiB, needs)
-            ?? DefinitionRules.clash(needs, with: others) ?? RequestRules.wrongHost(host, liveset)
+            ?? DefinitionRules.clash(needs, isOn: isStarted, with: others)
+            ?? RequestRules.wrongHost(host, liveset)
     }
 
     func addsLoad(to record: PoolRecord) -> Bool { isStarted }

@@ -61,12 +61,12 @@ package final class AdminClient {
     /// may be asked twice.
     package func call<Command: AdminCommand>(_ command: Command) throws(AdminClientError) -> Command.Reply {
         let deadline = BootClock().now() + timeout
-        guard let kept = stream else { return try ask(command, over: try connect(), deadline) }
+        guard let kept = stream else { return try ask(command, over: try connect(until: deadline), deadline) }
         do throws(AdminClientError) {
             return try ask(command, over: kept, deadline)
         } catch {
             guard case .connectionLost = error else { throw error }
-            return try ask(command, over: try connect(), deadline)
+            return try ask(command, over: try connect(until: deadline), deadline)
         }
     }
 
@@ -75,7 +75,7 @@ package final class AdminClient {
         let head = AdminFraming.RequestHead(id: 1, command: Command.name)
         guard let line = try? AdminFraming.line(AdminFraming.OutgoingRequest(head: head, command: command))
         else { return }
-        _ = try? AdminClient(path: path).connect().write(line, from: 0)
+        _ = try? AdminClient(path: path).connect(until: .distantPast).write(line, from: 0)
     }
 
     private func ask<Command: AdminCommand>(
@@ -100,17 +100,24 @@ package final class AdminClient {
         }
     }
 
-    private func connect() throws(AdminClientError) -> UnixStream {
+    private func connect(until deadline: MonotonicInstant) throws(AdminClientError) -> UnixStream {
         guard path.utf8.count <= UnixStream.pathLimitBytes else {
             throw .cannotConnect(path: path, reason: "longer than \(UnixStream.pathLimitBytes) bytes")
         }
-        do throws(LocalError) {
-            let made = try UnixStream.connect(to: path)
-            stream = made
-            return made
-        } catch {
-            if error.isDenial { throw .forbidden(path: path) }
-            throw .cannotConnect(path: path, reason: error.description)
+        while true {
+            do throws(LocalError) {
+                let made = try UnixStream.connect(to: path)
+                stream = made
+                return made
+            } catch {
+                if error.isDenial { throw .forbidden(path: path) }
+                // A full queue belongs to a living server.
+                guard error.wouldWait else { throw .cannotConnect(path: path, reason: error.description) }
+                guard BootClock().now() < deadline else {
+                    throw .timedOut(path: path, command: "connect", after: timeout)
+                }
+                BootClock().sleep(until: BootClock().now() + .milliseconds(20))
+            }
         }
     }
 

@@ -1,0 +1,173 @@
+import LinuxPlatform
+import ManagerAPI
+import PoolModel
+import Synchronization
+
+/// Lists libvirt's domains, and reads only those again whose files have changed or that an event has named.
+///
+/// libvirt replaces a file of a domain at each change, also where it sends no event. A slow sweep is behind
+/// both. One thread owns the cache, which lasts as long as its connection.
+struct DomainCache {
+    /// What libvirt has said about one domain.
+    private struct Reading: Sendable {
+        /// Taken before the first question; nil if the reading must be repeated.
+        var stamp: LibvirtFolders.Stamp?
+        var at = MonotonicInstant.distantPast
+        var texts: DomainTexts?
+        var stored: StoredDomain?
+    }
+
+    /// The readings of running domains that are under way, and those that have come late.
+    private final class Awaited: Sendable {
+        let all = Mutex<[String: Reading?]>([:])
+    }
+
+    private let connection: LibvirtConnection
+    private let address: LibvirtAddress
+    /// Asks for another list.
+    private let refresh: @Sendable () -> Void
+    private let awaited = Awaited()
+    private var readings: [String: Reading] = [:]
+    private var running: [String: (stamp: LibvirtFolders.Stamp?, domain: LibvirtDomain)] = [:]
+
+    /// A guest whose emulator hangs holds the list up for so long, once.
+    private static let readingLimit = TimeSpan.seconds(2)
+    /// Each list also reads so many of the domains that have not been read for `sweepAge`.
+    private static let sweepCount = 3
+    private static let sweepAge = TimeSpan.seconds(300)
+
+    init(_ connection: LibvirtConnection, _ address: LibvirtAddress, refresh: @escaping @Sendable () -> Void)
+    {
+        self.connection = connection
+        self.address = address
+        self.refresh = refresh
+    }
+
+    /// `named` are the UUIDs of the events since the last list. `answered` is called after each domain.
+    mutating func list(named: Set<String>, begun: MonotonicInstant, answered: () -> Void)
+        throws(LibvirtError) -> LibvirtSnapshot
+    {
+        let old = readings.filter { begun - $0.value.at > Self.sweepAge }.sorted { $0.value.at < $1.value.at }
+        let doubted = named.union(old.prefix(Self.sweepCount).map(\.key))
+        for uuid in doubted { readings[uuid]?.stamp = nil }
+        var stamps: [String: LibvirtFolders.Stamp] = [:]
+        let domains = try connection.domains { uuid, name, id in
+            answered()
+            stamps[uuid] = stamp(of: name, id: id)
+            guard let (stamp, domain) = running[uuid], stamp != nil, stamp == stamps[uuid] else { return nil }
+            return domain.state == .running && !doubted.contains(uuid) ? domain : nil
+        }
+        running = Dictionary(domains.map { ($0.uuid, (stamps[$0.uuid], $0)) }) { $1 }
+        let defined = Dictionary(try connection.definedDomains().map { ($0.uuid, $0) }) { $1 }
+        let saved = Set(try connection.savedUUIDs())
+        readings = readings.filter { running[$0.key] != nil || defined[$0.key] != nil }
+        var (texts, stored) = ([String: DomainTexts](), [String: StoredDomain]())
+        for uuid in Set(running.keys).union(defined.keys) {
+            let stamp =
+                running[uuid] == nil ? defined[uuid].flatMap { self.stamp(of: $0.name) } : stamps[uuid]
+            let reading = reading(of: uuid, defined[uuid], stamp)
+            readings[uuid] = reading
+            if running[uuid] != nil { texts[uuid] = reading.texts }
+            // A running domain that has not answered yet is defined all the same.
+            if let domain = defined[uuid],
+                var own = reading.stored ?? running[uuid].map({ _ in .init(domain: domain) })
+            {
+                (own.domain.name, own.domain.autostarts) = (domain.name, domain.autostarts)
+                own.hasManagedSave = saved.contains(uuid)
+                stored[uuid] = own
+            }
+            answered()
+        }
+        return LibvirtSnapshot(begun: begun, domains: domains, texts: texts, stored: stored)
+    }
+
+    private func stamp(of name: String, id: Int32? = nil) -> LibvirtFolders.Stamp? {
+        address.runDirectory.flatMap { address.folders?.stamp(of: name, id: id, runDirectory: $0) }
+    }
+
+    private func reading(of uuid: String, _ defined: KnownDomain?, _ stamp: LibvirtFolders.Stamp?) -> Reading
+    {
+        var former = readings[uuid] ?? Reading()
+        let (connection, awaited, refresh, isRunning) = (connection, awaited, refresh, running[uuid] != nil)
+        let late = awaited.all.withLock { all in
+            if case .some(.some) = all[uuid] { all.removeValue(forKey: uuid) } else { all[uuid] }
+        }
+        if isRunning, case let found?? = late { former = found }
+        if stamp != nil, former.stamp == stamp, (former.stored == nil) == (defined == nil) { return former }
+        let read = { @Sendable [former] in
+            DomainCache.read(uuid, defined, isRunning: isRunning, stamp, former, connection, refresh)
+        }
+        guard isRunning else { return read() }
+        let unknown = Reading(at: former.at, stored: former.stored)
+        if case .some(nil) = late { return unknown }
+        awaited.all.withLock { $0[uuid] = .some(nil) }
+        let deadline = BootClock().now() + Self.readingLimit
+        let fresh = BoundedCall.within(Self.readingLimit) {
+            let reading = read()
+            awaited.all.withLock { $0[uuid] = reading }
+            if BootClock().now() >= deadline { refresh() }
+            return reading
+        }
+        if fresh != nil { awaited.all.withLock { $0[uuid] = nil } }
+        return fresh ?? unknown
+    }
+
+    /// A stored definition that cannot be read stays as it was; the domain may be changing or going away.
+    private static func read(
+        _ uuid: String,
+        _ defined: KnownDomain?,
+        isRunning: Bool,
+        _ stamp: LibvirtFolders.Stamp?,
+        _ former: Reading,
+        _ connection: LibvirtConnection,
+        _ refresh: () -> Void
+    ) -> Reading {
+        var reading = Reading(at: BootClock().now(), stored: defined == nil ? nil : former.stored)
+        do throws(LibvirtError) {
+            var texts = former.texts ?? DomainTexts(state: "", live: "")
+            if isRunning, case let state = try connection.text(of: uuid, .state), state != texts.state {
+                texts = DomainTexts(state: state, live: try connection.text(of: uuid, .live))
+            }
+            if let defined {
+                let hasHistory = stamp?.hasHistory ?? true || former.stored?.history.isEmpty == false
+                reading.stored = StoredDomain(
+                    defined,
+                    text: try connection.text(of: uuid, .stored),
+                    history: hasHistory ? try connection.history(of: uuid) : DomainHistory(),
+                    former: former.stored
+                )
+            }
+            if isRunning, texts != former.texts || reading.stored != former.stored {
+                // A domain that has just ended answers with its stored definition, which may be stale. And a
+                // snapshot between the readings would pair the old disk in use with the new stored one.
+                let state = try connection.text(of: uuid, .state)
+                guard state.prefix(while: { $0 != ">" }).contains(" id='"),
+                    state == texts.state || reading.stored == former.stored
+                else {
+                    refresh()
+                    return Reading(at: reading.at, stored: former.stored)
+                }
+            }
+            (reading.stamp, reading.texts) = (stamp, isRunning ? texts : nil)
+        } catch {}
+        return reading
+    }
+}
+
+extension StoredDomain {
+    fileprivate init(_ domain: KnownDomain, text: String, history: DomainHistory, former: StoredDomain?) {
+        self.init(domain: domain, text: text, history: history)
+        guard let former, former.text == text else {
+            self.domain.memoryMiB = (try? DomainXML(text).memoryMiB) ?? 0
+            self.domain.digest = ContentHash.of(text)
+            return
+        }
+        // Texts that share their storage are compared at once.
+        self.text = former.text
+        (self.domain.memoryMiB, self.domain.digest) = (former.domain.memoryMiB, former.domain.digest)
+    }
+}
+
+extension DomainHistory {
+    fileprivate var isEmpty: Bool { snapshots.isEmpty && checkpoints.isEmpty }
+}

@@ -1,0 +1,59 @@
+import LinuxPlatform
+import Mounts
+import PoolModel
+
+/// Tells a start that works from one that hangs.
+struct StartProgress {
+    /// What a start that takes long does.
+    enum Work: String {
+        case disks = "QEMU is reading its disks; after a crash it repairs a large image first"
+        case memory = "QEMU is getting its memory"
+        case nfs = "it may wait for its NFS server, which opens no file during its grace period"
+    }
+
+    /// When the emulator last did something, or else when the start began.
+    private(set) var at: MonotonicInstant
+    private(set) var work: Work?
+    private let begunAt: MonotonicInstant
+    private let isOnNFS: Bool
+    private var last: (at: MonotonicInstant, bytes: Int, pages: Int)
+
+    /// A healthy start is over by then.
+    private static let usualTime = TimeSpan.seconds(5)
+
+    /// Looks only at the mount table, so it does not block.
+    init(disks: [String] = [], now: MonotonicInstant) {
+        let table = disks.isEmpty ? nil : try? MountTable()
+        isOnNFS = disks.contains { table?.mount(holding: $0)?.type.hasPrefix("nfs") == true }
+        (at, begunAt, last) = (now, now, (now, 0, 0))
+    }
+
+    /// How long it may stand still. After a restart of Linux 6.12's NFS server, an open waited for 106 s.
+    var limit: TimeSpan { .seconds(isOnNFS ? 240 : 60) }
+
+    /// `process` finds the emulator. Processor time does not count, because a hung one can spin.
+    mutating func look(now: MonotonicInstant, process: () -> ProcessIdentity?) {
+        guard now - begunAt > Self.usualTime, now - last.at >= .seconds(2) else { return }
+        let folder = process().map { "/proc/\($0.pid)" }
+        let counters = folder.map { HostProbe.lines($0 + "/io") } ?? []
+        let sizes = folder.flatMap { SmallFile.firstLine(of: $0 + "/statm") }?.split(separator: " ") ?? []
+        note(
+            bytes: counters.prefix(2).reduce(0) { $0 + (Int($1.filter(\.isNumber)) ?? 0) },
+            pages: sizes.dropFirst().first.flatMap { Int($0) } ?? 0,
+            now: now
+        )
+    }
+
+    /// Takes what the emulator has read and written, and how many pages it has.
+    mutating func note(bytes: Int, pages: Int, now: MonotonicInstant) {
+        // Timers and the monitor move a few bytes in an emulator that does nothing.
+        let (hasMoved, hasGrown) = (bytes - last.bytes >= 4096, pages > last.pages)
+        if hasMoved || hasGrown {
+            if last.pages > 0 { work = hasMoved ? .disks : .memory }
+            at = now
+        } else if isOnNFS, now - at > Self.usualTime {
+            work = .nfs
+        }
+        last = (now, bytes, max(pages, last.pages))
+    }
+}
