@@ -14,7 +14,7 @@ M ?=
 K ?=
 ARGS ?=
 # What `make packages` builds. xcp is the RPM for XCP-ng and XenServer, and source the source RPM for EL 9 and 10.
-KINDS ?= debian12 debian13 xcp source
+KINDS ?= $(shell packaging/this-release.sh)
 # With "no", it packs the programs of the last build.
 export COMPILE ?= yes
 # The GnuPG key that signs the packages. If it is empty, a key is made and kept in SCRATCH/signing-key.
@@ -81,7 +81,7 @@ install:  ## Install programs, units and manual pages below PREFIX (after make b
 uninstall:  ## Remove them again; configuration, keys and state stay
 	@scripts/install.sh uninstall $(binaries) "$(DESTDIR)" "$(PREFIX)" "$(SYSCONFDIR)"
 
-packages:  ## Build signed packages and repositories (root); KINDS="debian12 debian13 xcp source"
+packages:  ## Build signed packages for this system (root); for others, KINDS="debian12 debian13 xcp source"
 	@packaging/release.sh $(KINDS)
 
 clean:  ## Remove everything that was built

@@ -7,30 +7,30 @@ cd "$(dirname "$0")/.."
 export SCRATCH=${SCRATCH:-.build}
 output=$SCRATCH/packages
 for kind; do
-    [[ $kind =~ ^(debian1[23]|xcp|source)$ ]] || { echo "KINDS takes debian12, debian13, xcp and source, not $kind" >&2; exit 2; }
+    [[ $kind =~ ^((debian|ubuntu)[0-9a-z.]+|xcp|source)$ ]] || { echo "KINDS takes releases such as debian13, xcp and source, not $kind" >&2; exit 2; }
 done
 scripts/install-deps.sh --packages
 scripts/install-deps.sh --repositories
 . packaging/key.sh
 
-# pack RELEASE SCRIPT NAME: compiles against the libraries of that Debian, and packs. `packed` is then the script's output.
+# pack RELEASE SCRIPT NAME: compiles against the libraries of that release, and packs. `packed` is then the script's output.
 pack() {
     local steps="scripts/install-deps.sh --packages"
     [ "${COMPILE:-}" = no ] || steps+="; make build"
     steps+="; $2 \"\$SCRATCH/release\" \"\$SCRATCH/$3\""
-    if [ "$(. /etc/os-release && echo "$ID${VERSION_ID:-}")" = "debian$1" ]; then
+    if [ "$(packaging/this-release.sh)" = "$1" ]; then
         packed=$SCRATCH/$3
         sh -ec "$steps"
     else
-        packed=$SCRATCH/debian$1/$3
-        packaging/in-debian.sh "$1" "$SCRATCH/debian$1" sh -ec "$steps"
+        packed=$SCRATCH/$1/$3
+        packaging/in-release.sh "$1" "$SCRATCH/$1" sh -ec "$steps"
     fi
 }
 
 for kind; do
     case $kind in
-        debian*) format=apt; pack "${kind#debian}" "packaging/build.sh deb" deb ;;
-        xcp) format=yum; pack 12 packaging/xcp/build.sh xcp ;;
+        debian* | ubuntu*) format=apt; pack "$kind" "packaging/build.sh deb" deb ;;
+        xcp) format=yum; pack debian12 packaging/xcp/build.sh xcp ;;
         source) format=yum packed=$SCRATCH/srpm; packaging/build.sh srpm - "$packed" ;;
     esac
     packaging/repository.sh "$format" "$packed" "$output/$kind"

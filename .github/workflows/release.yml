@@ -1,4 +1,4 @@
-# Publishes a tag such as v1.0.0. docs/PACKAGES.md says what the repository needs for that.
+# Publishes a tag such as v2.0.0. docs/PACKAGES.md says what the repository needs for that.
 name: Release
 
 on:
@@ -46,7 +46,7 @@ jobs:
           gpg --batch --import <<<"$SECRET_KEY"
           unset SECRET_KEY
           key=$(gpg --list-secret-keys --with-colons | awk -F: '$1 == "fpr" && !seen++ { print $10 }')
-          make packages SIGNING_KEY="${key:?the secret SIGNING_KEY holds no private key}"
+          make packages KINDS="debian12 debian13 xcp source" SIGNING_KEY="${key:?the secret SIGNING_KEY holds no private key}"
       - run: packaging/lint.sh .build/deb/*.changes .build/debian13/deb/*.changes .build/packages/*/*.rpm
       - name: Gather the files
         run: |
@@ -61,8 +61,36 @@ jobs:
         with:
           path: .build/site
 
+  # Nobody has run these packages yet. Their names say so, no repository has them, and a failure does not stop the release.
+  untested:
+    continue-on-error: true
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {kind: ubuntu24.04, runner: ubuntu-24.04, image: noble}
+          - {kind: ubuntu26.04, runner: ubuntu-24.04, image: noble}
+          - {kind: debian12, runner: ubuntu-24.04-arm, image: bookworm}
+          - {kind: debian13, runner: ubuntu-24.04-arm, image: bookworm}
+          - {kind: ubuntu24.04, runner: ubuntu-24.04-arm, image: noble}
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 150
+    container:
+      image: swift:6.3.1-${{ matrix.image }}
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: scripts/install-deps.sh --packages && make packages KINDS=${{ matrix.kind }}
+      - run: mkdir files && for file in .build/packages/*/*.deb; do cp "$file" "files/untested-${file##*/}"; done
+      - uses: actions/upload-artifact@v4
+        with:
+          name: untested-${{ matrix.kind }}-${{ matrix.runner }}
+          path: files
+
   publish:
-    needs: [test, build]
+    needs: [test, build, untested]
     runs-on: ubuntu-24.04
     environment: github-pages
     permissions:
@@ -72,7 +100,8 @@ jobs:
     steps:
       - uses: actions/download-artifact@v4
         with:
-          name: files
+          pattern: "{files,untested-*}"
+          merge-multiple: true
       - name: Publish the packages and their checksums
         env:
           GH_TOKEN: ${{ github.token }}

@@ -145,7 +145,7 @@ def test_blocklisted_emulator(pool):
     guest.counts_on()
     address = client(guest)
     print("  writes again:", restarts(guest, lambda: pool.ceph("osd blocklist", blocklistop="add", addr=address)))
-    expect("blocklisted" in guest.ask("ledger"), "the ledger says why")
+    expect("blocklisted" in guest.history(), "the ledger says why")
     print("  after an entry that is gone:", restarts(guest, unseen))
     expect(not pool.resets(), "no host resets")
 
@@ -189,7 +189,7 @@ def test_lost_osds(pool):
     time.sleep(35)
     expect(guest.emulators() == emulator, "an outage for all hosts kills nothing")
     print("  writes elsewhere:", restarts(guest, lambda: run(*pool.on_network("lab2"), "nft", "delete table ip osd")))
-    expect(guest.host == "lab2" and not pool.resets() and "had lost rbd/" in guest.ask("ledger"), "lab3 stays up and says why")
+    expect(guest.host == "lab2" and not pool.resets() and "had lost rbd/" in guest.history(), "lab3 stays up and says why")
 
 
 @pytest.mark.pool(kind=CephPool)

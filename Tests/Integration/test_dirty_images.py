@@ -32,4 +32,4 @@ def test_a_long_repair_is_no_hung_start(pool):
     pool.power_off("lab3")
     within(90, "the pool says what the start waits for", lambda: "repairs a large image" in guest.entry["note"])
     print(f"  it runs again after {guest.wait_until_running(besides='lab3', seconds=240):.0f} s")
-    assert "start failed" not in guest.ask("ledger")
+    assert "start failed" not in guest.history()

@@ -62,7 +62,7 @@ def test_the_gate_follows_the_host_and_its_vms(pool):
     run(*pool.command("lab2", "gate", "test", "--yes"), check=False).returncode or pytest.fail("the test needs a gate")
     pool.holdfast("vm", "register", "sleeper", "--memory", "16MiB", "--host", "lab3", "--", "/bin/sleep", "infinity")
     within(20, "lab3 gives its gate up for a VM", lambda: reason("lab3") == "vm-device" and pool.vm("sleeper")["state"] == "running")
-    expect("Without the gate, and reset when cut off: lab2 and lab3" in screen(pool, "lab1"), screen(pool, "lab1"))
+    expect("Without the gate, and reset when cut off: lab2, lab3" in screen(pool, "lab1"), screen(pool, "lab1"))
     pool.holdfast("vm", "stop", "sleeper", "--force")
     run(*pool.on_network("lab2"), "tc", "qdisc", "del", "dev", "stor", "root")
     pool.wait_until_whole()

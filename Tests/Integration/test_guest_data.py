@@ -159,7 +159,7 @@ def test_second_copies(pool):
     """The pool starts no second copy of what a person has started."""
     def stays_single(guest, host):
         for _ in range(12):
-            if len(guest.emulators()) > 1 or "is to start it" in guest.ask("ledger"):
+            if len(guest.emulators()) > 1 or "is to start it" in guest.history():
                 raise Broken(f"{guest.name} was started a second time")
             time.sleep(0.5)
         expect(host is None or guest.host == host, f"{guest.name} stays on {host}")

@@ -153,7 +153,7 @@ def test_second_writers(pool):
     twin = Guest(pool, "twin", disk=by_hand.disk)
     twin.register(check=False)
     twin.says("the unmanaged guest 'by-hand' on lab3 uses its disk")
-    expect("is to start it" not in twin.ask("ledger"), "no host was told to start it")
+    expect("is to start it" not in twin.history(), "no host was told to start it")
     pool.virsh("lab3", "destroy", by_hand.uuid)
     twin.wait_until_running()
 

@@ -87,7 +87,7 @@ def test_who_stopped_it(pool):
         guest.power_off_inside()
     for guest in inside, rebooted, terminated:
         within(60, f"{guest.name} is restarted", lambda: guest.emulators() not in ([], before[guest]))
-    expect("through the guest agent" in inside.ask("ledger"), "the restart says what cannot be told")
+    expect("through the guest agent" in inside.history(), "the restart says what cannot be told")
     for guest in destroyed, acpi, told:
         guest.is_off()
     pool.power_off("lab2")

@@ -29,7 +29,7 @@ def test_hung_creation(pool):
     guest.register("--host", "lab3")
     print(f"  started elsewhere after {guest.wait_until_running(besides='lab3', seconds=120):.0f} s")
     guest.counts_on()
-    expect("libvirt did not create it within" in guest.ask("ledger"), "the ledger says why")
+    expect("libvirt did not create it" in guest.history(), "the ledger says why")
     pool.wait_until_whole()
     expect(other.emulators() == emulator and len(guest.emulators()) == 1, "each has one emulator")
     other.counts_on()

@@ -44,6 +44,10 @@ def test_prediction(pool, pytestconfig, batch, count):
     pairs = [draw(pool, chance, number) for number in range(count)]
     flaws = {guest.name: name for guest, name, _ in pairs}
     run_all(pool, "lab1", [guest for guest, _, _ in pairs])
+    # A group stays down with any of its VMs.
+    groups = [[guest.name for guest, _, _ in pairs[first:first + 2]] for first in range(0, count, 16)]
+    for group in groups:
+        pool.holdfast("rule", "add", group[0], *group, "--together", "--required")
     expect(happens(60, lambda: not lost_with(pool, "lab1")), f"without flaws, all are promised: {lost_with(pool, 'lab1')}")
     for _, _, flaw in pairs:
         flaw("lab2")
@@ -56,7 +60,7 @@ def test_prediction(pool, pytestconfig, batch, count):
         return {vm["name"]: vm["note"] for vm in pool.vms() if (vm["state"], vm.get("host")) != ("running", "lab2")}
     happens(60 + 3 * count, lambda: set(down()) <= refused)
     stays = down()
-    needless = [guest.name for guest, _, _ in pairs if guest.name in refused
+    needless = [guest.name for guest, _, _ in pairs if guest.name in refused and not any(guest.name in group for group in groups)
                 and (guest.name not in stays or starts_by_hand(pool, guest) or guest.name not in down())]
     broken = {name: (flaws[name], note) for name, note in stays.items() if name not in refused}
     print(f"  {count} pairs: {count - len(refused)} promised, {len(broken)} of them down; {len(refused)} refused,"

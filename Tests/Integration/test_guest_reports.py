@@ -14,7 +14,7 @@ import pytest
 
 from lab.commands import happens
 from lab.guest import Guest, disk_xml
-from lab.resources import add, lost_with
+from lab.resources import add, lost_with, with_arguments
 from lab.site import Site
 
 pytestmark = [pytest.mark.libvirt, pytest.mark.slow]
@@ -24,13 +24,6 @@ CASES = {}
 def case(function):
     CASES[function.__name__] = function
     return function
-
-
-def with_arguments(guest, *arguments):
-    items = "".join(f"<qemu:arg value='{argument}'/>" for argument in arguments)
-    guest.xml = guest.xml.replace("<domain ", "<domain xmlns:qemu='http://libvirt.org/schemas/domain/qemu/1.0' ").replace(
-        "</domain>", f"<qemu:commandline>{items}</qemu:commandline></domain>")
-    return guest
 
 
 # --- Kind: the same path is taken for the same data.

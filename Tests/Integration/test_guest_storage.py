@@ -38,7 +38,7 @@ def test_nbd_disk(pool):
     guest.wait_until_running(besides="lab3", seconds=150)
     print(f"  restarted after {time.monotonic() - cut:.0f} s")
     guest.counts_on()
-    expect(pool.boot_id("lab3") == boot and f"had lost tcp:{address}:10809" in guest.ask("ledger"), "lab3 stays up and says why")
+    expect(pool.boot_id("lab3") == boot and f"had lost tcp:{address}:10809" in guest.history(), "lab3 stays up and says why")
     # The killed emulator's last write must not arrive now.
     run(*pool.on_network("lab1"), "nft", "delete table ip nbd")
     within(130, "lab3 has nothing left to send",
@@ -66,7 +66,7 @@ def test_volume_disk(pool):
     pool.virsh("lab3", "pool-create-as", "array", "dir", "--target", pool.shared)
     print(f"  restarted {guest.wait_until_running(besides='lab2'):.0f} s after lab3 got the volume")
     guest.counts_on()
-    expect(pool.boot_id("lab2") == boot and "had lost volume array/" in guest.ask("ledger"), "lab2 stays up and says why")
+    expect(pool.boot_id("lab2") == boot and "had lost volume array/" in guest.history(), "lab2 stays up and says why")
 
 
 @pytest.mark.kernel

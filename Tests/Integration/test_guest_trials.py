@@ -146,7 +146,7 @@ def test_seed_iso(pool):
     guest.fail_over()
     lacks_medium()
     within(20, "an event says so", lambda: pool.alerted("medium-missing", "seed.iso"))
-    expect("runs without its medium" in guest.ask("ledger"), "and the ledger")
+    expect("runs without its medium" in guest.history(), "and the ledger")
     place("lab2").write_bytes(bytes(1 << 20))
     print(f"  put back after {within(20, 'it is put back', has_medium):.0f} s")
     within(20, "the note is gone", lambda: "lacks" not in guest.entry["note"])

@@ -37,7 +37,7 @@ def test_failed_starts(pool):
     bad = Guest(pool, "bad", machine="pc-q35-99.0")
     bad.register(check=False)
     time.sleep(20)
-    orders = bad.ask("ledger").count("is to start it")
+    orders = bad.history().count("is to start it")
     expect(0 < orders < 10, f"a failing start is ordered a few times in 20 s, not {orders} times")
     bad.says("does not support machine type")
     guest = Guest(pool, "good").start("lab2")
@@ -52,7 +52,7 @@ def test_failed_starts(pool):
         run("kill", "-CONT", daemon)
     within(30, "nothing is left on lab3", lambda: len(guest.emulators()) == 1)
     guest.counts_on()
-    ledger = bad.ask("ledger")
+    ledger = bad.history()
     expect(bad.entry["failures"] < 12 and "bad running" not in ledger, f"the failing start backs off: {ledger}")
 
 
@@ -64,7 +64,7 @@ def test_dead_hosts_lock(pool):
     holder = pool.spawn("qemu-io", "-f", "raw", guest.disk, stdin=subprocess.PIPE)
     is_told = happens(60, lambda: "still locked for lab3, which is certified dead; an NFSv4 server lets go by" in guest.entry["note"])
     time.sleep(15)
-    tries = guest.ask("ledger").count("is to start it") - 1
+    tries = guest.history().count("is to start it") - 1
     expect(tries == 1 and guest.entry["failures"] == 0, f"one order waits for the lock, not {tries}, and no failure is counted")
     expect(is_told, "the VM says whose lock it is, and until when")
     expect("its disk is still locked for lab3" in " ".join(pool.holdfast("status", check=False).stdout.split()), "status says so too")
@@ -109,7 +109,7 @@ def test_lost_disks(pool):
         path.kill()
     print(f"  path with errors: restarted after {guest.wait_until_running(besides='lab2'):.0f} s")
     guest.counts_on()
-    expect(pool.boot_id("lab2") == boot and "only this host had lost" in guest.ask("ledger"), "lab2 stays up and says why")
+    expect(pool.boot_id("lab2") == boot and "only this host had lost" in guest.history(), "lab2 stays up and says why")
 
     cut = Guest(pool, "cut", disk="/var/lib/libvirt/images/vm-db.disk")
     # The lab checks this disk, and wants each record to name the host that wrote it.
@@ -255,11 +255,11 @@ def test_slow_migration(pool):
     guest.ask("migrate", "--no-wait")
     within(30, "it is being sent", lambda: len(guest.emulators()) == 2)
     guest.ask("migrate", "--cancel")
-    within(30, "it is cancelled", lambda: "operator cancelled it" in guest.ask("ledger"))
+    within(30, "it is cancelled", lambda: "operator cancelled it" in guest.history())
     guest.wait_until_running()
     pool.set("migration-limit=5s")
     guest.ask("migrate", "--no-wait")
-    within(40, "the limit ends it", lambda: "longer than migration-limit" in guest.ask("ledger"))
+    within(40, "the limit ends it", lambda: "longer than migration-limit" in guest.history())
     guest.wait_until_running()
     expect(guest.emulators() == emulator, "it runs on where it was")
 
@@ -290,7 +290,7 @@ def test_guest_agent(pool):
     guest.register("--no-start")
     guest.ask("set", "ready=agent", "guest-heartbeat=10s", "restart-budget=1")
     expect("not ready yet" in guest.ask("start"), "the start waits for the agent")
-    within(60, "it is restarted", lambda: "guest agent was silent" in guest.ask("ledger"))
+    within(60, "it is restarted", lambda: "guest agent was silent" in guest.history())
     guest.says("restart-budget is used up", 180)
 
 

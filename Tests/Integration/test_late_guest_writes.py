@@ -58,7 +58,7 @@ def test_forced_shutdown_with_a_healthy_disk(pool):
     """The proof holds, so the tombstone counts and nothing is reset."""
     guest = Guest(pool, "healthy").at_work("lab3")
     force_shutdown(pool, guest)
-    expect("[tombstone]" in guest.ask("ledger"), "the tombstone is the certificate")
+    expect("[tombstone]" in guest.history(), "the tombstone is the certificate")
 
 
 @contextlib.contextmanager
@@ -88,7 +88,7 @@ def guest_on_lun(pool, io):
 
 def stays_on_lab3(guest):
     if any("running" in guest.pool.virsh(host, "domstate", guest.uuid, check=False) for host in ("lab1", "lab2")):
-        raise Broken(f"it has restarted while its write hangs: {guest.ask('ledger')}")
+        raise Broken(f"it has restarted while its write hangs: {guest.history()}")
     return True
 
 
@@ -104,7 +104,7 @@ def test_killed_guest_with_a_write_in_the_block_layer(pool, io):
         # The lab's reset cannot drop what this machine's kernel holds, so the case ends there.
         within(180, "lab3 resets", lambda: pool.resets() or not stays_on_lab3(guest))
         pool.away.add("lab3")
-    expect("has completed the migration" in healthy.ask("ledger"), "the healthy guest has migrated")
+    expect("has completed the migration" in healthy.history(), "the healthy guest has migrated")
     healthy.counts_on()
 
 

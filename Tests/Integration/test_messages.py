@@ -14,18 +14,18 @@ from lab.schemas import Schemas
 # that lacks its confirmation.
 LINES = """
 status; status --verbose; why lab1; why web; events --last 3; metrics; reference; timing
-vm list; vm ledger; vm protect web; vm release web; vm test-failover web; vm set web order=0 --wait 2; vm start web --wait 2; vm stop none
+vm list; history; vm protect web; vm release web; vm test-failover web; vm set web order=0 --wait 2; vm start web --wait 2; vm stop none
 vm migrate none; vm remove web; vm allow-start web; rule list; rule add apart none other --apart; rule remove none
 host list; host maintenance on --dry-run; host what-if lab1; host set lab1 rack= --wait 2; host evacuate --dry-run
 host leave --cancel; host fence lab1; host confirm-dead lab1 --by test; host confirm-off lab1; host clear-hold-out
 host emergency-ha-disable --by test; fence list; fence test lab1; fence verify lab1; alerts status; alerts test
 pool create; pool join /none CONFIG; pool check; pool status; pool status --fail lab1; pool get; pool history; pool versions
-pool set stop-grace=9s --dry-run --wait 2; pool ha-enable --check; pool ha-disable; pool rehearsal; pool rebalance --dry-run
+pool set stop-grace=9s --dry-run --wait 2; pool ha-enable --check; pool ha-disable; pool rehearsal; pool rebalance --dry-run; pool reboot --dry-run
 pool tokens list; pool tokens new --uses 0; pool tokens revoke none; pool remove lab1; pool key rotate; pool shutdown
 pool network add spare lab1=10.1.0.1; pool network drop none; pool network address lab1 10.77.0.1
 pool export -; pool import /none; pool set-master none; pool force-form --by test
 pool recover --statefile /none --dry-run CONFIG; statefile move /none/statefile --dry-run CONFIG
-statefile dump CONFIG; statefile check --rounds 1 CONFIG; watchdog info CONFIG
+statefile dump CONFIG; statefile check --rounds 1 CONFIG; watchdog info CONFIG; gate test
 support-bundle --flight; xapi status; xapi plan
 """.strip().replace("\n", "; ").split("; ")
 # These would act on the machine that runs the tests.

@@ -104,7 +104,7 @@ def test_the_death_of_the_master_is_one_incident(pool, world):
     survivor = next(host for host in pool.hosts if host != master)
     world.webhook_status = 503
     pool.fault("power-off", master)
-    line = wait("its VM runs again", lambda: next((line for line in pool.ask("vm", "ledger", on=survivor)["entries"] if "recovery" in line), None))
+    line = wait("its VM runs again", lambda: next((line for line in pool.ask("history", "--steps", on=survivor)["steps"] if "recovery" in line), None))
     # The receiver that hangs holds its message for 20 s.
     assert line["recovery"]["placeMilliseconds"] + line["recovery"]["startMilliseconds"] < 15_000
     wait("a mail names the host and the restart", lambda: any(f"{line['vm']} runs on" in mail.get_content() for mail in world.mails))

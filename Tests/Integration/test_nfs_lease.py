@@ -13,7 +13,7 @@ pytestmark = [pytest.mark.libvirt, pytest.mark.slow, pytest.mark.pool(kind=NFSPo
 
 def test_a_guest_is_restarted_after_an_outage_that_outlasts_the_lease(pool):
     """The clients of both hosts stand still for 90 s, and the server's lease is 60 s."""
-    guest = pool.add_guest("vm-db", is_early=False)
+    guest = pool.add_guest("vm-db")
     guest.ask("start", "--host", "lab2")
     guest.wait_until_running(seconds=180)
     guest.counts_on()
@@ -25,4 +25,4 @@ def test_a_guest_is_restarted_after_an_outage_that_outlasts_the_lease(pool):
     within(60, "the server has dropped the lock", lambda: pool.writes(guest, "refused"))
     back = time.time()
     within(180, "the guest writes again", lambda: pool.writes(guest)[-1][0] > back)
-    assert "not through its open file" in guest.ask("ledger")
+    assert "not through its open file" in guest.history()

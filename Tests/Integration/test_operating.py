@@ -132,7 +132,7 @@ def test_a_pool_is_never_half_armed(pool):
 
 def test_a_host_in_maintenance_counts_as_the_failure_and_may_reboot(pool):
     def history():
-        kinds = [entry["kind"] for entry in pool.ask("vm", "ledger")["entries"]]
+        kinds = [entry["kind"] for entry in pool.ask("history", "--steps")["steps"]]
         alarms = pool.holdfast("events", "--last", 1000, "--level", "warning", "--json").stdout
         return kinds.count("ordered"), kinds.count("host-lost"), alarms
 

@@ -97,13 +97,16 @@ def test_looks(page):
     for style in ["Dark", "Light"]:
         page.choose_style(style)
         wait(10, f"the style {style}", lambda: page.script("return document.documentElement.classList.contains('dark')") == (style == "Dark"))
-        for tab, content in [("VMs", "#vms tbody"), ("Events", "#events li"), ("Details", "#liveset"), ("Overview", "#hosts tbody")]:
+        for tab, content in [("VMs", "#vms tbody"), ("History", "#history .timeline"), ("Rules", "#rules"), ("Details", "#events li"), ("Overview", "#hosts tbody")]:
             page.find(f"//nav/a[.='{tab}']", "xpath").click()
             page.find(content)
             page.look(f"{tab}-{style}".lower())
         page.driver.set_window_size(500, 1300)
         wait(10, "the narrow window", lambda: page.script("return window.innerWidth") <= 500)
-        page.look(f"narrow-{style}".lower())
+        for tab, content in [("History", "#history .timeline"), ("Overview", "#hosts tbody")]:
+            page.find(f"//nav/a[.='{tab}']", "xpath").click()
+            page.find(content)
+            page.look(f"narrow-{tab}-{style}".lower())
         page.driver.set_window_size(1500, 1300)
 
 
@@ -137,7 +140,7 @@ def test_priority(page, pool):
         page.closes()
         page.sees("#vms tr[data-name='vm-web']", label)
         expect(page.vms()["vm-web"]["haRestartPriority"] == word, "the pool record has another priority")
-    expect("ada" in pool.holdfast("vm", "ledger", "vm-web").stdout, "the ledger does not name ada")
+    expect("ada asked: set ha-restart-priority=restart" in pool.holdfast("history", "vm-web").stdout, "the history does not name ada")
     page.click("Dismiss")
     page.click("Why: vm-web")
     page.sees("dialog", "could take it")
@@ -161,6 +164,54 @@ def test_vm_actions(page):
         wait(60, f"{action} changes its host", lambda: page.vms()["vm-batch"].get("host") != before)
         page.sees(row, state)
         page.click("Dismiss")
+
+
+def test_rules_and_more_settings(page, pool):
+    page.click("Rules")
+    page.click("Add a rule")
+    page.find("#rule-name").send_keys("split")
+    page.find("#rule-vms").send_keys("vm-web, vm-db")
+    page.look("rule")
+    page.click("Save")
+    page.closes()
+    page.sees("#rules", "On different hosts")
+    page.look("rules")
+    page.click("Remove: split")
+    page.click("Remove")
+    page.sees("#rules", "The pool has no rule")
+    page.click("VMs")
+    page.click("Edit: vm-web")
+    page.find("dialog summary").click()
+    page.find("#set-on-host-shutdown").send_keys("wait")
+    page.look("more-settings")
+    page.click("Save")
+    page.closes()
+    assert page.vms()["vm-web"]["settings"]["on-host-shutdown"] == "wait"
+
+
+def test_off_and_on_by_the_advice(page):
+    page.click("Turn off: high availability")
+    page.click("Turn off")
+    page.sees("#verdict", "High availability is off")
+    page.click("Dismiss")
+    page.click("Run: holdfast pool ha-enable")
+    page.click("Run")
+    page.sees("dialog pre", "armed", 120)
+    page.look("advice")
+    page.click("Close")
+    page.sees("#verdict h2", "Protected", 120)
+
+
+def test_reboots(page):
+    """A lab host cannot reboot, so the first one waits for that, and says why."""
+    page.click("Reboot all hosts")
+    page.sees("dialog table", "lab3")
+    page.look("reboot-plan")
+    page.click("Begin")
+    page.sees("dialog", "lab2 cannot reboot", 120)
+    page.look("reboot")
+    page.click("Reboot no further host")
+    page.sees("main > header", "Reboot all hosts")
 
 
 def test_refusal(page):
@@ -232,6 +283,10 @@ def test_host_loss(page, pool):
     page.sees("dialog", "certified dead")
     page.look("why-host")
     page.click("Close")
+    page.find("//nav/a[.='History']", "xpath").click()
+    page.sees("#outages", f"{host} failed; restarted on {foretold[names[0]][0]}")
+    page.find(f"#history tr[data-name='{names[0]}'] rect.bad")
+    page.look("outage")
     pool.fault("power-on", host)
     page.sees("#verdict h2", "Protected", 120)
 

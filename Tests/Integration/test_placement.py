@@ -89,7 +89,7 @@ def test_a_ups_stops_the_vms_in_reverse_order(pool, by):
         return "".join(pool.holdfast(*re.search("ExecStop=(.*)", unit)[1].split()[1:], on=host, timeout=200).stdout for unit in units)
 
     def sequence(kind):
-        return [line["vm"] for line in pool.ask("vm", "ledger")["entries"] if line["kind"] == kind][-3:]
+        return [line["vm"] for line in pool.ask("history", "--steps")["steps"] if line["kind"] == kind][-3:]
 
     names = ["database", "app", "web"]
     for order, (name, host) in enumerate(zip(names, pool.hosts)):

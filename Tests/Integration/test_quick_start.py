@@ -225,7 +225,7 @@ def test_the_quick_start_on_machines(pytestconfig, new_pool):
 
 @pytest.mark.needs("ansible-lint")
 def test_ansible_lint_finds_nothing():
-    run("ansible-lint", "--offline", "--strict", "--profile", "production", "pool.yml", "roles/holdfast", cwd=ANSIBLE)
+    run("ansible-lint", "--offline", "--strict", "--profile", "production", "pool.yml", "update.yml", "roles/holdfast", cwd=ANSIBLE)
 
 
 @in_containers

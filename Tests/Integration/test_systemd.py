@@ -1,5 +1,6 @@
 """The units under a booted systemd, on two container hosts. Each host runs one VM."""
 
+import json
 import re
 import shutil
 import subprocess
@@ -32,7 +33,7 @@ def copy_libraries(programs, host):
 @pytest.fixture
 def site(new_containers, programs, request):
     """The watchdog of lab2 cannot be stopped. Each host has a disk for its state."""
-    site = new_containers(2)
+    site = new_containers(getattr(request, "param", 2))
     for host in site.hosts:
         host.make(base_system(), nowayout=host.name == "lab2")
         install(programs, host)
@@ -43,8 +44,9 @@ def site(new_containers, programs, request):
         host.boot()
     run("truncate", "-s", "16M", site.shared / "statefile")
     options = ["--yes", "--driver", "process", *(f"--set={setting}" for setting in SETTINGS)]
-    text = site.hosts[0].run("holdfast", "pool", "create", "--statefile", "/srv/statefile", "--hosts", 2, *options).stdout
-    site.hosts[1].run("holdfast", "pool", "join", "/srv/statefile", "--token", text.split("--token ")[1].split()[0], *options)
+    text = site.hosts[0].run("holdfast", "pool", "create", "--statefile", "/srv/statefile", "--hosts", 3, "--uses", 2, *options).stdout
+    for host in site.hosts[1:]:
+        host.run("holdfast", "pool", "join", "/srv/statefile", "--token", text.split("--token ")[1].split()[0], *options)
     site.wait_until_whole(90)
     for number, host in enumerate(site.hosts, 1):
         site.hosts[0].run("holdfast", "vm", "register", f"web{number}", "--memory", "64MiB", "--host", host,
@@ -214,6 +216,7 @@ def test_a_reboot_moves_the_vm_and_a_nowayout_watchdog_is_fed(site, lab1, lab2):
     wait_for_vm(lab1, 2)
     lab2.boot()
     site.wait_until_whole(90)
+    wait_for_vm(lab2, 2)
     assert "web2 has migrated to lab1" in lab2.journal("holdfast-evacuate", "-o", "cat")
 
     lab2.run("systemctl", "stop", "holdfastd")
@@ -224,6 +227,37 @@ def test_a_reboot_moves_the_vm_and_a_nowayout_watchdog_is_fed(site, lab1, lab2):
     lab2.run("systemctl", "start", "holdfastd")
     within(60, "both hosts are members", lambda: lab1.is_member() and lab2.is_member())
     assert not has_feeder(), "only the daemon feeds the watchdog of a member"
+
+
+@pytest.mark.parametrize("site", [3], indirect=True)
+@pytest.mark.parametrize("loses_power", [False, True], ids=["plainly", "with-a-power-loss"])
+def test_pool_reboot(site, lab1, loses_power):
+    """Three hosts and six VMs. The host on which the command was typed reboots too, or loses power before its turn."""
+    def ask(*words):
+        return json.loads(site.hosts[1].run("holdfast", *words, "--json").stdout)
+
+    def places():
+        return {vm["name"]: vm.get("host") for vm in ask("vm", "list")["vms"]}
+    for number, host in enumerate(site.hosts, 4):
+        lab1.run("holdfast", "vm", "register", f"web{number}", "--memory", "64MiB", "--host", host,
+                 "--ha-restart-priority", "restart", "--by", "test", "--", "/bin/sleep", f"100000{number}")
+        wait_for_vm(host, number)
+    site.wait_until_whole()
+    before = places()
+    lab1.run("holdfast", "pool", "reboot", "--yes", "--no-wait")
+    for host in site.hosts[1:] + ([] if loses_power else [lab1]):
+        within(180, f"{host} goes down", lambda: not host.is_on())
+        expect(host.container.returncode == 133 and not host.was_reset(), f"{host} ends by its reboot")
+        if loses_power and host is site.hosts[2]:
+            lab1.power_off()
+        host.boot()
+    if loses_power:
+        within(180, "the pool stops", lambda: "has failed: lab1 is not rebooted" in site.hosts[1].run("holdfast", "history").stdout)
+        lab1.power_on()
+    else:
+        within(180, "the pool is done", lambda: "'pool reboot' has ended" in lab1.run("holdfast", "history").stdout)
+        assert places() == before and not ask("history")["outages"]
+    site.wait_until_whole(120)
 
 
 def test_a_pool_shutdown_powers_the_hosts_off(site, lab1, lab2):

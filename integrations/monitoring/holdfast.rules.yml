@@ -111,7 +111,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "VMs were restarted after the loss of a host"
-          description: "Run 'holdfast vm ledger'."
+          description: "Run 'holdfast history'."
           runbook_url: file:///usr/share/holdfast/OPERATING.md#holdfastvmsrestarted
       - alert: HoldfastPoolNotActive
         expr: max by (job, pool) (holdfast_pool_state{state="active"}) == 0

@@ -17,7 +17,7 @@ struct Holdfast: ParsableCommand {
               status            Am I safe, and what should I do now?
               vm list           Where each VM runs
               why               Why a host or a VM is as it is
-              vm ledger         When VMs restarted or moved, and why
+              history           What was down, when and why
               pool check        What would fail, and how to mend it
 
             Work on it:
@@ -25,6 +25,7 @@ struct Holdfast: ParsableCommand {
               vm stop           Stop a VM, and keep it off
               vm migrate        Move a running VM
               host maintenance  Empty a host, or bring it back
+              pool reboot       Reboot all hosts, one at a time
 
             Run them as root on any host, for example 'holdfast vm protect --all'.
             """,
@@ -32,7 +33,9 @@ struct Holdfast: ParsableCommand {
         groupedSubcommands: [
             CommandGroup(
                 name: "Daily",
-                subcommands: [Status.self, Why.self, Events.self, VM.self, Host.self, PoolCommands.self]
+                subcommands: [
+                    Status.self, Why.self, History.self, Events.self, VM.self, Host.self, PoolCommands.self,
+                ]
             ),
             CommandGroup(
                 name: "Set-up",

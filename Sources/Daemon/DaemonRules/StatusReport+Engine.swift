@@ -60,6 +60,7 @@ extension GateReport {
     fileprivate init(_ engine: EngineStatus, now: MonotonicInstant) {
         self.init()
         isolatedMilliseconds = now.milliseconds(since: engine.isolatedSince.map { $0 - engine.timing.grace })
+        guard engine.cutOffAt != .distantPast else { return }
         lastIsolation = now.milliseconds(since: engine.returnedAt).map {
             Isolation(
                 lengthMilliseconds: (engine.returnedAt - engine.cutOffAt).inMilliseconds,

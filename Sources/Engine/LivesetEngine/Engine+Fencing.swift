@@ -114,7 +114,7 @@ extension Engine {
     }
 
     /// Fires or disarms if the slot that just reached the medium permits it.
-    mutating func noteTombstoneWritten(into orders: inout Orders) {
+    mutating func noteTombstoneWritten(now: MonotonicInstant, into orders: inout Orders) {
         guard let slot = round.slot else { return }
         if slot.phase == .unguarded { fence.isUnguardedWritten = true }
         switch life {
@@ -124,7 +124,7 @@ extension Engine {
             endFence(into: &orders)
         case .departing:
             guard slot.phase == .left else { return }
-            if fence.isWithdrawal && !isLeaving { return rejoin() }
+            if fence.isWithdrawal && !isLeaving { return rejoin(now: now) }
             mark(.leave1Written)
             disarm(.left, into: &orders)
         case .surveying, .numbering, .joining, .holding, .arming, .renouncing, .resuming, .unguarded, .gone,
@@ -197,7 +197,7 @@ extension Engine {
                 spend(into: &orders)
             }
             // [JOIN-3]: when the pool is enabled again, rejoin under a new number.
-            if fence.isSpent && someoneAsksEnable(now: now) { rejoin() }
+            if fence.isSpent && someoneAsksEnable(now: now) { rejoin(now: now) }
         case .surveying, .numbering, .joining, .holding, .arming, .renouncing, .resuming, .gone, .unguarded,
             .fencing:
             break
@@ -213,12 +213,16 @@ extension Engine {
         mark(.join3LeftBehind)
         spend(into: &orders)
         let isWanted = known.state != .disabled || someoneAsksEnable(now: now)
-        if fence.isSpent && isWanted { rejoin() }
+        if fence.isSpent && isWanted { rejoin(now: now) }
     }
 
-    private mutating func rejoin() {
+    private mutating func rejoin(now: MonotonicInstant) {
         mark(fence.isWithdrawal ? .leave5Anew : .join3Anew)
-        if fence.isWithdrawal { (requests, change) = (PoolRequests(), nil) }
+        if fence.isWithdrawal {
+            (requests, change) = (PoolRequests(), nil)
+            // The outage that ended its lease may still hide other hosts ([GATE-5]).
+            if fence.reason == .leaseExpired { (gate.cutOffAt, gate.returnedAt) = (.distantPast, now) }
+        }
         proposer.finish()
         forgetMembership()
         adopted = .zero

@@ -11,7 +11,7 @@ struct GateState: BitwiseCopyable, StateCodable {
     /// The end of the last lease, while this host waits for another.
     var isolatedSince: MonotonicInstant?
     var returnedAt = MonotonicInstant.distantPast
-    /// When the last proof before that return was issued.
+    /// When the last proof before that return was issued; the distant past if the host had withdrawn.
     var cutOffAt = MonotonicInstant.distantPast
     /// Until when the fence loop may feed without a lease.
     var permitUntil = MonotonicInstant.distantPast

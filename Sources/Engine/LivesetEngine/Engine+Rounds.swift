@@ -183,7 +183,7 @@ extension Engine {
             mark(wroteBallot && round.stage == .publishing ? .view2aWritten : .view2aRead)
         }
         if result.slotsRead, !isTooShort { certify(result, now: now, into: &orders) }
-        if result.slotWrite == .succeeded { noteTombstoneWritten(into: &orders) }
+        if result.slotWrite == .succeeded { noteTombstoneWritten(now: now, into: &orders) }
         switch life {
         case .member: evaluate(now: now, into: &orders)
         case .joining, .disabled: considerForming(now: now, into: &orders)

@@ -32,6 +32,9 @@ struct Demo: ParsableCommand {
     @Flag(help: "Also freeze a host, cut all storage and cut the whole network.")
     var more = false
 
+    @Flag(help: "Show each step of the protocol, with its rules and figures.")
+    var verbose = false
+
     @Flag(help: "Keep the lab's folder with logs and disks.")
     var keep = false
 
@@ -88,7 +91,7 @@ struct Demo: ParsableCommand {
         let session = try LabSession.up(plan, isLeashed: true)
         defer { session.down(keepsFolder: keep) }
         say("  " + LabWords.limits(plan))
-        let drill = LabDrill(session, interrupt: interrupt, style: json ? .json : .text)
+        let drill = LabDrill(session, interrupt: interrupt, style: json ? .json : verbose ? .text : .plain)
         try drill.judged { () throws(LabError) in
             try drill.form(home: ["vm-db": "lab1", "vm-web": "lab1", "vm-batch": "lab2"])
             try drill.askVMs()

@@ -57,9 +57,15 @@ final class LabPoolWatch {
     private func lookAtConsoles() {
         for (host, tail) in consoles {
             for line in tail.more() where line.text.hasPrefix("this host stops itself") {
-                reported.append(
-                    TimelineEntry(at: line.at, host: host, kind: .fence, text: TimelineEntry.first(line.text))
+                var entry = TimelineEntry(
+                    at: line.at,
+                    host: host,
+                    kind: .fence,
+                    text: TimelineEntry.first(line.text)
                 )
+                entry.plain =
+                    "stops its VMs and resets itself, because it is no longer in touch with the pool"
+                reported.append(entry)
             }
         }
     }

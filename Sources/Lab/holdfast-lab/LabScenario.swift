@@ -2,6 +2,7 @@ import DaemonAPI
 import LabPlatform
 import LabWorld
 import ManagerAPI
+import PoolModel
 
 /// One fault of the demo, with its expected outcome and its repair.
 struct LabScenario {
@@ -169,11 +170,10 @@ struct LabScenario {
             )
         else { return }
         timeline.note("·", account(of: lost, until: slowest))
-        let (bound, words) = promise(for: lost)
+        let bound = promise(for: lost)
         drill.expect(
             slowest <= bound,
-            "all VMs were running again \(Timeline.short(slowest)) after the fault (limit: \(words) = "
-                + "\(Timeline.short(bound)); D is the time until a silent host is certainly dead)"
+            "all VMs were running again \(Timeline.short(slowest)) after the fault (limit: \(Timeline.short(bound)))"
         )
         let others = watch.hosts.filter { $0.name != "lab1" }
         drill.expect(
@@ -186,17 +186,16 @@ struct LabScenario {
     ///
     /// VMs of a later order wait until the earlier ones run, and an emulated PC is slow to start. With two
     /// portals a write may be executed twice, so D counts only from the removal ([DEAD-1]).
-    private func promise(for lost: [String]) -> (seconds: Double, words: String) {
+    private func promise(for lost: [String]) -> Double {
         let orders = Set(plan.guests.filter { lost.contains($0.name) }.map(\.order)).count
         let starts = plan.driver == .libvirt ? max(1, orders) : 1
-        let start = (starts > 1 ? "\(starts) x " : "") + "\(Int(plan.guestSeconds)) s"
         let bound = (watch.certainlyDeadSeconds ?? 11) + Double(starts) * plan.guestSeconds
         if plan.profile != "fast", kind == .storage || kind == .network {
-            return (90 + bound, "policy.path-loss-limit + D + \(start)")
+            return Timing.standardChannelLimit.inSeconds + bound
         }
-        guard plan.statefile == .iscsi else { return (bound, "D + \(start)") }
+        guard plan.statefile == .iscsi else { return bound }
         let removal = timeline.first([.decision]) { $0.text.contains("left out") } ?? 0
-        return (removal + bound, "removal + D + \(start)")
+        return removal + bound
     }
 
     /// Breaks the recovery time down by phase.

@@ -13,7 +13,8 @@ final class Timeline {
     var reported: Set<TimelineEntry.Kind>?
 
     enum Style {
-        case text, json, quiet
+        /// `plain` leaves the protocol's words and steps out.
+        case plain, text, json, quiet
     }
 
     private struct Line: Encodable {
@@ -37,7 +38,7 @@ final class Timeline {
         entries = []
         reported = nil
         self.title = title
-        if style == .text {
+        if style == .text || style == .plain {
             Terminal.say("\n── \(title) " + String(repeating: "─", count: max(4, 96 - title.count)))
         }
     }
@@ -63,17 +64,20 @@ final class Timeline {
             return
         }
         if style == .json { say(entry.kind.rawValue, entry.host, entry.text, at: entry.at) }
-        guard style == .text else { return }
+        guard let text = style == .text ? entry.text : style == .plain ? entry.plain : nil,
+            style == .text
+                || topics.insert("\(entry.kind == .certificate ? "" : entry.host): \(text)").inserted
+        else { return }
         let host = entry.host + String(repeating: " ", count: max(0, 6 - entry.host.count))
         let head = "  \(Timeline.seconds(entry.at - start))  \(entry.kind.column)\(host) "
-        Terminal.say(Timeline.wrap(entry.text, head: head))
+        Terminal.say(Timeline.wrap(text, head: head))
     }
 
     /// Prints a line that is not an event.
     func note(_ mark: String, _ text: String) {
         flush()
         switch style {
-        case .text: Terminal.say(Timeline.wrap(text, head: "  \(mark) "))
+        case .plain, .text: Terminal.say(Timeline.wrap(text, head: "  \(mark) "))
         case .json:
             say(
                 mark == "✓" ? "as-expected" : mark == "✗" ? "not-as-expected" : "note",

@@ -20,6 +20,8 @@ struct TimelineEntry {
     var topic: String
     /// The VM or host that it is about.
     var vm: String?
+    /// The same in the operator's words; nil for a step that only the protocol knows.
+    var plain: String?
 
     init(at: Int64, host: String, kind: Kind, text: String, topic: String? = nil, vm: String? = nil) {
         self.at = at
@@ -28,6 +30,7 @@ struct TimelineEntry {
         self.text = text
         self.topic = topic ?? "\(kind.rawValue) \(host) \(text)"
         self.vm = vm
+        plain = text
     }
 
     /// An entry for a daemon's event.
@@ -43,6 +46,18 @@ struct TimelineEntry {
             host: host
         )
         self.init(at: event.atNanoseconds, host: host, kind: kind, text: text, topic: topic, vm: peer)
+        plain =
+            switch event.name {
+            case "proposing":
+                peer.isEmpty || reason.isEmpty ? nil : "proposes to remove \(peer) from the pool"
+            case "certified": "\(peer) is certainly off, so its VMs may restart"
+            case "waiting-to-join": "waits until it may join again"
+            case "phase-changed": event.sentence.contains("is member now") ? "has joined the pool" : nil
+            case "net-ok-changed", "living-on-vouches", "living-on-all-lost", "living-on-majority":
+                String(text.prefix { $0 != "[" && $0 != "(" })
+            case "view-adopted", "mastership-changed", "hold-changed": nil
+            default: text
+            }
     }
 
     private static func words(
@@ -111,6 +126,7 @@ struct TimelineEntry {
                 text: "the master orders \(entry.vm) to start on this host\(proof)",
                 vm: entry.vm
             )
+            plain = "is told to start \(entry.vm)"
         case .running:
             self.init(
                 at: at,

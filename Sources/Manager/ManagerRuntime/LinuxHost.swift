@@ -30,14 +30,17 @@ package struct LinuxHost: HostPort {
     }
     package func showLife() { watchdog.feed(now: now()) }
 
-    package func powerOff() -> String? {
+    package func shutDown(reboots: Bool) -> String? {
         // In a namespace without its own systemd, systemctl could reach that of the machine around it.
         guard SmallFile.firstLine(of: "/proc/1/comm") == "systemd" else {
-            return "systemd does not run it; switch it off yourself"
+            return "systemd does not run it; do that yourself"
         }
         let child = try? ChildProcess.start(
             "/bin/systemctl",
-            ["--no-block", "start", "poweroff.target", "--job-mode=replace-irreversibly"],
+            [
+                "--no-block", "start", reboots ? "reboot.target" : "poweroff.target",
+                "--job-mode=replace-irreversibly",
+            ],
             environment: []
         )
         return child?.ending(deadline: now() + .seconds(2)) == .exited(status: 0)

@@ -163,25 +163,37 @@ struct OverviewTests {
         #expect(overview.vms.hasPrefix("0 of 1") && overview.tolerance == nil)
 
         (report.hosts[2].standing, report.hosts[2].isInLiveset) = (.removed, false)
-        var times = RecoveryTimes()
-        (times.detectMilliseconds, times.certifyMilliseconds) = (5000, 16_000)
+        var outage = VMOutage(
+            number: 1,
+            vm: "web",
+            cause: .hostFailed,
+            host: "lab3",
+            began: TimeRange(38_770, 38_772)
+        )
+        (outage.hostOffAt, outage.ended, outage.nextHost) = (38_792, TimeRange(38_792, 38_793), "lab2")
         pool.ledger = LedgerReport()
-        pool.ledger?.entries = [(LedgerKind.hostLost, 2), (.running, 1)].map {
-            LedgerEntry(
-                number: 1,
-                wallSeconds: 38_792,
-                vm: "web",
-                kind: $0,
-                host: $1,
-                orderID: nil,
-                proofs: [],
-                text: ""
-            )
-        }
-        pool.ledger?.entries[1].recovery = times
+        pool.ledger?.outages = [outage]
         #expect(overview.incident == start + " After 21 s it was certainly off. web restarted on lab2.")
         let row = try #require(details.split(separator: "\n").first { $0.hasPrefix("  lab3") })
         #expect(!row.contains("member") && !row.contains("ok"))
+    }
+
+    @Test("a killed emulator is an incident")
+    mutating func crash() {
+        var outage = VMOutage(
+            number: 1,
+            vm: "web",
+            cause: .crashed,
+            host: "lab3",
+            began: TimeRange(38_770, 38_772)
+        )
+        (outage.ended, outage.nextHost) = (TimeRange(38_774, 38_776), "lab3")
+        pool.ledger = LedgerReport()
+        pool.ledger?.outages = [outage]
+        #expect(
+            overview.incident
+                == "web was down for 4 s, beginning at 10:46:12 UTC: it crashed on lab3; restarted on lab3."
+        )
     }
 
     @Test("a host tells of its own failure, although it ran no VM")

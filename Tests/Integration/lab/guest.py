@@ -146,6 +146,9 @@ class Guest:
     def ask(self, verb, *words, **options):
         return self.pool.holdfast("vm", verb, self.entry["name"], *words, **options).stdout
 
+    def history(self):
+        return self.pool.holdfast("history", self.entry["name"], "--steps", check=False).stdout
+
     def virsh(self, verb, *words, **options):
         return self.pool.virsh(self.entry.get("host") or self.entry["home"], verb, self.uuid, *words, **options)
 
@@ -245,7 +248,7 @@ class Guest:
     def stays_single(self, seconds):
         """No migration may be under way."""
         if happens(seconds, lambda: len(self.emulators()) > 1):
-            raise Broken(f"{self.name} has two emulators: {self.ask('ledger', check=False)}")
+            raise Broken(f"{self.name} has two emulators: {self.history()}")
         self.count()
 
     def keeps_off(self, stale, seconds):
@@ -253,4 +256,4 @@ class Guest:
         content, count = stale.read_bytes(), self.count()
         happens(seconds, lambda: stale.read_bytes() != content or self.count() > count + 10)
         if stale.read_bytes() != content:
-            raise Broken(f"{self.name} writes to its old disk: {self.ask('ledger', check=False)}")
+            raise Broken(f"{self.name} writes to its old disk: {self.history()}")

@@ -151,7 +151,42 @@ def listen(path, servers=[]):
     servers.append(socket.create_server(str(path), family=socket.AF_UNIX))
 
 
+def argument(guest):
+    folder, flaws = new_folder(guest.pool, guest.pool.work)
+    (folder / "file").write_text("{}")
+    with_arguments(guest, "-fw_cfg", f"name=opt/b,file={folder}/file")
+    return flaws
+
+
+def with_arguments(guest, *arguments):
+    items = "".join(f"<qemu:arg value='{argument}'/>" for argument in arguments)
+    guest.xml = guest.xml.replace("<domain ", "<domain xmlns:qemu='http://libvirt.org/schemas/domain/qemu/1.0' ").replace(
+        "</domain>", f"<qemu:commandline>{items}</qemu:commandline></domain>")
+    return guest
+
+
+def transient_disk(guest):
+    image, flaws = new_image(guest.pool)
+    add(guest, disk_xml(image, target(guest), extra="<transient/>"))
+    return flaws
+
+
+def folder_on_shared_storage(guest):
+    folder, flaws = new_folder(guest.pool)
+    add(guest, f"<filesystem><source dir='{folder}'/><target dir='y'/></filesystem>")
+    return flaws
+
+
+def linked_clone(guest, bases={}):
+    """All guests that draw it build on one template, and share its flaws."""
+    (base, flaws), top = bases.setdefault(guest.pool, new_image(guest.pool)), guest.new_path()
+    run("qemu-img", "create", "-f", "qcow2", "-b", base, "-F", "raw", top)
+    add(guest, disk_xml(top, target(guest), "qcow2"))
+    return flaws
+
+
 RESOURCES = {
+    **{one.__name__: one for one in (argument, transient_disk, folder_on_shared_storage, linked_clone)},
     **{one.__name__: one for one in (disk, overlay, volume, encrypted_disk, bridge, network, console, serial_server)},
     "serial log": file_user("<serial type='file'><source path='{}'/></serial>"),
     "serial pipe": file_user("<serial type='pipe'><source path='{}'/></serial>", make=os.mkfifo),

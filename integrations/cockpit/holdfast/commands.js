@@ -41,6 +41,15 @@ export async function protect(vm) {
     return obstacles;
 }
 
+/** Runs a command that a condition recommends. `isQuestion` says that it has done nothing, and asks for confirmation. */
+export function runAdvice(command, isConfirmed) {
+    const words = ["holdfast", ...command.split(" "), ...isConfirmed ? ["--yes"] : []];
+    const environ = state.user ? [`SUDO_USER=${state.user}`] : [];
+    return new Promise((resolve, reject) => cockpit.spawn(words, { superuser: "try", err: "out", environ })
+        .then(text => resolve({ text }))
+        .catch((error, text) => text ? resolve({ text, isQuestion: error.exit_status === 64 && !isConfirmed }) : reject(error)));
+}
+
 /** Follows a feed, and returns the function that ends it. */
 export function follow(kind, take, ended) {
     let rest = "";

@@ -2,32 +2,23 @@
 import { h } from "./dom.js";
 import { card, icon, input, message, select, unseen } from "./parts.js";
 import { changed, state } from "./state.js";
-import { count, moment, sentence, span } from "./words.js";
+import { count, moment, sentence } from "./words.js";
 
 const LEVELS = ["debug", "info", "notice", "warning", "error", "critical"];
 const TONES = { debug: "off", info: "off", notice: "info", warning: "warning", error: "bad", critical: "bad" };
 
-export function eventList(events, when = event => moment(event.wallMilliseconds)) {
+export function eventList(events) {
     return h("ol", { class: "events" }, events.map(event =>
         h("li", { key: event.messageID && `${event.atNanoseconds} ${event.messageID} ${event.sequence}` },
-            h("time", null, when(event)), icon(TONES[event.level] ?? "bad"),
+            h("time", null, moment(event.wallMilliseconds)), icon(TONES[event.level] ?? "bad"),
             h("span", null, unseen(`${event.level}: `), message(sentence(event.sentence))))));
 }
 
 export function incidentCard() {
-    const story = state.overview?.incident ?? (state.incident && `This host noticed a fault at ${moment(state.incident.wallMilliseconds)}.`);
-    const without = state.overview ? "None since this host's daemon started." : "Not known yet.";
-    return card("incident", "Last incident", story && h("a", { href: "#/details" }, "Step by step"),
+    const story = state.overview?.incident;
+    const without = state.overview ? "None is on record." : "Not known yet.";
+    return card("incident", "Last incident", story && h("a", { href: "#/history" }, "History"),
         h("p", { class: !story && "faint" }, message(story ?? without)));
-}
-
-export function stepsCard() {
-    const { incident } = state;
-    const link = h("a", { href: "#/events" }, "All events");
-    return incident && card("steps", "Last incident", link,
-        h("p", { class: "faint" }, `It began at ${moment(incident.wallMilliseconds)}.`),
-        h("div", { class: "scroller steps", role: "group", "aria-label": "Steps of the incident", tabindex: 0 },
-            eventList(incident.steps, step => `+${span(step.wallMilliseconds - incident.wallMilliseconds)}`)));
 }
 
 export function eventsCard() {

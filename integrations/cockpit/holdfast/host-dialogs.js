@@ -41,7 +41,7 @@ export function whatIf(name) {
             restarts.length > 0 && [
                 table("VMs that restart", ["Restarts", "On", "#Turn", "#After about"], restarts.map(restart => ({
                     key: restart.vm,
-                    cells: [restart.vm, restart.target, restart.wave, `${dead + restart.afterSeconds} s`],
+                    cells: [restart.vm, [restart.target, restart.notChecked && h("div", { class: "faint" }, `Not checked: ${restart.notChecked.join(", ")}`)], restart.wave, `${dead + restart.afterSeconds} s`],
                 }))),
                 h("p", { class: "faint" }, "The times assume that a start takes one second. They leave out each guest's boot" +
                     (restarts.some(restart => restart.hasReadinessCheck) ? ", and the waits for readiness checks." : ".")),
@@ -103,7 +103,7 @@ export function endMaintenance(name) {
         ],
         action: {
             label: "End maintenance",
-            run: () => dialog.conclude(request("host maintenance", ["off", name], ["--no-wait", ...movesBack ? ["--move-back"] : []])),
+            run: () => dialog.conclude(request("host maintenance", ["off", name], ["--no-wait", ...movesBack ? [] : ["--no-move-back"]])),
         },
     }));
 }

@@ -2,10 +2,13 @@
 import { follow, reasonOf } from "./commands.js";
 import { drawDialog } from "./dialog.js";
 import { h, show } from "./dom.js";
-import { eventsCard, incidentCard, stepsCard } from "./events.js";
+import { eventsCard, incidentCard } from "./events.js";
+import { historyCards } from "./history.js";
 import { heartbeatsCard, hostsCard } from "./hosts.js";
 import { livesetCard } from "./liveset.js";
 import { button, icon, message } from "./parts.js";
+import { poolButtons } from "./pool-dialogs.js";
+import { rulesCard } from "./rules.js";
 import { changed, drawWith, state } from "./state.js";
 import { ownCard, promiseCard, verdictBanner } from "./summary.js";
 import { judgeHosts, judgePool } from "./verdicts.js";
@@ -15,7 +18,7 @@ import { sentence } from "./words.js";
 /** A status arrives twice a second. After this long without one, the picture is marked as stale. */
 const STALE_MILLISECONDS = 3000;
 const RETRY_MILLISECONDS = 3000;
-const TABS = [["", "Overview"], ["vms", "VMs"], ["events", "Events"], ["details", "Details"]];
+const TABS = [["", "Overview"], ["vms", "VMs"], ["history", "History"], ["rules", "Rules"], ["details", "Details"]];
 
 let feeds = [];
 let retry;
@@ -63,15 +66,16 @@ function content() {
     const unsure = new Set(hosts.filter(host => host.isSilent && host.isInLiveset).map(host => host.name));
     const isStale = performance.now() - state.statusAt > STALE_MILLISECONDS;
     const stale = { tone: "warning", title: "This picture is out of date", text: "This host has stopped sending news." };
-    const tabs = TABS.filter(([path]) => path !== "vms" || !report.isUnderXAPI);
+    const tabs = TABS.filter(([path]) => ["", "details"].includes(path) || !report.isUnderXAPI);
     const tab = tabs.find(([path]) => path === cockpit.location.path[0])?.[0] ?? "";
     const pair = (...cards) => h("div", { class: "pair" }, cards);
     const parts = {
         "": () => report.isUnderXAPI ? pair(hostsCard(hosts, report), incidentCard())
             : [pair(firstVMsCard(unsure), incidentCard()), pair(hostsCard(hosts, report), promiseCard(report))],
         vms: () => vmsCard(unsure),
-        events: eventsCard,
-        details: () => [pair(livesetCard(hosts, report), ownCard(report)), heartbeatsCard(hosts), stepsCard()],
+        history: historyCards,
+        rules: rulesCard,
+        details: () => [pair(livesetCard(hosts, report), ownCard(report)), heartbeatsCard(hosts), eventsCard()],
     };
     return [
         verdictBanner(isStale ? stale : judgePool(state, hosts)),
@@ -90,7 +94,8 @@ function draw() {
         changed();
     };
     show(document.getElementById("page"),
-        h("header", null, h("h1", null, "High availability"), report && h("p", { class: "faint" }, `As ${report.host} sees it`)),
+        h("header", null, h("h1", null, "High availability"),
+            report && [h("p", { class: "faint" }, `As ${report.host} sees it`), poolButtons(report, report.poolState === "disabled")]),
         blocked ? verdictBanner(blocked) : content(),
         h("div", { key: "notice", id: "notice", role: "status" }, state.notice &&
             h("div", { class: "toast" }, icon("info"), h("p", null, message(state.notice)), button("Dismiss", null, dismiss))));

@@ -1,6 +1,8 @@
 // All that the page knows. The keys of `holdfast feed` are stored under their own names.
 export const state = {
-    status: null, overview: null, vms: null, promise: null, hosts: null, events: [], incident: null,
+    status: null, overview: null, vms: null, promise: null, hosts: null, events: [], rules: null, sequence: null, vmSettings: [],
+    /** The last answer of `holdfast history`. */
+    history: null,
     /** Why the feeds ended, as the error of `cockpit.spawn`. */
     failure: null,
     /** When the last status arrived, by `performance.now()`. */
@@ -10,6 +12,7 @@ export const state = {
     /** The outcome of the last action. */
     notice: "",
     vmFilter: { text: "", show: "all", page: 0 },
+    historyFilter: { text: "", period: "24h" },
     eventFilter: { text: "", level: "notice" },
 };
 

@@ -19,7 +19,7 @@ export function explainVM(name) {
         h("p", null, h("strong", null, message(sentences[0]))),
         h("ul", null, sentences.slice(1).map(text => h("li", null, message(sentence(text))))),
         table("Hosts", ["Host", "For this VM"], Object.entries(hosts).map(([host, text]) => ({ key: host, cells: [host, text] }))),
-        ledger.length > 0 && [h("h3", null, "Ledger"), eventList(ledger.slice(-10).reverse().map(entry => ({
+        ledger.length > 0 && [h("h3", null, "The last steps"), eventList(ledger.slice(-10).reverse().map(entry => ({
             wallMilliseconds: entry.wallSeconds * 1000, level: "notice", sentence: entry.text,
         })))],
     ]);
@@ -36,6 +36,8 @@ export async function protectVM(vm) {
 
 export function editVM(vm) {
     const former = { "ha-restart-priority": vm.haRestartPriority, "order": String(vm.order), "start-delay": String(vm.startDelaySeconds) };
+    const others = state.vmSettings.filter(({ key }) => !(key in former));
+    for (const { key } of others) former[key] = vm.settings?.[key] ?? "";
     const values = { ...former };
     const set = key => value => { values[key] = value; changed(); };
     // Only changed settings are sent, so that another operator's change is not undone.
@@ -55,6 +57,9 @@ export function editVM(vm) {
                 "VMs restart in groups. 0 is the first group, and -1 the last."),
             input("start-delay", "Start delay in seconds", values["start-delay"], set("start-delay"),
                 { type: "number", min: 0, required: true }, "The next group waits this long after this VM runs."),
+            h("details", null, h("summary", null, "More settings"), h("div", { class: "dialog-body" }, others.map(one =>
+                input(`set-${one.key}`, one.key, values[one.key], set(one.key), { placeholder: one.key === "memory" ? `${vm.memoryMiB}MiB` : one.default },
+                    `${one.help} The value is ${one.syntax}.`)))),
         ],
         action: {
             label: "Save", isDisabled: changes().length === 0,

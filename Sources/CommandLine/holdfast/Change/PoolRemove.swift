@@ -11,7 +11,7 @@ struct PoolRemove: ParsableCommand {
         abstract: "Remove a host from the pool for good; run it on another host.",
         discussion: """
             A member is first put into maintenance, so its VMs migrate away. A dead host is removed once it is \
-            certified dead. The pool stays protected. If you no longer trust the host, run 'holdfast pool key \
+            certified dead. The command first says how the protection changes. If you no longer trust the host, run 'holdfast pool key \
             rotate' afterwards.
 
             EXAMPLE: holdfast pool remove lab3
@@ -42,8 +42,9 @@ struct PoolRemove: ParsableCommand {
             )
         }
         let emptying = isMember ? "The VMs of \(host) migrate to other hosts, and it leaves. Then it" : host
+        let fall = changing.connection.forecast(without: host).map { " Afterwards \($0)." }
         try changing.announce(
-            "\(emptying) is removed from the pool for good. Protection does not change, and no daemon restarts."
+            "\(emptying) is removed from the pool for good. No daemon restarts.\(fall ?? "")"
         )
         if isMember {
             let connection = changing.connection

@@ -2,6 +2,7 @@ import ArgumentParser
 import Control
 import DaemonAPI
 import Glibc
+import ManagerAPI
 
 /// `holdfast feed`: the stream from which the Cockpit page draws.
 struct Feed: ParsableCommand {
@@ -10,7 +11,7 @@ struct Feed: ParsableCommand {
         discussion: """
             Each line is an object with one key, and replaces the earlier line with that key. The feed \
             'status' prints the key status twice a second. The feed 'pool' prints vms, promise, hosts, \
-            events, incident and overview when they change. There are two, so that a slow manager cannot delay \
+            events, rules, sequence and overview when they change. There are two, so that a slow manager cannot delay \
             the status. The format belongs to the page and may change with it.
 
             EXAMPLE: holdfast feed status
@@ -62,20 +63,23 @@ struct Feed: ParsableCommand {
     private func feedPool() {
         var poller = PoolPoller(connection)
         var sent = PoolPicture()
-        var incident: IncidentSteps?
+        send(
+            "vmSettings",
+            VMSpec.table.map {
+                ["key": $0.key, "help": $0.help, "syntax": $0.syntax, "default": $0.text(VMSpec())]
+            }
+        )
         func sendNews(_ picture: PoolPicture) {
             if picture.vms != sent.vms { send("vms", picture.vms) }
             if picture.promise != sent.promise { send("promise", picture.promise) }
             if picture.hosts != sent.hosts { send("hosts", picture.hosts) }
             if picture.events != sent.events { send("events", Array(picture.events.suffix(Self.eventLimit))) }
-            if picture.events != sent.events || picture.ledger != sent.ledger, picture.incident != incident {
-                incident = picture.incident
-                send("incident", incident)
-            }
             sent = picture
         }
         let daemon = connection.client(of: .daemon)
+        let manager = connection.client(of: .manager)
         var overview: Overview?
+        var (rules, sequence) = (RuleListReport?.none, SequenceCommand.Report?.none)
         repeat {
             poller.refreshManager()
             poller.refreshLists(changed: sendNews)
@@ -84,6 +88,15 @@ struct Feed: ParsableCommand {
             let present = (try? daemon.call(StatusCommand())).map { Overview($0, poller.picture) }
             if present != overview { send("overview", present) }
             overview = present
+            guard poller.picture.managerAnswers else { continue }
+            if let fresh = try? manager.call(RuleListCommand()), exchange(&rules, with: fresh) != fresh {
+                send("rules", fresh)
+            }
+            if let fresh = try? manager.call(SequenceCommand()).last,
+                exchange(&sequence, with: fresh) != fresh
+            {
+                send("sequence", fresh)
+            }
         } while pause(milliseconds: 1000)
     }
 

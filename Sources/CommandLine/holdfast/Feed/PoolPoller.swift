@@ -29,6 +29,7 @@ struct PoolPicture {
     var vms: VMListReport?
     var hosts: HostListReport?
     var promise: PromiseCommand.Reply?
+    /// Only its outages.
     var ledger: LedgerReport?
     /// Oldest first.
     var events: [EventReport] = []
@@ -44,8 +45,6 @@ struct PoolPicture {
     }
 
     func summary(of host: String) -> HostSummary? { hosts?.hosts.first { $0.name == host } }
-
-    var incident: IncidentSteps? { IncidentSteps(events: events, ledger: ledger) }
 }
 
 /// Keeps a `PoolPicture` current, and asks for the long lists only when they may have changed.
@@ -97,7 +96,9 @@ struct PoolPoller {
             picture.hosts?.hosts[row].reportAgeMilliseconds = nil
         }
         changed(picture)
-        picture.ledger = try? lists.call(LedgerCommand())
+        var outages = LedgerCommand()
+        outages.since = .max
+        picture.ledger = try? lists.call(outages)
     }
 
     mutating func refreshEvents() {

@@ -33,7 +33,10 @@ struct HostFence: OrderCommand {
     @OptionGroup var output: Output
 
     func run() throws {
-        try confirmation.ask("\(host) will be reset. Every guest on it will be killed.")
+        // With --yes it may be urgent, and the manager may hang.
+        let fall =
+            confirmation.yes ? nil : connection.forecast(without: host).map { " Until it is back, \($0)." }
+        try confirmation.ask("\(host) will be reset. Every guest on it will be killed.\(fall ?? "")")
         let command = FenceCommand(host: host, by: asker.name)
         let lives = try connection.ask(.daemon, LivesCommand())
         // The daemon refuses what this host cannot do, and a host does not see its own certificate.

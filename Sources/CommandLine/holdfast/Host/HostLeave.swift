@@ -65,6 +65,9 @@ struct HostLeave: OrderCommand {
     func run() throws {
         guard !cancel else { return try order(.stay, on: host, by: asker.name) }
         let own = try connection.ask(.daemon, StatusCommand())
+        if !orFence, own.poolState == .active, let fall = connection.forecast(without: host ?? own.host) {
+            output.note("without \(host ?? own.host), \(fall)")
+        }
         try leave(host ?? own.host, isActive: own.poolState == .active)
         guard host ?? own.host == own.host else { return }
         if evacuate, orFence { keepCephForOthers() }

@@ -15,11 +15,11 @@ struct HostMaintenance: RequestCommand {
             A migration waits for a running backup. If one fails three times, the command shows why and ends. \
             With --restart, a VM that cannot migrate is shut down and restarted on another host.
 
-            off: the host joins again; with --move-back its VMs return.
+            off: the host joins again, and its VMs return.
 
             EXAMPLE: holdfast host maintenance on lab2 --dry-run
             EXAMPLE: holdfast host maintenance on && systemctl reboot
-            EXAMPLE: holdfast host maintenance off lab2 --move-back
+            EXAMPLE: holdfast host maintenance off lab2
             """
     )
 
@@ -41,8 +41,8 @@ struct HostMaintenance: RequestCommand {
     var restart = false
     @Flag(help: "With 'on': go on although Ceph cannot do without the host's OSDs or monitor now.")
     var ignoreCeph = false
-    @Flag(help: "With 'off': migrate the evacuated VMs back.")
-    var moveBack = false
+    @Flag(inversion: .prefixedNo, help: "With 'off': migrate the evacuated VMs back.")
+    var moveBack = true
 
     @Option(
         help: ArgumentHelp(
@@ -72,6 +72,9 @@ struct HostMaintenance: RequestCommand {
     func run() throws {
         let target = try connection.host(host)
         let name = target.name
+        if state == .on, let fall = connection.forecast(without: name) {
+            output.note("without \(name), \(fall)")
+        }
         if dryRun {
             var question = HostEvacuationCommand(host: name)
             question.restarts = restart

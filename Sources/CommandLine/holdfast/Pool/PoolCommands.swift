@@ -17,7 +17,8 @@ struct PoolCommands: ParsableCommand {
                 name: "Occasional",
                 subcommands: [
                     PoolTokens.self, PoolRemove.self, PoolNetwork.self, PoolKeyCommands.self,
-                    PoolRehearsal.self, PoolRebalance.self, PoolShutDown.self, PoolExport.self,
+                    PoolRehearsal.self, PoolRebalance.self, PoolReboot.self, PoolShutDown.self,
+                    PoolExport.self,
                     PoolHistory.self, PoolVersions.self, PoolSetMaster.self,
                 ]
             ),

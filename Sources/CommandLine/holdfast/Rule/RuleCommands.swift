@@ -91,6 +91,12 @@ struct RuleAdd: RequestCommand {
         guard replace || present == nil || present == rule else {
             throw CommandFailure(.refused, "there is another rule '\(name)' already; --replace replaces it")
         }
+        if required,
+            let fall = connection.forecast({ $0.rules = ($0.rules ?? []).filter { $0.name != name } + [rule] }
+            )
+        {
+            output.note("with this rule, \(fall)")
+        }
         var change = PoolSettingsChange()
         change.rules = [rule]
         var status = try submit(change)

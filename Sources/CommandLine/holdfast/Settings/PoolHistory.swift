@@ -7,7 +7,7 @@ struct PoolHistory: ParsableCommand {
         commandName: "history",
         abstract: "List the last 16 changes of the pool configuration: what, when and by whom.",
         discussion: """
-            Changes of the settings that only managers read are in 'holdfast vm ledger'.
+            Changes of the settings that only managers read are in 'holdfast history'.
 
             EXAMPLE: holdfast pool history
             """

@@ -65,6 +65,7 @@ struct PoolSet: RequestCommand {
         if !settings.isEmpty, !dryRun, settings.allSatisfy({ RecordSettings.keys.contains($0.key) }) {
             // These keys do not depend on others, so the master gets them as they are.
             _ = try AllSettings(record: RecordSettings()).setting(settings)
+            try SettingChecks.check(settings.byKey, output)
             return try request(PoolSettingsChange(settings.byKey))
         }
         let pool = places.contains(.configuration) ? try changing.report().configuration : nil
@@ -112,6 +113,7 @@ struct PoolSet: RequestCommand {
             }
         }
         let change = goal.recordChange(from: present)
+        try SettingChecks.check((change?.settings ?? [:]).merging(settings.byKey) { $1 }, output)
         let shared = lines.filter { SettingPlace.of($0.key) == .configuration }
         guard let pool, let configuration = goal.configuration, !shared.isEmpty else {
             if settings.isEmpty { try changing.announce(lines.text + "\nNothing restarts.") }

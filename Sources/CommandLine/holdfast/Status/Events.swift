@@ -44,7 +44,7 @@ struct Events: ParsableCommand {
         events.sort { $0.atNanoseconds < $1.atNanoseconds }
         try show(since == nil ? Array(wanted(events).suffix(last)) : wanted(events), [])
         if !follow {
-            output.note(output.ink.faint("-- for restarts and migrations of VMs, run 'holdfast vm ledger'"))
+            output.note(output.ink.faint("-- for outages and changes of VMs, run 'holdfast history'"))
         }
         while follow {
             usleep(500_000)

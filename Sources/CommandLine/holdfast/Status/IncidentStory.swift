@@ -2,19 +2,17 @@ import DaemonAPI
 import Health
 import ManagerAPI
 
-/// The last loss of hosts, or of this host's statefile, in a few sentences.
+/// The last loss of hosts, of a VM, or of this host's statefile, in a few sentences.
 ///
-/// The ledger outlasts restarts and is the same on all hosts, but has only hosts that ran VMs. The daemon
+/// The outages of the ledger outlast restarts and are the same on all hosts, but have only hosts that ran VMs. The daemon
 /// adds the others, and exact times. All times here are milliseconds since 1970.
 struct IncidentStory {
     private struct Loss {
         var row: Int
-        var number: UInt32?
         var silentAt: Int64?
         /// Nil while it is not certain that the host is off.
         var offAt: Int64?
-        /// The VMs that it ran, each with the line of the ledger that says what became of it.
-        var vms: [String: LedgerEntry?] = [:]
+        var outages: [VMOutage] = []
 
         var began: Int64 { silentAt ?? offAt ?? 0 }
     }
@@ -41,6 +39,16 @@ struct IncidentStory {
             guard (series.last?.began ?? loss.began) - loss.began < Self.quietMilliseconds else { break }
             if !series.contains(where: { $0.row == loss.row }) { series.append(loss) }
         }
+        let latest = max(
+            series.first?.began ?? 0,
+            pool.events.last { $0.name == "storage-lost" }?.wallMilliseconds ?? 0
+        )
+        if let own = pool.ledger?.outages?.last(where: { [.crashed, .diskError].contains($0.cause) }),
+            own.began.earliest * 1000 > latest + (series.isEmpty ? 0 : Self.quietMilliseconds)
+        {
+            let length = own.ended.map { _ in " for \(HistoryReport.length(own.seconds(now: 0)))" } ?? ""
+            return "\(own.vm) was down\(length), beginning \(time(own.began.latest * 1000)): \(own.story)."
+        }
         if let cut = report.gate?.lastIsolation, let now = wall(report.takenAtNanoseconds),
             now - Int64(cut.ageMilliseconds) > series.first?.began ?? 0,
             pool.events.last(where: { $0.name == "storage-lost" })?.wallMilliseconds ?? 0 < now
@@ -62,7 +70,7 @@ struct IncidentStory {
         }
         var sentences = series.reversed().prefix(Self.hostLimit).flatMap { [end(of: $0)] + outcomes(of: $0) }
         if series.count > Self.hostLimit {
-            sentences.append("\(series.count - Self.hostLimit) more failed; see 'holdfast events'.")
+            sentences.append("\(series.count - Self.hostLimit) more failed; see 'holdfast history'.")
         }
         // A host does not see its own loss, and the ledger has it only if the host ran VMs.
         if let back = pool.events.last(where: { $0.name == "former-life" }),
@@ -78,9 +86,11 @@ struct IncidentStory {
     private var losses: [Loss] {
         var losses = recorded
         for seen in pool.losses {
-            let index = losses.lastIndex { $0.row == seen.index && $0.number == seen.number } ?? losses.count
-            if index == losses.count { losses.append(Loss(row: seen.index, number: seen.number)) }
             guard let offAt = wall(seen.certifiedAtNanoseconds) else { continue }
+            let index =
+                losses.lastIndex { $0.row == seen.index && abs(($0.offAt ?? 0) - offAt) < 5000 }
+                ?? losses.count
+            if index == losses.count { losses.append(Loss(row: seen.index)) }
             losses[index].offAt = offAt
             // A host that was fenced or rebooted quickly was never silent.
             if seen.lastSignAtNanoseconds < seen.noticedAtNanoseconds {
@@ -97,46 +107,36 @@ struct IncidentStory {
     }
 
     private var recorded: [Loss] {
-        var (losses, awaited) = ([Loss](), [String: Int]())
-        for entry in pool.ledger?.entries ?? [] {
-            if entry.kind == .hostLost, let row = entry.host {
-                let proof = entry.proofs.last { $0.index == row }
-                let index = losses.lastIndex { $0.row == row && $0.number == proof?.number } ?? losses.count
-                if index == losses.count {
-                    losses.append(Loss(row: row, number: proof?.number, offAt: entry.wallSeconds * 1000))
-                }
-                losses[index].vms.updateValue(nil, forKey: entry.vm)
-                awaited[entry.vm] = index
-            } else if [.running, .leftOff].contains(entry.kind),
-                let index = awaited.removeValue(forKey: entry.vm)
-            {
-                losses[index].vms[entry.vm] = entry
-                guard let times = entry.recovery, times.detectMilliseconds > 0 else { continue }
-                let wait = times.detectMilliseconds + times.agreeMilliseconds + times.certifyMilliseconds
-                losses[index].silentAt = losses[index].offAt.map { $0 - Int64(wait) }
-            }
+        let outages = (pool.ledger?.outages ?? []).filter { $0.cause == .hostFailed }
+        return Dictionary(grouping: outages) { "\($0.host) \($0.hostOffAt ?? $0.began.earliest)" }.values.map
+        { same in
+            Loss(
+                row: report.hosts.first { $0.name == same[0].host }?.index ?? -1,
+                silentAt: (same[0].began.earliest + same[0].began.latest) * 500,
+                offAt: same[0].hostOffAt.map { $0 * 1000 },
+                outages: same
+            )
         }
-        return losses
     }
 
     private func end(of loss: Loss) -> String {
         guard let silentAt = loss.silentAt else {
             return "\(name(loss.row)) failed, and was certainly off \(time(loss.began))."
         }
-        return "\(name(loss.row)) stopped answering \(time(silentAt)). "
-            + (loss.offAt.map { "After \(span($0 - silentAt)) it was certainly off." }
-                ?? "Its VMs wait until it is certainly off.")
+        return "\(name(loss.row)) stopped answering \(time(silentAt))."
+            + (loss.offAt.map { " After \(span(max(0, $0 - silentAt))) it was certainly off." }
+                ?? (loss.outages.isEmpty ? " Its VMs wait until it is certainly off." : ""))
     }
 
     private func outcomes(of loss: Loss) -> [String] {
-        let targets = Set(loss.vms.values.compactMap { $0?.kind == .running ? $0?.host : nil })
-        let groups = Dictionary(grouping: loss.vms) { vm -> String in
-            guard let entry = vm.value else { return "did not restart so far" }
-            guard entry.kind == .running else { return "stayed off" }
-            return "restarted on "
-                + (targets.count > Self.hostLimit ? "\(targets.count) hosts" : name(entry.host))
+        let targets = Set(loss.outages.compactMap(\.nextHost))
+        let groups = Dictionary(grouping: loss.outages) { outage -> String in
+            guard let host = outage.nextHost else {
+                return outage.ended == nil ? "did not restart so far" : "stayed off"
+            }
+            return "restarted on " + (targets.count > Self.hostLimit ? "\(targets.count) hosts" : host)
         }
-        return groups.sorted { $0.key < $1.key }.map { "\(PlainWords.list($1.map(\.key).sorted())) \($0)." }
+        return groups.sorted { $0.key < $1.key }.map { "\(PlainWords.list($1.map(\.vm).sorted())) \($0)." }
     }
 
     private func name(_ row: Int?) -> String {

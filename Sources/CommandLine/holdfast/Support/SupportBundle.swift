@@ -179,7 +179,8 @@ struct SupportBundle: ParsableCommand {
         let reports = [
             ("status.txt", "status --verbose"), ("status.json", "status --json"),
             ("events.txt", "events --last 100000"),
-            ("hosts.json", "host list --json"), ("vms.json", "vm list --json"), ("ledger.txt", "vm ledger"),
+            ("hosts.json", "host list --json"), ("vms.json", "vm list --json"),
+            ("history.txt", "history --since 366d --steps"),
             ("pool-status.txt", "pool status"), ("pool.json", "pool status --save -"),
             ("versions.txt", "pool versions"), ("pool-changes.txt", "pool history"),
             ("flight-save.txt", "support-bundle --flight"),

@@ -16,7 +16,7 @@ struct VM: ParsableCommand {
             CommandGroup(
                 name: "Occasional",
                 subcommands: [
-                    VMTestFailover.self, VMLedger.self, VMRegister.self, VMEdit.self, VMRename.self,
+                    VMTestFailover.self, VMRegister.self, VMEdit.self, VMRename.self,
                     VMRemove.self, VMAllowStart.self, VMAdmit.self,
                 ]
             ),

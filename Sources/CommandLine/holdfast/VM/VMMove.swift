@@ -38,7 +38,7 @@ struct VMMove: RequestCommand {
         let migration = MigrateRequest(name: name, host: try connection.row(host), source: source)
         try request(migration)
         guard !noWait, waiting.wait > 0 else { return }
-        let advice = "'holdfast vm ledger \(name)' says why. The request stands until you pass --cancel"
+        let advice = "'holdfast history \(name) --steps' says why. The request stands until you pass --cancel"
         try connection.follow(migration, for: .seconds(900), output, advice: advice)
     }
 }

@@ -31,7 +31,22 @@ struct VMSet: RequestCommand {
 
     func validate() throws { _ = try VMSpec(settings) }
 
-    func run() throws { try request(VMSettingsChange(name: name, settings: settings.byKey)) }
+    func run() throws {
+        let (texts, spec) = (settings.byKey, try VMSpec(settings))
+        if texts["memory"] != nil || spec.priority == .restart,
+            let fall = connection.forecast({ pool in
+                for index in pool.vms.indices where pool.vms[index].id == name {
+                    if spec.memoryMiB > 0 { pool.vms[index].memoryBytes = spec.memoryMiB << 20 }
+                    if spec.priority == .restart {
+                        pool.vms[index].haRestartPriority = spec.priority.rawValue
+                    }
+                }
+            })
+        {
+            output.note("with these settings, \(fall)")
+        }
+        try request(VMSettingsChange(name: name, settings: texts))
+    }
 }
 
 extension VMSpec {

@@ -53,6 +53,8 @@ package struct LedgerCommand: AdminQuestion {
     package var vm: String?
     /// Only lines with a higher number; 0 for all that are kept.
     package var since: UInt64?
+    /// Only what has happened or lasted since then, in seconds since 1970.
+    package var sinceWallSeconds: Int64?
     package init() {}
 }
 

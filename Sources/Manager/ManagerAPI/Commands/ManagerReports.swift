@@ -115,6 +115,10 @@ package struct HostWhyReport: Codable, Sendable, Equatable {
 package struct LedgerReport: Codable, Sendable, Equatable {
     /// The lines, oldest first.
     package var entries: [LedgerEntry] = []
+    /// Oldest first; nil from version 1.0.0.
+    package var outages: [VMOutage]?
+    /// By VM: since when all of its outages are known, in seconds since 1970; nil unless a time was asked for.
+    package var recordedSince: [String: Int64]?
     /// The hosts' names by row.
     package var hosts: [String] = []
     /// How many lines were ever written.

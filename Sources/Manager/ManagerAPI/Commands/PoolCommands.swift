@@ -52,6 +52,8 @@ package struct HostEvacuationCommand: AdminCommand {
     package var host: String
     /// As in `MaintenanceRequest`.
     package var restarts: Bool?
+    /// The refusal is that of `pool reboot`.
+    package var reboots: Bool?
 
     package init(host: String) { self.host = host }
 }

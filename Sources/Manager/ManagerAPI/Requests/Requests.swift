@@ -7,6 +7,7 @@ extension AnyRequest {
     /// The keys of a request to hosts begin with `task`, so that an older version knows who must refuse it.
     static let types = typesOfVersion1.merging([
         "cancelMigration": CancelMigrationRequest.self,
+        "cancelSequence": CancelSequenceRequest.self,
         "confirmOff": ConfirmOffRequest.self,
         "poolShutdown": PoolShutdownRequest.self,
         "sequence": SequenceRequest.self,
@@ -98,7 +99,7 @@ package struct MaintenanceRequest: Request {
     package var host: Int
     package var isOn: Bool
     /// When the maintenance ends, the evacuated VMs migrate back.
-    package var movesBack = false
+    package var movesBack = true
     /// Set for a shutdown, whose maintenance ends with the next boot; the manager fills in the present one.
     package var endingBoot: String?
     /// For a verification of the host's fence agents: the host is emptied, and stays a member.
@@ -107,9 +108,13 @@ package struct MaintenanceRequest: Request {
     package var ignoresDuty: Bool?
     /// VMs that cannot migrate are shut down, and restarted on other hosts.
     package var restarts: Bool?
+    /// Set if the empty host reboots, and then gets its VMs back; the manager fills in its present boot.
+    package var rebootsFrom: String?
+    /// For the ledger; the manager fills it in.
+    package var hostName: String?
 
     private enum CodingKeys: String, CodingKey {
-        case host, isOn, movesBack, endingBoot, staysMember, restarts
+        case host, isOn, movesBack, endingBoot, staysMember, restarts, rebootsFrom, hostName
         case ignoresDuty = "ignoresCeph"
     }
 
@@ -166,6 +171,36 @@ package struct SequenceRequest: Request {
         self.init("fence verify \(name)", token: token, steps: [emptying] + checks + [ending])
         endsWithCleanup = true
     }
+}
+
+/// Ends a sequence before its next step.
+package struct CancelSequenceRequest: Request {
+    package var token: String
+
+    package init(token: String) { self.token = token }
+}
+
+/// `sequence`: the pool's present or last sequence; nil if it has had none.
+package struct SequenceCommand: AdminQuestion {
+    package struct Report: Codable, Equatable, Sendable {
+        package var request: SequenceRequest
+        package var by: String
+        package var progress: RequestProgress
+
+        package init(_ request: SequenceRequest, by: String, progress: RequestProgress) {
+            (self.request, self.by, self.progress) = (request, by, progress)
+        }
+    }
+
+    package struct Reply: Codable, Equatable, Sendable {
+        package var last: Report?
+
+        package init(_ last: Report?) { self.last = last }
+    }
+
+    package static let name = "sequence"
+
+    package init() {}
 }
 
 // MARK: Requests to hosts

@@ -50,7 +50,7 @@ extension HostAgent {
         _ record: PoolRecord,
         _ liveset: LivesetSnapshot
     ) -> AgentAction? {
-        guard let entry = record.maintenance(of: host), (entry.endingBoot ?? boot) == boot else {
+        guard let entry = record.maintenance(of: host), (entry.lastBoot ?? boot) == boot else {
             // The master forgets a maintenance that ends while its host is still leaving.
             if liveset.phase != "leaving", liveset.phase != "left" { hasAskedToLeave = false }
             return hasAskedToLeave && liveset.phase == "left" ? .rejoin : nil
@@ -63,6 +63,7 @@ extension HostAgent {
                 ? .powerOff(by: entry.by) : nil
         }
         guard entry.staysMember != true else { return liveset.phase == "left" ? .rejoin : nil }
+        if entry.rebootsFrom != nil, liveset.phase == "left", running.isEmpty { return .reboot(by: entry.by) }
         guard liveset.phase == "member", running.isEmpty, record.version.epoch == epoch else { return nil }
         let isNamed = record.vms.contains { vm in vm.startOrders.contains { $0.host == host } }
         guard !isNamed else { return nil }

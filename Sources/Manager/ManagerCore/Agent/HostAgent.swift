@@ -22,6 +22,8 @@ package enum AgentAction: Hashable, Sendable {
     case leave(by: String)
     /// The pool shuts down, and its VMs have stopped.
     case powerOff(by: String)
+    /// It has left the liveset for `pool reboot`.
+    case reboot(by: String)
     /// Its maintenance is over: join again.
     case rejoin
 }
@@ -273,8 +275,9 @@ package struct HostAgent: Sendable {
         results[index].hold = hold
     }
 
-    mutating func mark(_ orderID: StartOrderID, unwatchedSince since: Int64) {
+    mutating func date(_ orderID: StartOrderID, at wallSeconds: Int64, unwatchedSince since: Int64?) {
         guard let index = results.firstIndex(where: { $0.orderID == orderID }) else { return }
+        results[index].wallSeconds = wallSeconds
         results[index].unwatchedSince = since
     }
 

@@ -84,6 +84,8 @@ package struct ManagerState: Sendable {
     private var isBeatDue = false
     /// The last sign of life of the manager's previous run.
     private var formerBeatWallSeconds: Int64?
+    /// Its end is nil if it is that beat.
+    private let formerLife: AgentReport.FormerLife?
 
     /// How often a report is written although nothing changed, unless the slot carries the beats.
     package static let beatInterval = TimeSpan.seconds(5)
@@ -120,6 +122,10 @@ package struct ManagerState: Sendable {
         report = agent.report([], totalMiB: 0, requests: [], beat: 0)
         beat = previous?.report.beat ?? 0
         formerBeatWallSeconds = previous?.report.beatWallSeconds
+        formerLife = previous.flatMap {
+            $0.report.boot != boot && $0.report.number != 0
+                ? .init(number: $0.report.number) : $0.report.formerLife
+        }
         part = previous?.master
     }
 
@@ -226,9 +232,13 @@ package struct ManagerState: Sendable {
         agent.mark(orderID, as: mark, hold: hold)
     }
 
-    /// A guest has ended, and this run of the manager has not seen it since `since`.
-    mutating func mark(_ orderID: StartOrderID, unwatchedSince since: Int64) {
-        agent.mark(orderID, unwatchedSince: max(since, formerBeatWallSeconds ?? since))
+    /// A guest has ended; `since` is set if this run of the manager has not seen it from then on.
+    mutating func date(_ orderID: StartOrderID, at wallSeconds: Int64, unwatchedSince since: Int64?) {
+        agent.date(
+            orderID,
+            at: wallSeconds,
+            unwatchedSince: since.map { max($0, formerBeatWallSeconds ?? $0) }
+        )
     }
 
     /// A migration failed; the guest keeps running here.
@@ -249,6 +259,9 @@ package struct ManagerState: Sendable {
         hasDecided = role == .none
         report = agent.report(running, totalMiB: totalMiB, requests: changes, beat: beat)
         report.beatWallSeconds = beatWallSeconds
+        report.formerLife = formerLife.map {
+            .init(number: $0.number, endedAt: $0.endedAt ?? formerBeatWallSeconds)
+        }
         report.facts = facts
         report.hypervisor = hypervisor
         let others = tasks.filter { $0.addressee != .host(liveset?.name(agent.host) ?? "") }

@@ -37,6 +37,8 @@ package enum RecordChange: Hashable, Sendable {
     case rename(vm: String, to: String)
     /// A host's change about one of its VMs is carried out or dropped.
     case homeChange(host: Int, HomeChange, isAccepted: Bool)
+    /// An outage has begun or ended; the ledger keeps at most `limit`.
+    case outage(VMOutage, limit: Int)
     /// The sequence of requests has advanced.
     case sequence(RunningSequence)
     /// Other fields of a VM's entry change; `text` explains that in the ledger.
@@ -57,6 +59,7 @@ extension PoolRecord {
                 entry.startOrders.removeAll { $0.orderID == orderID }
                 entry.release = release
                 entry.failures = failures
+                if release.cause == .moved { entry.movedFrom = entry.movedFrom ?? release.host }
                 if release.cause == .hostLost, let host = release.host { entry.noteLoss(on: host) }
             }
             ledger.add(
@@ -95,12 +98,11 @@ extension PoolRecord {
         case .restored:
             restoredIn = nil
             awaitedHosts = nil
-        case .sequence(let next):
-            sequence = next
-            guard let outcome = next.outcome else { break }
-            let text =
-                "'\(next.request.title)' has \(outcome.state == .done ? "ended" : "failed: \(outcome.message)")"
-            ledger.add(.request, vm: "(pool)", host: nil, text: text, wallSeconds: wallSeconds)
+        case .sequence(let next): advance(to: next, wallSeconds)
+        case .outage(let outage, let limit):
+            for old in ledger.note(outage, limit: limit, wallSeconds: wallSeconds) {
+                update(old.vm) { $0.recordedSince = old.ended?.latest }
+            }
         case .note(let vm, let text):
             update(vm) { $0.note = text }
         case .answer(let request, let answer):
@@ -114,6 +116,14 @@ extension PoolRecord {
             take(change, of: host, named: name(host), isAccepted: isAccepted, wallSeconds: wallSeconds)
         case .amend(let entry, let text): amend(entry, text, wallSeconds)
         }
+    }
+
+    private mutating func advance(to next: RunningSequence, _ wallSeconds: Int64) {
+        sequence = next
+        guard let outcome = next.outcome else { return }
+        let text =
+            "'\(next.request.title)' has \(outcome.state == .done ? "ended" : "failed: \(outcome.message)")"
+        ledger.add(.request, vm: "(pool)", host: nil, text: text, wallSeconds: wallSeconds)
     }
 
     private mutating func markFound(

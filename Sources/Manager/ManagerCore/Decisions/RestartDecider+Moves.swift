@@ -29,7 +29,7 @@ extension RestartDecider {
                 ordering.delays[vm.name] = "\(job) has to end first"
             } else if pacing.mustStay(vm.name, now: now) {
                 ordering.delays[vm.name] =
-                    "its last move failed: \(vm.failedMoves?.text ?? "see 'holdfast vm ledger'")"
+                    "its last move failed: \(vm.failedMoves?.text ?? "see 'holdfast history --steps'")"
             } else if isSteady(vm, transaction) {
                 ready.append(vm)
             }
@@ -123,11 +123,11 @@ extension RestartDecider {
     func comeBack(_ transaction: inout RecordTransaction) {
         for entry in transaction.record.maintenance ?? [] {
             // A host that was removed for good no longer counts as a failure.
-            if !transaction.input.liveset.hasHost(entry.host) { transaction.add(.returned(host: entry.host)) }
+            if !transaction.input.liveset.hasHost(entry.host) { transaction.end(entry, returnsVMs: false) }
             guard let report = transaction.evidence.hasShownEpoch(entry.host) else { continue }
-            let hasBooted = (entry.endingBoot ?? report.boot) != report.boot
+            let hasBooted = (entry.lastBoot ?? report.boot) != report.boot
             if entry.isOver || hasBooted && entry.outlastsBoot != true {
-                transaction.add(.returned(host: entry.host))
+                transaction.end(entry, returnsVMs: entry.staysEmpty != true)
             } else if hasBooted || entry.isConfirmedOff == true {
                 transaction.add(.booted(host: entry.host))
             }
@@ -245,6 +245,19 @@ extension RecordTransaction {
     func hasGivenUp(_ vm: VMEntry) -> Bool {
         guard let failed = vm.failedMoves, let host = vm.startOrders.first?.host else { return false }
         return failed.count >= FailedMoves.limit && record.maintenance(of: host)?.staysMember != true
+    }
+
+    fileprivate mutating func end(_ entry: Maintenance, returnsVMs: Bool) {
+        for vm in record.vms where vm.movedFrom == entry.host {
+            // One that waits for a start prefers its former host anyway.
+            let returns =
+                returnsVMs && vm.moveTo == nil && vm.startOrders.last.map { $0.host != entry.host } == true
+            amend(vm.name) {
+                $0.movedFrom = nil
+                if returns { $0.moveTo = MoveRequest(host: entry.host, isReturn: true) }
+            }
+        }
+        add(.returned(host: entry.host))
     }
 
     /// The needs of the running VMs that maintenance is going to restart on other hosts.

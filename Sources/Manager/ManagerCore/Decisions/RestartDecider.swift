@@ -56,6 +56,9 @@ package struct RestartDecider: Sendable {
     /// When this master first decided in its view.
     private(set) var begunAt: MonotonicInstant?
 
+    /// When it last decided, in seconds since 1970.
+    var decidedAt: Int64?
+
     package init() {}
 
     /// Returns the changes to make, and a copy of the record with them applied.
@@ -97,6 +100,7 @@ package struct RestartDecider: Sendable {
         moves(&transaction, &ordering)
         shutdowns(&transaction, ordering)
         takeNotes(&transaction, ordering)
+        noteOutages(&transaction)
         let orderIDs = transaction.record.vms.flatMap(\.startOrders).map(\.orderID)
         pacing.keep(vms: Set(transaction.record.vms.map(\.name)), orderIDs: Set(orderIDs))
         return transaction.changes.isEmpty ? ([], input.record) : (transaction.changes, transaction.record)

@@ -1,6 +1,6 @@
 import ManagerAPI
 
-/// A pool record as items: three for each VM, one for each line of the ledger, and a few for the rest.
+/// A pool record as items: three for each VM, one for each line and outage of the ledger, and a few for the rest.
 extension PoolRecord {
     /// How the keys of definitions and needs begin; they are large, and change seldom.
     package static let definitionPrefix = "definition/"
@@ -13,7 +13,10 @@ extension PoolRecord {
         try changes.note("record", rest, was: old?.rest)
         try changes.note("settings", settings, was: old?.settings)
         try changes.note("released", released, was: old?.released)
-        if ledger != old?.ledger { try changes.noteEach("line/", lines, was: old?.lines) }
+        if ledger.entries != old?.ledger.entries { try changes.noteEach("line/", lines, was: old?.lines) }
+        if ledger.outages != old?.ledger.outages {
+            try changes.noteEach("outage/", outages, was: old?.outages)
+        }
         func note(_ name: String, _ new: VMEntry?, was former: VMEntry?) throws(RecordError) {
             let keys = Self.keys(of: name)
             try changes.note(keys.state, new.map(state), was: former.flatMap { old?.state(of: $0) })
@@ -46,6 +49,13 @@ extension PoolRecord {
             ledger.entries = try changes.values("line/", were: old?.lines).values.sorted {
                 $0.number < $1.number
             }
+        }
+        ledger.keptOutages = old?.ledger.keptOutages
+        if !changes.keys(after: "outage/").isEmpty {
+            let all = try changes.values("outage/", were: old?.outages).values.sorted {
+                $0.number < $1.number
+            }
+            ledger.keptOutages = all.isEmpty ? nil : all
         }
         let redefined = changes.keys(after: Self.definitionPrefix).map {
             String($0.unicodeScalars.prefix { $0 != "/" })
@@ -87,8 +97,11 @@ extension PoolRecord {
         rest.settings = RecordSettings()
         rest.released = nil
         rest.ledger.entries = []
+        rest.ledger.keptOutages = nil
         return rest
     }
+
+    private var outages: [String: VMOutage] { Dictionary(ledger.outages.map { ("\($0.number)", $0) }) { $1 } }
 
     private var lines: [String: LedgerEntry] {
         Dictionary(ledger.entries.map { ("\($0.number)", $0) }) { $1 }

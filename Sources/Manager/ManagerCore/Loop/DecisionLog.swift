@@ -33,6 +33,9 @@ extension LoopPart {
         case .move(let vm, let step):
             log.notice("'\(vm)': \(words(step))", metadata: ["vm": vm, "reason": "move"])
         case .returned(let host): log.notice("\(name(host)) is back from its maintenance")
+        case .outage(let outage, _):
+            let text = outage.ended == nil ? "is down (\(outage.cause.rawValue))" : "is no longer down"
+            log.info("'\(outage.vm)' \(text)", metadata: ["vm": outage.vm])
         case .sequence(let sequence):
             if let outcome = sequence.outcome {
                 log.notice("'\(sequence.request.title)': \(outcome.message)")

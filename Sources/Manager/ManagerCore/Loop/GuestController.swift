@@ -60,9 +60,8 @@ final class GuestController: LoopPart {
                 kill?.why ?? end.text
             )
             if let mark = end.cause == .destroyed ? .byHand : kill?.mark { core?.mark(orderID, as: mark) }
-            if let span = end.unwatched {
-                core?.mark(orderID, unwatchedSince: host.wallSeconds - span.nanoseconds / 1_000_000_000 - 1)
-            }
+            let since = end.unwatched.map { host.wallSeconds - $0.nanoseconds / 1_000_000_000 - 1 }
+            core?.date(orderID, at: host.wallSeconds, unwatchedSince: since)
         }
         earlyEnds = []
         for failure in driver.failedMigrations() {
@@ -141,7 +140,8 @@ final class GuestController: LoopPart {
             case .migrateOut(let vm, let address, let host): migrateOut(vm, address, to: host)
             case .leave(let by): leave(by)
             case .rejoin: rejoin()
-            case .powerOff(let by): powerOff(by)
+            case .powerOff(let by): shutDown(reboots: false, by)
+            case .reboot(let by): shutDown(reboots: true, by)
             }
         }
     }
@@ -307,16 +307,14 @@ final class GuestController: LoopPart {
         }
     }
 
-    private func powerOff(_ by: String) {
+    private func shutDown(reboots: Bool, _ by: String) {
         guard host.now() >= nextLeaving else { return }
         nextLeaving = host.now() + GuestController.leavingInterval
+        let (verb, cause) = reboots ? ("reboot", "reboots") : ("power off", "shuts down")
         if errors["power-off"] == nil {
-            log.notice("this host powers off, because \(by) shuts the pool down")
+            log.notice("this host is to \(verb), because \(by) \(cause) the pool")
         }
-        settle(
-            "power-off",
-            host.powerOff().map { "this host cannot power off for the pool's shutdown: \($0)" }
-        )
+        settle("power-off", host.shutDown(reboots: reboots).map { "\(settings.host) cannot \(verb): \($0)" })
     }
 
     private func rejoin() {

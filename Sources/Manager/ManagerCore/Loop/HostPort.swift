@@ -17,8 +17,8 @@ package protocol HostPort {
     func isReady(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool
     /// Tells the service manager that the loop is not hung.
     func showLife()
-    /// Asks the service manager to shut the host down; returns why it does not.
+    /// Asks the service manager to power the host off or to reboot it; returns why it does not.
     ///
     /// It may wait for two seconds.
-    func powerOff() -> String?
+    func shutDown(reboots: Bool) -> String?
 }

@@ -164,6 +164,7 @@ package final class ManagerLoop: LoopPart {
     /// This host's facts, including what it lacks for the pool's VMs.
     private func facts(_ surveyed: HostFacts?, _ missing: MissingStorages) -> HostFacts? {
         guard var facts = surveyed else { return nil }
+        facts.taskProgress = errors["power-off"] ?? facts.taskProgress
         guard digest.version != nil else { return facts }
         facts.gaps = digest.needs.gaps(driver.capabilities, missing: missing.all)
         return facts

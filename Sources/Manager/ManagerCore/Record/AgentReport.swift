@@ -29,6 +29,8 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
     package var hold: Hold?
     /// When a manager last saw the guest, in seconds since 1970; nil if one watched until its end.
     package var unwatchedSince: Int64?
+    /// When its host noticed the end, in seconds since 1970; nil from version 1.0.0.
+    package var wallSeconds: Int64?
 
     /// What is special about an end or a failure.
     package enum Mark: String, Codable, Sendable {
@@ -79,6 +81,8 @@ package struct AgentReport: Codable, Hashable, Sendable {
     package var beat: UInt64 = 0
     /// This host's clock at that beat, in seconds since 1970.
     package var beatWallSeconds: Int64?
+    /// The last life of an earlier boot that a view has admitted; nil if none is known.
+    package var formerLife: FormerLife?
     /// Facts about the host; nil if its manager does not report them.
     package var facts: HostFacts?
     /// Nil until its manager has asked the hypervisor.
@@ -87,6 +91,12 @@ package struct AgentReport: Codable, Hashable, Sendable {
     private var readsLogs: Bool? = true
     /// Nil from version 1.0.0, which counts an area with an unknown request as damaged.
     var skipsUnknownRequests: Bool? = true
+
+    package struct FormerLife: Codable, Hashable, Sendable {
+        package var number: UInt32
+        /// Its last beat, in seconds since 1970.
+        package var endedAt: Int64?
+    }
 
     package init(host: Int, boot: String) {
         self.host = host

@@ -4,7 +4,8 @@ package import ManagerAPI
 /// The restart ledger: the newest lines of what was decided and why, carried from master to master.
 ///
 /// It keeps the newest lines overall, plus the newest line of each kind for each VM. Otherwise the loss of a
-/// host with many VMs would push out the first explanations before anybody reads them.
+/// host with many VMs would push out the first explanations before anybody reads them. Outages have their
+/// own limit, so that no routine work pushes one out.
 package struct Ledger: Codable, Hashable, Sendable {
     /// The number of newest lines that are always kept.
     package static let newestCount = 64
@@ -12,6 +13,11 @@ package struct Ledger: Codable, Hashable, Sendable {
     package static let limit = 512
     /// The lines, oldest first.
     package internal(set) var entries: [LedgerEntry] = []
+    /// Oldest first; nil if there has been none.
+    var keptOutages: [VMOutage]?
+    package var outages: [VMOutage] { keptOutages ?? [] }
+    /// Since when outages are recorded, in seconds since 1970; nil until a master of version 2 has written.
+    package var outagesSince: Int64?
     /// How many lines were ever written.
     package private(set) var count: UInt64 = 0
     /// Nil before the first start, and after a master of an earlier version.
@@ -30,6 +36,7 @@ package struct Ledger: Codable, Hashable, Sendable {
         wallSeconds: Int64
     ) {
         count += 1
+        outagesSince = outagesSince ?? wallSeconds
         entries.append(
             LedgerEntry(
                 number: count,
@@ -56,11 +63,35 @@ package struct Ledger: Codable, Hashable, Sendable {
         (self.totals, entries[entries.count - 1].recovery) = (totals, recovery)
     }
 
+    /// Adds or replaces an outage, and returns those that had to go before their year was over.
+    ///
+    /// The VM with the most outages loses its oldest one, so that one VM in a crash loop costs no other.
+    mutating func note(_ outage: VMOutage, limit: Int, wallSeconds: Int64) -> [VMOutage] {
+        var all = outages.filter { wallSeconds - ($0.ended?.latest ?? wallSeconds) < VMOutage.keptSeconds }
+        if let index = all.lastIndex(where: { $0.number == outage.number }) {
+            all[index] = outage
+        } else {
+            all.append(outage)
+        }
+        var dropped: [VMOutage] = []
+        while all.count > limit {
+            let counts = Dictionary(all.map { ($0.vm, 1) }, uniquingKeysWith: +)
+            let ended = all.indices.dropLast().filter { all[$0].ended != nil }
+            guard let index = ended.min(by: { counts[all[$0].vm] ?? 0 > counts[all[$1].vm] ?? 0 }) else {
+                break
+            }
+            dropped.append(all.remove(at: index))
+        }
+        keptOutages = all
+        return dropped
+    }
+
     /// Drops old lines for which a newer line has the same kind and VM.
     private mutating func dropSuperseded() {
         guard entries.count > Ledger.newestCount else { return }
         func isSame(_ one: Int, _ other: Int) -> Bool {
             entries[one].kind == entries[other].kind && entries[one].vm == entries[other].vm
+                && (entries[one].kind != .request || entries[one].text == entries[other].text)
         }
         // One line has just become old, and one has just been added.
         let (aged, newest) = (entries.count - Ledger.newestCount - 1, entries.count - 1)
@@ -71,6 +102,7 @@ package struct Ledger: Codable, Hashable, Sendable {
 
     mutating func rename(_ vm: String, to newName: String) {
         for index in entries.indices where entries[index].vm == vm { entries[index].vm = newName }
+        for index in outages.indices where outages[index].vm == vm { keptOutages?[index].vm = newName }
     }
 
     /// Drops the oldest lines until at most `limit` are left.

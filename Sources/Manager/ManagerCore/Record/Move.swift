@@ -68,12 +68,15 @@ package struct Maintenance: Codable, Hashable, Sendable {
     /// As in `MaintenanceRequest`.
     package var restarts: Bool?
     package var ignoresDuty: Bool?
+    package var rebootsFrom: String?
+    /// The VMs that have left the host do not return.
+    package var staysEmpty: Bool?
     /// The shutdown is part of that of the whole pool.
     package var poolShutdown: PoolShutdown?
 
     private enum CodingKeys: String, CodingKey {
         case host, by, wallSeconds, isOver, endingBoot, outlastsBoot, isConfirmedOff, staysMember, restarts
-        case poolShutdown
+        case poolShutdown, rebootsFrom, staysEmpty
         case ignoresDuty = "ignoresCeph"
     }
 
@@ -82,6 +85,9 @@ package struct Maintenance: Codable, Hashable, Sendable {
         self.by = by
         self.wallSeconds = wallSeconds
     }
+
+    /// The boot after which it is over; nil if only the operator ends it.
+    var lastBoot: String? { endingBoot ?? rebootsFrom }
 }
 
 /// The failed migrations of a running VM.

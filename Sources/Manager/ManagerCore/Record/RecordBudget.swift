@@ -18,6 +18,9 @@ package struct RecordBudget: Sendable {
 
     var newVMBytes: Int { RecordRoom.limitBytes(ofArea: bytes) }
 
+    /// How many outages the ledger keeps; they take a twentieth of the area at most.
+    var outageLimit: Int { min(bytes / 512, 2048) }
+
     /// What `record` takes with `vmCount` further VMs and these further definitions.
     func usedBytes(_ record: PoolRecord, adding vmCount: Int = 0, _ texts: [String] = []) -> Int {
         let unstored = record.definitions.lazy.filter { stored.definitions[$0.key] == nil }.map(\.value)

@@ -7,7 +7,7 @@ extension VMEntry: Codable {
         case startOrders, release, failures, note, needs, moveTo
         case movedFrom, holds, diskTrail, overrides, search, checkedFrom, firmwareSerials
         case heartbeatRestarts, diskHistory, diskHomes, unreportedOrder, home, autostarts, failedMoves
-        case handovers, missingMedia
+        case handovers, missingMedia, recordedSince
         case diskClients = "cephClients"
     }
 
@@ -39,6 +39,7 @@ extension VMEntry: Codable {
         diskHistory = try fields.decodeIfPresent(DiskHistory.self, forKey: .diskHistory)
         diskHomes = try fields.decodeIfPresent(DiskHomes.self, forKey: .diskHomes)
         missingMedia = try fields.decodeIfPresent(String.self, forKey: .missingMedia)
+        recordedSince = try fields.decodeIfPresent(Int64.self, forKey: .recordedSince)
         diskClients = try fields.decodeIfPresent([String].self, forKey: .diskClients)
         handovers = try fields.decodeIfPresent(Handovers.self, forKey: .handovers)
         home = try fields.decodeIfPresent(Home.self, forKey: .home)
@@ -73,6 +74,7 @@ extension VMEntry: Codable {
         try fields.encodeIfPresent(diskHistory, forKey: .diskHistory)
         try fields.encodeIfPresent(diskHomes, forKey: .diskHomes)
         try fields.encodeIfPresent(missingMedia, forKey: .missingMedia)
+        try fields.encodeIfPresent(recordedSince, forKey: .recordedSince)
         try fields.encodeIfPresent(diskClients, forKey: .diskClients)
         try fields.encodeIfPresent(handovers, forKey: .handovers)
         try fields.encodeIfPresent(home, forKey: .home)

@@ -60,6 +60,8 @@ package struct VMEntry: Hashable, Sendable {
     package var handovers: Handovers?
     /// Its hypervisor started it at boot until it joined the pool.
     package var autostarts: Bool?
+    /// Since when the ledger has all of its outages, in seconds since 1970; nil for as long as it has any.
+    package var recordedSince: Int64?
     /// The media without which it runs, because its host cannot read them.
     package var missingMedia: String?
 

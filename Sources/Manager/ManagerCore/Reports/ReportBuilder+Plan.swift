@@ -33,8 +33,13 @@ extension ReportBuilder {
         return report
     }
 
-    package func evacuation(of row: Int, restarts: Bool = false) -> EvacuationReport? {
-        record.map { transaction($0).evacuation(of: row, restarts: restarts) }
+    package func evacuation(of row: Int, restarts: Bool = false, reboots: Bool = false) -> EvacuationReport? {
+        record.map { transaction($0).evacuation(of: row, restarts: restarts, reboots: reboots) }
+    }
+
+    package var sequence: SequenceCommand.Report? {
+        guard let running = record?.sequence, let progress = progress(of: running.request) else { return nil }
+        return SequenceCommand.Report(running.request, by: running.by, progress: progress)
     }
 
     /// Nil until this host has read the pool record.
@@ -46,7 +51,7 @@ extension ReportBuilder {
 
 extension RecordTransaction {
     /// Where the VMs of a host go, or would.
-    func evacuation(of row: Int, restarts: Bool = false) -> EvacuationReport {
+    func evacuation(of row: Int, restarts: Bool = false, reboots: Bool = false) -> EvacuationReport {
         let liveset = input.liveset
         var report = EvacuationReport()
         report.host = name(row)
@@ -80,7 +85,7 @@ extension RecordTransaction {
         }
         report.dutyObstacle = dutyObstacle(toStopping: row)
         report.dutyNotChecked = input.reports[row]?.facts?.storageDuty?.notChecked
-        report.refusal = refusal(ofMaintenance: row, restarts: restarts)
+        report.refusal = refusal(ofMaintenance: row, restarts: restarts, reboots: reboots)
         return report
     }
 
@@ -97,11 +102,12 @@ extension RecordTransaction {
     }
 
     /// Why the master's rules would refuse the maintenance; nil if they would not.
-    private func refusal(ofMaintenance row: Int, restarts: Bool) -> String? {
-        guard !record.isInMaintenance(row) else { return nil }
+    private func refusal(ofMaintenance row: Int, restarts: Bool, reboots: Bool) -> String? {
+        guard reboots || !record.isInMaintenance(row) else { return nil }
         guard input.liveset.poolState != .disabled else { return RequestRules.whileDisabled }
         var request = MaintenanceRequest(host: row, isOn: true)
         request.restarts = restarts
+        request.rebootsFrom = reboots ? "" : nil
         let answer = RequestRules.answer(
             HostRequest(id: "", by: "", kind: request),
             self

@@ -243,13 +243,24 @@ package struct ReportBuilder {
         return sentences
     }
 
-    package func ledger(vm: String?, since: UInt64) -> LedgerReport {
+    package func ledger(_ command: LedgerCommand) -> LedgerReport {
         var report = LedgerReport()
+        let (vm, since, from) = (command.vm, command.since ?? 0, command.sinceWallSeconds ?? .min)
+        report.outages = record?.ledger.outages.filter {
+            $0.vm == vm ?? $0.vm && $0.ended?.latest ?? .max >= from
+        }
+        if let begun = record?.ledger.outagesSince, command.sinceWallSeconds != nil {
+            report.recordedSince = record?.vms.reduce(into: [:]) { all, entry in
+                if entry.name == vm ?? entry.name {
+                    all[entry.name] = max(begun, entry.recordedSince ?? begun)
+                }
+            }
+        }
         report.hosts = view.hosts
         report.count = record?.ledger.count ?? 0
         report.entries =
             record?.ledger.entries.filter { entry in
-                entry.number > since && (vm == nil || entry.vm == vm)
+                entry.number > since && entry.wallSeconds >= from && (vm == nil || entry.vm == vm)
             } ?? []
         return report
     }

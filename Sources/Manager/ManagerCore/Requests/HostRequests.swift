@@ -1,10 +1,20 @@
 import DaemonAPI
+import Health
 import ManagerAPI
 
 extension MaintenanceRequest: MasterRequest, CheckedRequest {
-    var words: String { isOn ? "take a host into maintenance" : "end a host's maintenance" }
+    var words: String {
+        let deed =
+            rebootsFrom != nil ? "reboot" : endingBoot != nil ? "shut down" : "begin the maintenance of"
+        return "\(isOn ? deed : "end the maintenance of") \(hostName ?? "a host")"
+    }
 
     mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {
+        hostName = intake.name(host)
+        if rebootsFrom != nil {
+            rebootsFrom = intake.view.runningBoots[host]
+            if rebootsFrom == nil { throw .failed(name: intake.name(host), reason: "it does not run") }
+        }
         guard endingBoot != nil else { return }
         if host == intake.core?.agent.host { intake.shared.shutdownAnnouncedAt = intake.host.now() }
         endingBoot = host == intake.core?.agent.host ? intake.settings.boot : intake.view.runningBoots[host]
@@ -17,6 +27,9 @@ extension MaintenanceRequest: MasterRequest, CheckedRequest {
         let name = transaction.name(host)
         // A shutdown happens in any case.
         guard isOn, endingBoot == nil else { return nil }
+        if rebootsFrom != nil, let reason = transaction.obstacleToReboots {
+            return "\(name) is not rebooted: \(reason)"
+        }
         guard !transaction.record.isInMaintenance(host) else { return nil }
         guard transaction.isActive else { return "the pool is \(liveset.poolState.rawValue), not active" }
         guard liveset.members[host] != nil else {
@@ -65,34 +78,33 @@ extension MaintenanceRequest: MasterRequest, CheckedRequest {
 
     func apply(to record: inout PoolRecord, by name: String, wallSeconds: Int64) {
         for vm in record.vms(toLeave: host) { record.update(vm.name) { $0.failedMoves = nil } }
+        // Version 1.0.0 has left such marks behind.
+        for vm in record.vms where vm.movedFrom.map({ record.maintenance(of: $0) == nil }) == true {
+            record.update(vm.name) { $0.movedFrom = nil }
+        }
         if endingBoot != nil, record.maintenance(of: host)?.isOver == false {
             return record.updateMaintenance(of: host) { entry in
-                if entry.endingBoot == nil { entry.outlastsBoot = true }
+                if entry.lastBoot == nil { entry.outlastsBoot = true }
                 entry.endingBoot = endingBoot
             }
         }
-        guard isOn else { return end(&record) }
+        guard isOn else {
+            return record.updateMaintenance(of: host) {
+                ($0.isOver, $0.staysEmpty) = (true, movesBack ? nil : true)
+            }
+        }
         var entry = Maintenance(host: host, by: name, wallSeconds: wallSeconds)
         entry.endingBoot = endingBoot
         entry.staysMember = staysMember
         entry.restarts = restarts
         entry.ignoresDuty = ignoresDuty
+        entry.rebootsFrom = rebootsFrom
         record.maintenance = (record.maintenance ?? []).filter { $0.host != host } + [entry]
-    }
-
-    private func end(_ record: inout PoolRecord) {
-        guard record.maintenance(of: host) != nil else { return }
-        record.updateMaintenance(of: host) { $0.isOver = true }
-        for vm in record.vms where vm.movedFrom == host {
-            record.update(vm.name) { entry in
-                if movesBack { entry.moveTo = MoveRequest(host: host, isReturn: true) }
-                entry.movedFrom = nil
-            }
-        }
     }
 
     func progress(_ transaction: RecordTransaction) -> RequestProgress {
         let (name, liveset) = (transaction.name(host), transaction.input.liveset)
+        guard rebootsFrom == nil else { return rebootProgress(transaction) }
         guard !isOn else { return evacuationProgress(transaction) }
         // The view of a host that has left still shows the pool as it was.
         let phase = transaction.input.reports[host]?.facts?.phase ?? PhaseWord.member.rawValue
@@ -101,6 +113,35 @@ extension MaintenanceRequest: MasterRequest, CheckedRequest {
         }
         let returning = movesBack ? "; its VMs move back now" : ""
         return RequestProgress(.done, "\(name) has joined the pool again" + returning)
+    }
+
+    private func rebootProgress(_ transaction: RecordTransaction) -> RequestProgress {
+        let (name, report) = (transaction.name(host), transaction.input.reports[host])
+        guard report?.boot != rebootsFrom else {
+            var progress = evacuationProgress(transaction)
+            progress.message = "\(name): \(progress.message)"
+            return progress.state == .done
+                ? RequestProgress(.working, report?.facts?.taskProgress ?? "\(name) reboots") : progress
+        }
+        let wait = transaction.record.maintenance(of: host).map { _ in "has not joined yet" }
+        if let reason = wait ?? transaction.ailment(of: host) ?? transaction.dutyObstacle(toStopping: host) {
+            return RequestProgress(.working, "\(name) has booted, and the pool waits: \(reason)")
+        }
+        let away = transaction.record.vms.filter { vm in
+            vm.moveTo == MoveRequest(host: host, isReturn: true)
+                && transaction.migrationBlocker(of: vm) == nil
+                || vm.startOrders.contains { $0.host == host && !$0.isRunning }
+        }
+        if let vm = away.first(where: transaction.hasGivenUp) {
+            return RequestProgress(
+                .failed,
+                "\(vm.name) does not return to \(name): \(vm.failedMoves?.text ?? "")"
+            )
+        }
+        return away.first.map {
+            RequestProgress(.working, "\(name) gets its VMs back; \($0.name) \($0.note)")
+        }
+            ?? RequestProgress(.done, "\(name) has rebooted")
     }
 
     private func evacuationProgress(_ transaction: RecordTransaction) -> RequestProgress {
@@ -130,6 +171,27 @@ extension MaintenanceRequest: MasterRequest, CheckedRequest {
         let remarks = report.steps.isEmpty ? ["leaving the pool"] : report.steps.compactMap(\.remark)
         let text = (["\(moved) of \(total) VMs moved"] + remarks).joined(separator: "; ")
         return RequestProgress(.working, text, done: moved, of: total)
+    }
+}
+
+extension RecordTransaction {
+    /// Why a member is not healthy, as a sentence about it; nil if it is.
+    fileprivate func ailment(of host: Int) -> String? {
+        let facts = input.reports[host]?.facts
+        let lacked = record.vms.lazy.filter { $0.moveTo?.host == host }.compactMap {
+            fitness.obstacle($0, on: host)
+        }
+        return targetObstacle(host) ?? facts?.conditions?.first?.message(for: "") ?? facts?.unheard.first.map
+        { "does not hear \($0)" }
+            ?? lacked.first
+    }
+
+    /// Why no host may be rebooted now; nil if the pool is whole.
+    fileprivate var obstacleToReboots: String? {
+        for row in input.liveset.rows {
+            if let reason = targetObstacle(row) { return "\(name(row)) \(reason)" }
+        }
+        return record.vms.first { $0.spec.priority == .restart && $0.needsStart }.map { "\($0.name) is down" }
     }
 }
 

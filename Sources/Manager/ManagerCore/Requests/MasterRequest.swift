@@ -83,3 +83,8 @@ extension UnknownRequest: MasterRequest {
     func acceptance(_ transaction: RecordTransaction) -> String { preconditionFailure("it is refused") }
     func apply(to record: inout PoolRecord, by name: String, wallSeconds: Int64) {}
 }
+
+extension [String: String] {
+    /// Settings as an operator types them.
+    var words: String { sorted(by: <).map { "\($0)=\($1.prefix(80))" }.joined(separator: " ") }
+}

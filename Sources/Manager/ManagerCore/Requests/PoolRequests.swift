@@ -2,8 +2,15 @@ import ManagerAPI
 
 extension PoolSettingsChange: MasterRequest, CheckedRequest {
     var words: String {
-        guard let names = removedRules ?? rules?.map(\.name) else { return "change the pool's settings" }
-        return "change the rule " + names.joined(separator: ", ")
+        let parts = [
+            settings.isEmpty ? nil : "set " + settings.words,
+            // The address of a receiver may be a secret.
+            alerts.map { _ in "change the alerts" },
+            rules.map { "set the rule " + $0.map(\.name).joined(separator: ", ") },
+            removedRules.map { "remove the rule " + $0.joined(separator: ", ") },
+        ]
+        let ofHosts = (hosts ?? [:]).sorted { $0.key < $1.key }.map { "set \($1.words) for \($0)" }
+        return String((parts.compactMap(\.self) + ofHosts).joined(separator: "; ").prefix(400))
     }
 
     mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {

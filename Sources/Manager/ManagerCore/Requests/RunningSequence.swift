@@ -81,12 +81,30 @@ extension SequenceRequest: MasterRequest, CheckedRequest {
 
     func progress(_ transaction: RecordTransaction) -> RequestProgress {
         guard let running = transaction.record.sequence, running.request.token == token else {
-            return RequestProgress(.failed, "the pool no longer knows '\(title)'; see 'holdfast vm ledger'")
+            return RequestProgress(
+                .failed,
+                "the pool no longer knows '\(title)'; see 'holdfast history --steps'"
+            )
         }
         guard let step = running.step else { return running.outcome ?? RequestProgress(.done, "done") }
         guard transaction.isActive else { return RequestProgress(.stalled, RequestRules.whileDisabled) }
         let text = running.begunAt == nil ? "the next step" : running.progress(of: step, transaction).message
         return RequestProgress(.working, text, done: running.index, of: steps.count)
+    }
+}
+
+extension CancelSequenceRequest: MasterRequest {
+    var words: String { "cancel what the pool is doing step by step" }
+
+    func refusal(_ transaction: RecordTransaction) -> String? {
+        let running = transaction.record.sequence
+        return running?.request.token == token && running?.outcome == nil ? nil : "that has ended already"
+    }
+
+    func acceptance(_ transaction: RecordTransaction) -> String { "cancelled; the present step still ends" }
+
+    func apply(to record: inout PoolRecord, by name: String, wallSeconds: Int64) {
+        record.sequence?.finishStep(RequestProgress(.failed, "\(name) has cancelled it"))
     }
 }
 
@@ -106,6 +124,9 @@ extension RestartDecider {
                 result = RequestProgress(.failed, "a step has not ended within an hour: \(result.message)")
             }
             running.finishStep(result)
+        } else if !transaction.hasHeardAllMembers {
+            // After a new view, every host is ruled out for a moment.
+            return
         } else if step.addressee == .master, let refusal = answer(step, &transaction) {
             running.finishStep(RequestProgress(.failed, refusal))
         } else {

@@ -71,6 +71,7 @@ extension Registration: MasterRequest, CheckedRequest {
             entry.search = .everyHost
             entry.checkedFrom = record.version
         }
+        entry.recordedSince = wallSeconds
         entry.homeHost = host
         entry.isWantedOn = isStarted
         entry.wantedSince = record.version
@@ -82,7 +83,7 @@ extension VMSettingsChange: MasterRequest, CheckedRequest {
     var subject: String? { name }
     var words: String {
         definition != nil
-            ? "replace its definition" : newName.map { "rename it to \($0)" } ?? "change its settings"
+            ? "replace its definition" : newName.map { "rename it to \($0)" } ?? "set " + settings.words
     }
 
     mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {
@@ -290,6 +291,7 @@ extension MigrateRequest: MasterRequest {
         record.update(name) { [token = "\(record.version)"] entry in
             guard let host, entry.home != nil, entry.startOrders.isEmpty else {
                 entry.moveTo = MoveRequest(host: host)
+                entry.movedFrom = nil
                 entry.failedMoves = nil
                 return
             }
@@ -316,7 +318,7 @@ extension MigrateRequest: MasterRequest {
         let stayed = group.first { $0.startOrders.first?.host != host ?? place }
         guard let place, transaction.name(place) != source, stayed == nil else {
             let vm = stayed ?? vm
-            let advice = "'holdfast vm ledger \(vm.name)' says why"
+            let advice = "'holdfast history --steps \(vm.name)' says why"
             return RequestProgress(.failed, "\(vm.name) has not migrated (\(vm.note)); \(advice)")
         }
         return RequestProgress(.done, "\(name) is running on \(transaction.name(place))")

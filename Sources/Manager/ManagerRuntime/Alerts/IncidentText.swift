@@ -57,7 +57,7 @@ struct IncidentText {
         if !incident.notes.isEmpty { lines += ["", "What happened:"] }
         if incident.omittedNoteCount > 0 {
             lines.append(
-                "  (\(incident.omittedNoteCount) earlier lines are left out; see 'holdfast vm ledger')"
+                "  (\(incident.omittedNoteCount) earlier lines are left out; see 'holdfast history --steps')"
             )
         }
         lines += incident.notes.map { "  \(IncidentText.time($0.wallSeconds))  \($0.text)" }

@@ -64,8 +64,9 @@ package enum ManagerRouter {
             try reports(shared).host(try row(command.host, shared.view))
         }
         router.on(LedgerCommand.self) { command, _ throws(AdminFailure) in
-            try reports(shared).ledger(vm: command.vm, since: command.since ?? 0)
+            try reports(shared).ledger(command)
         }
+        router.on(SequenceCommand.self) { _, _ throws(AdminFailure) in .init(try reports(shared).sequence) }
         router.on(ConditionsCommand.self) { _, _ in
             let (view, builder) = (shared.view, ReportBuilder(shared.view))
             return ConditionsCommand.Reply(
@@ -129,7 +130,9 @@ package enum ManagerRouter {
     ) throws(AdminFailure) -> RequestStatus {
         let view = shared.view
         guard view.core != nil else { throw notOpen(view) }
-        guard kind.addressee != .master || view.liveset?.poolState != .disabled else {
+        // The loop must hear of a shutdown, although no master answers.
+        let isShutdown = (kind as? MaintenanceRequest)?.endingBoot != nil
+        guard kind.addressee != .master || view.liveset?.poolState != .disabled || isShutdown else {
             throw AdminFailure(.wrongPhase, RequestRules.whileDisabled)
         }
         return try status(of: shared.ask(kind, by: by ?? "user \(peer.userID)"), shared)

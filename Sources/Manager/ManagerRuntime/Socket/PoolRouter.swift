@@ -55,7 +55,8 @@ extension ManagerRouter {
             guard view.readAt != nil,
                 let report = ReportBuilder(view).evacuation(
                     of: try row(command.host, view),
-                    restarts: command.restarts == true
+                    restarts: command.restarts == true,
+                    reboots: command.reboots == true
                 )
             else {
                 throw AdminFailure(.notReady, "the pool record was not read yet")

@@ -30,7 +30,7 @@ final class ManagerRun {
         func gatePassages(of wanted: Set<String>) -> [String: GatePassage] { probes.passages(of: wanted) }
         func isReady(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool { true }
         func showLife() {}
-        func powerOff() -> String? { "only a scenario switches a simulated host off" }
+        func shutDown(reboots: Bool) -> String? { "only a scenario switches a simulated host off" }
     }
 
     init(of host: SimulatedHost, _ hypervisor: SimulatedHypervisor, in world: World) {

@@ -6,3 +6,5 @@ holdfast_repository_key: holdfast.asc
 holdfast_packages: [holdfast]
 holdfast_create_options: []
 holdfast_host_options: []
+holdfast_upgrade: safe
+holdfast_always_reboot: false

@@ -1,0 +1,45 @@
+import FailoverPlanner
+import Health
+import ManagerAPI
+
+/// What a command is about to do to the protection, as the planner sees it.
+extension Connection {
+    /// Says how the protection falls if `change` is made; nil if it does not, or if the manager does not say.
+    func forecast(_ change: (inout SavedPool) -> Void) -> String? {
+        guard let report = try? ask(.manager, PoolPlanCommand(isFresh: true)) else { return nil }
+        var changed = report.pool
+        change(&changed)
+        return PoolQuestion.fall(from: report.pool, to: changed, promised: report.failuresToTolerate)
+    }
+
+    /// The same for a host that is emptied and leaves.
+    func forecast(without host: String) -> String? {
+        forecast { pool in
+            for index in pool.hosts.indices where pool.hosts[index].id == host {
+                pool.hosts[index].enabled = false
+            }
+        }
+    }
+}
+
+extension PoolQuestion {
+    /// `promised` is the pool's `ha-host-failures-to-tolerate`.
+    static func fall(from present: SavedPool, to changed: SavedPool, promised: Int?) -> String? {
+        func most(_ pool: SavedPool) -> (failures: Int, answer: PoolAnswer)? {
+            guard let answer = try? PoolQuestion(pool).answer(failures: 0) else { return nil }
+            return (min(answer.maxFailures, max(0, pool.hosts.count { $0.enabled && $0.live } - 1)), answer)
+        }
+        guard changed.vms.contains(where: \.isProtected), let before = most(present),
+            let after = most(changed)
+        else { return nil }
+        let homeless = after.answer.notRestartable.filter { !before.answer.notRestartable.contains($0) }
+        guard homeless.isEmpty else { return "no host is left for \(PlainWords.list(homeless))" }
+        guard after.failures < before.failures else { return nil }
+        let broken = promised.flatMap {
+            $0 > after.failures ? ", and ha-host-failures-to-tolerate is \($0)" : nil
+        }
+        return
+            "the pool tolerates \(PoolAnswer.Explanation.words(after.failures)) instead of \(before.failures)"
+            + (broken ?? "")
+    }
+}

@@ -1,0 +1,113 @@
+import ArgumentParser
+import DaemonAPI
+import LinuxPlatform
+import ManagerAPI
+import PoolModel
+
+struct PoolReboot: RequestCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "reboot",
+        abstract: "Reboot the hosts one at a time, while their VMs keep running.",
+        discussion: """
+            The pool empties a host, reboots it, waits until it and its storage are healthy, and brings its VMs \
+            back. Then it takes the next one, and this host last. It stops at the first problem.
+
+            The pool goes on if this command is interrupted. Run it again, on any host, to see the progress.
+
+            EXAMPLE: holdfast pool reboot --dry-run
+            EXAMPLE: holdfast pool reboot lab2 lab3 --yes
+            """
+    )
+
+    @Argument(help: ArgumentHelp("The hosts, in this order. (default: all)", valueName: "host"))
+    var hosts: [String] = []
+    @Flag(help: "Show where each VM would go, and change nothing.") var dryRun = false
+    @Flag(help: "Shut down the VMs that cannot migrate, and restart them on other hosts.") var restart = false
+    @Flag(help: "Return once the pool has begun.") var noWait = false
+    @Flag(help: "Reboot no further host; the one whose turn it is finishes.") var cancel = false
+    @OptionGroup var confirmation: Confirmation
+    @OptionGroup var asker: Operator
+    @OptionGroup var waiting: Waiting
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    /// What `--dry-run` prints.
+    struct Plan: Codable { var hosts: [EvacuationReport] }
+
+    private static let title = "pool reboot"
+    private static let advice = "see 'holdfast status', and go on with 'holdfast pool reboot HOST...'"
+
+    func validate() throws {
+        guard Set(hosts).count == hosts.count else { throw ValidationError("a host is named twice") }
+        guard !cancel || hosts.isEmpty && !dryRun else { throw ValidationError("--cancel stands alone") }
+    }
+
+    func run() throws {
+        let present = try connection.ask(.manager, SequenceCommand()).last.flatMap {
+            $0.request.title == Self.title && $0.progress.state != .done && $0.progress.state != .failed
+                ? $0 : nil
+        }
+        if cancel {
+            guard let present else { throw CommandFailure(.refused, "the pool does not reboot its hosts") }
+            return try request(CancelSequenceRequest(token: present.request.token))
+        }
+        if let present, hosts.isEmpty, !dryRun {
+            output.note("\(present.by) has begun the reboots already")
+            return try finish(present.request)
+        }
+        let plan = try plan()
+        guard !dryRun else {
+            try output.show(plan) { ink in
+                plan.hosts.map {
+                    "\(ink.strong($0.host)):\n  " + EvacuationText.of($0, ink).replacing("\n", with: "\n  ")
+                }
+                .joined(separator: "\n")
+            }
+            if plan.hosts.contains(where: { $0.refusal != nil }) {
+                throw ExitCode(ExitStatus.refused.rawValue)
+            }
+            return
+        }
+        if let stuck = plan.hosts.first(where: { $0.refusal != nil }) {
+            throw CommandFailure(.refused, "no host was rebooted: \(stuck.refusal ?? "")")
+        }
+        let names = plan.hosts.map(\.host)
+        let forecast = names.lazy.compactMap { connection.forecast(without: $0) }.first.map {
+            " Meanwhile, \($0)."
+        }
+        try confirmation.ask("\(names.joined(separator: ", ")) are rebooted, one at a time.\(forecast ?? "")")
+        let steps = try names.map { name in
+            var step = MaintenanceRequest(host: try connection.host(name).row, isOn: true)
+            (step.rebootsFrom, step.restarts) = ("", restart ? true : nil)
+            return step
+        }
+        let sequence = SequenceRequest(
+            Self.title,
+            token: String(KernelRandom.bits64(), radix: 36),
+            steps: steps
+        )
+        let status = try submit(sequence, waitingAtLeast: 15)
+        guard !noWait, status.state == .accepted else { return try conclude(status) }
+        output.note(status.message)
+        try finish(sequence)
+    }
+
+    private func finish(_ sequence: SequenceRequest) throws(CommandFailure) {
+        do throws(CommandFailure) {
+            try connection.follow(sequence, for: .seconds(7 * 86_400), output, advice: "the pool goes on")
+        } catch { throw CommandFailure(error.status, "\(error.message); \(Self.advice)") }
+        try output.say("all hosts have rebooted, and their VMs are back")
+    }
+
+    private func plan() throws(CommandFailure) -> Plan {
+        let status = try connection.ask(.daemon, StatusCommand())
+        let all = status.hosts.map(\.name).filter { $0 != status.host } + [status.host]
+        var plan = Plan(hosts: [])
+        for name in hosts.isEmpty ? all : hosts {
+            var question = HostEvacuationCommand(host: name)
+            (question.restarts, question.reboots) = (restart, true)
+            plan.hosts.append(try connection.ask(.manager, question))
+        }
+        return plan
+    }
+}

@@ -1,0 +1,37 @@
+import Foundation
+import LinuxPlatform
+import Mounts
+
+/// Tries, from this host, the folders and addresses that new settings name.
+enum SettingChecks {
+    private static let ports: [String: UInt16] = ["http": 80, "https": 443, "smtp": 25, "smtps": 465]
+
+    /// Throws for a folder that cannot serve. A server may be down just now, so that is only a warning.
+    static func check(_ texts: [String: String], _ output: Output) throws(CommandFailure) {
+        for (key, text) in texts.sorted(by: { $0.key < $1.key }) where !text.isEmpty {
+            if key == "guest-state-directory" { try check(folder: text, of: key, output) }
+            guard key.hasPrefix("alerts.receivers."), key.hasSuffix(".url"), let url = URL(string: text),
+                let host = url.host(),
+                let port = url.port.flatMap(UInt16.init(exactly:)) ?? ports[url.scheme ?? ""],
+                !TCPPort.accepts(host, port)
+            else { continue }
+            output.note(
+                "warning: \(key): \(host) does not answer on port \(port); try it with 'holdfast alerts test'"
+            )
+        }
+    }
+
+    private static func check(folder: String, of key: String, _ output: Output) throws(CommandFailure) {
+        guard (try? FileStatus.of(folder))?.kind == .directory else {
+            throw CommandFailure(
+                .missing,
+                "\(key): this host has no folder \(folder); nothing was changed. Make it on shared storage first"
+            )
+        }
+        let path = URL(filePath: folder).resolvingSymlinksInPath().path
+        guard (try? MountTable())?.mount(holding: path)?.isLocal == true else { return }
+        output.note(
+            "warning: \(key): \(folder) is on a local file system; that works only if this host exports it"
+        )
+    }
+}

@@ -1,0 +1,238 @@
+import ArgumentParser
+import Config
+import DaemonAPI
+import Foundation
+import Health
+import LinuxPlatform
+import ManagerAPI
+import PoolChange
+
+struct History: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Show each outage with its length and cause, each VM's availability, and who changed what.",
+        discussion: """
+            An outage is a time in which a VM was to run, and did not. The guest's own boot comes on top. A time \
+            that is not known within 3 s is shown as a range. All times are in UTC.
+
+            The pool keeps outages for a year: 2,048 of them, or one for each 512 bytes of a smaller record area. \
+            Beyond that, the VM with the most loses its oldest. Changes and steps share the last 512 lines.
+
+            EXAMPLE: holdfast history --since yesterday
+            EXAMPLE: holdfast history database --since 2026-03-01 --steps
+            """
+    )
+
+    @Argument(help: "Only this VM.") var vm: String?
+    @Option(
+        help: ArgumentHelp(
+            "today, yesterday, a date, or an age such as 90min, 12h or 30d.",
+            valueName: "time"
+        )
+    )
+    var since = "30d"
+    @Flag(help: "Add each start, stop and migration, with its proof.") var steps = false
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func validate() throws {
+        guard Self.instant(since, now: 0) != nil else {
+            throw ValidationError(
+                "--since '\(since)' is not today, yesterday, a date such as 2026-03-01, or an age such as 12h"
+            )
+        }
+    }
+
+    /// In seconds since 1970; a day begins at midnight UTC.
+    static func instant(_ text: String, now: Int64) -> Int64? {
+        if let days: Int64 = ["today": 0, "yesterday": 1][text] { return (now / 86_400 - days) * 86_400 }
+        let digits = text.prefix { $0.isASCII && $0.isNumber }
+        let units: [Substring: Int64] = ["s": 1, "min": 60, "h": 3600, "d": 86_400]
+        if let count = Int32(digits), let unit = units[text.dropFirst(digits.count)] {
+            return now - Int64(count) * unit
+        }
+        let date = try? Date(text + "T00:00:00Z", strategy: .iso8601)
+        return date.flatMap { $0.ISO8601Format().hasPrefix(text) ? Int64($0.timeIntervalSince1970) : nil }
+    }
+
+    func run() throws {
+        let now = WallClock.secondsSince1970
+        var command = LedgerCommand()
+        (command.vm, command.sinceWallSeconds) = (vm, Self.instant(since, now: now))
+        let ledger = try connection.ask(.manager, command)
+        var report = HistoryReport(ledger, since: command.sinceWallSeconds ?? 0, now: now)
+        if let vm, report.vms.isEmpty, report.outages.isEmpty, ledger.entries.isEmpty {
+            _ = try connection.ask(.manager, VMWhyCommand(vm: vm))
+        }
+        if vm == nil, let pool = try? connection.ask(.daemon, ConfigurationCommand()).configuration {
+            report.add(
+                pool.history.map {
+                    HistoryReport.Change(wallSeconds: $0.at, text: "\($0.by) asked: \($0.text)")
+                }
+            )
+        }
+        if steps { report.steps = ledger.entries }
+        connection.noteBlindness(output)
+        try output.show(report) { report.text($0, hosts: ledger.hosts) }
+    }
+}
+
+/// What `history` prints, and the page draws. All times are in seconds since 1970.
+struct HistoryReport: Codable, Equatable {
+    struct Availability: Codable, Equatable {
+        var vm: String
+        /// The start of the time for which all its outages are known.
+        var since: Int64
+        var outageCount: Int
+        /// The sum of their lengths, at least and at most.
+        var leastDownSeconds: Int64
+        var mostDownSeconds: Int64
+        /// The share of that time without an outage, from `mostDownSeconds`, and rounded down to three decimals.
+        var percent: Double
+    }
+
+    /// The fields of `VMOutage`, and what the table says about it.
+    struct Outage: Codable, Equatable {
+        var number: UInt64
+        var vm: String
+        var cause: VMOutage.Cause
+        var host: String
+        var nextHost: String?
+        var began: TimeRange
+        var ended: TimeRange?
+        var beganWords: String
+        var lengthWords: String
+        var story: String
+
+        init(_ own: VMOutage, now: Int64) {
+            (number, vm, cause, host, nextHost) = (own.number, own.vm, own.cause, own.host, own.nextHost)
+            (began, ended, story) = (own.began, own.ended, own.story)
+            beganWords = HistoryReport.time(own.began)
+            lengthWords = HistoryReport.length(own.seconds(now: now)) + (own.ended == nil ? " so far" : "")
+        }
+    }
+
+    struct Change: Codable, Equatable {
+        var wallSeconds: Int64
+        /// Nil for a change of the pool.
+        var vm: String?
+        var text: String
+    }
+
+    var since: Int64
+    var now: Int64
+    var outages: [Outage]
+    var vms: [Availability]
+    var changes: [Change]
+    /// Only with `--steps`.
+    var steps: [LedgerEntry]?
+
+    init(_ ledger: LedgerReport, since: Int64, now: Int64) {
+        (self.since, self.now) = (since, now)
+        let all = (ledger.outages ?? []).filter { $0.ended?.latest ?? now >= since }
+            .sorted { ($0.began.earliest, $0.vm) < ($1.began.earliest, $1.vm) }
+        outages = all.map { Outage($0, now: now) }
+        let byVM = Dictionary(grouping: all, by: \.vm)
+        vms = (ledger.recordedSince ?? [:]).sorted(by: <).map { vm, recorded in
+            let lengths = (byVM[vm] ?? []).map { $0.seconds(since: max(since, recorded), now: now) }
+            let most = lengths.reduce(0) { $0 + $1.upperBound }
+            let whole = max(now - max(since, recorded), most, 1)
+            return Availability(
+                vm: vm,
+                since: max(since, recorded),
+                outageCount: lengths.count,
+                leastDownSeconds: lengths.reduce(0) { $0 + $1.lowerBound },
+                mostDownSeconds: most,
+                percent: Double((whole - most) * 100_000 / whole) / 1000
+            )
+        }
+        changes = []
+        add(
+            ledger.entries.filter { $0.kind == .request }.map {
+                Change(wallSeconds: $0.wallSeconds, vm: $0.vm == "(pool)" ? nil : $0.vm, text: $0.text)
+            }
+        )
+    }
+
+    mutating func add(_ more: [Change]) {
+        changes = (changes + more.filter { $0.wallSeconds >= since }).sorted {
+            $0.wallSeconds < $1.wallSeconds
+        }
+    }
+
+    func text(_ ink: Ink, hosts: [String]) -> String {
+        var (list, sums) = (
+            TextTable(["BEGAN (UTC)", "VM", "DOWN FOR", "WHAT HAPPENED"]),
+            TextTable(["VM", "AVAILABLE", "OUTAGES", "DOWN FOR", "SINCE"])
+        )
+        for outage in outages {
+            list.add(
+                [outage.beganWords, outage.vm, outage.lengthWords, outage.story].map { TextTable.Cell($0) }
+            )
+        }
+        for own in vms {
+            let cells: [String] = [
+                own.vm, "\(own.percent) %", "\(own.outageCount)",
+                Self.length(own.leastDownSeconds...own.mostDownSeconds), TimeText.minute(own.since),
+            ]
+            sums.add(cells.map { TextTable.Cell($0) })
+        }
+        let changed = changes.map {
+            "\(ink.faint(Self.second($0.wallSeconds)))  \($0.vm.map { $0 + ": " } ?? "")\($0.text)"
+        }
+        let lines = steps?.flatMap { LedgerText.lines($0, hosts: hosts, ink) } ?? changed
+        let parts: [String?] = [
+            outages.isEmpty ? "No outage is on record since \(TimeText.minute(since)) UTC." : list.text(ink),
+            vms.isEmpty ? nil : sums.text(ink),
+            lines.isEmpty
+                ? nil : ([ink.faint(steps == nil ? "CHANGES" : "STEPS")] + lines).joined(separator: "\n"),
+        ]
+        return parts.compactMap(\.self).joined(separator: "\n\n")
+    }
+
+    private static func second(_ seconds: Int64) -> String {
+        String(TimeText.instant(wallMilliseconds: seconds * 1000).prefix(19))
+    }
+
+    static func time(_ range: TimeRange) -> String {
+        guard range.latest - range.earliest > 6 else { return second((range.earliest + range.latest) / 2) }
+        let (first, last) = (second(range.earliest), second(range.latest))
+        return first + " to " + (first.prefix(10) == last.prefix(10) ? String(last.dropFirst(11)) : last)
+    }
+
+    static func length(_ seconds: ClosedRange<Int64>) -> String {
+        func words(_ count: Int64) -> String { count < 120 ? "\(count) s" : TimeText.span(Int(count) * 1000) }
+        return seconds.upperBound - seconds.lowerBound > 6
+            ? "\(words(seconds.lowerBound)) to \(words(seconds.upperBound))"
+            : words((seconds.lowerBound + seconds.upperBound) / 2)
+    }
+}
+
+extension VMOutage {
+    /// Its cause and its end.
+    var story: String {
+        let begin =
+            switch cause {
+            case .hostFailed: "\(host) failed"
+            case .crashed: "it crashed on \(host)"
+            case .shutDown: "it shut itself down on \(host)"
+            case .planned: "it was stopped for work on \(host)"
+            case .diskError: "a disk error paused it on \(host)"
+            }
+        let end = nextHost.map { cause == .diskError && $0 == host ? "it went on" : "restarted on \($0)" }
+        return begin + "; " + (end ?? (ended == nil ? "it is still down" : "then it was stopped or released"))
+    }
+}
+
+/// A line of the ledger as text, with the proofs behind it below.
+enum LedgerText {
+    static func lines(_ entry: LedgerEntry, hosts: [String], _ ink: Ink) -> [String] {
+        let host = entry.host.flatMap { hosts.indices.contains($0) ? hosts[$0] : nil }
+        let time = ink.faint(TimeText.instant(wallMilliseconds: entry.wallSeconds * 1000))
+        let place = host.map { " on \($0)" } ?? ""
+        let head = "\(time)  \(ink.strong(entry.vm)) \(entry.kind.rawValue)\(place): \(entry.text)"
+        // A restart's text already includes its proof. List only the other proofs.
+        let proofs = entry.proofs.map(\.sentence).filter { !entry.text.contains($0) }
+        let times = entry.recovery.map { ["    \($0.sentence)"] } ?? []
+        return [head] + proofs.map { "    proof: \($0)" } + times
+    }
+}

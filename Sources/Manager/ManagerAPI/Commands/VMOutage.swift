@@ -1,0 +1,59 @@
+/// An instant that is known only within bounds, in seconds since 1970.
+package struct TimeRange: Codable, Hashable, Sendable {
+    package var earliest: Int64
+    package var latest: Int64
+
+    /// Clocks of two hosts can differ, so `latest` may come first; it then counts for both.
+    package init(_ earliest: Int64, _ latest: Int64) {
+        self.earliest = min(earliest, latest)
+        self.latest = latest
+    }
+}
+
+/// A time in which a VM was to run, and did not.
+package struct VMOutage: Codable, Hashable, Sendable {
+    package enum Cause: String, Codable, Sendable, CaseIterable {
+        /// Its host stopped answering. A VM that was only cut off may have run some seconds longer.
+        case hostFailed = "host-failed"
+        /// Its emulator ended, or its host ended it.
+        case crashed
+        /// Its guest shut itself down.
+        case shutDown = "shut-down"
+        /// The pool stopped it for a maintenance or a shutdown.
+        case planned
+        /// An error of a disk paused it.
+        case diskError = "disk-error"
+    }
+
+    /// Tells it from all other outages of the pool.
+    package var number: UInt64
+    package var vm: String
+    package var cause: Cause
+    /// The name of the host on which it ran.
+    package var host: String
+    package var began: TimeRange
+    /// When its host was certainly off, in seconds since 1970; nil unless that has failed.
+    package var hostOffAt: Int64?
+    /// Nil while it lasts.
+    package var ended: TimeRange?
+    /// Where it ran again; nil while it does not, or if somebody has stopped or released it meanwhile.
+    package var nextHost: String?
+
+    /// Outages are kept for a year, in seconds.
+    package static let keptSeconds: Int64 = 366 * 86_400
+
+    package init(number: UInt64, vm: String, cause: Cause, host: String, began: TimeRange) {
+        self.number = number
+        self.vm = vm
+        self.cause = cause
+        self.host = host
+        self.began = began
+    }
+
+    /// How many of its seconds lie between `since` and `now`, at least and at most.
+    package func seconds(since: Int64 = .min, now: Int64) -> ClosedRange<Int64> {
+        let end = ended ?? TimeRange(now, now)
+        let least = max(0, end.earliest &- max(began.latest, since))
+        return least...max(least, end.latest &- max(began.earliest, since))
+    }
+}

@@ -1,0 +1,91 @@
+"""`holdfast history` against the gaps in the guests' own writes."""
+
+import json
+import random
+import time
+
+import pytest
+
+from lab import run, within
+
+
+def outages(pool):
+    return pool.ask("history")["outages"]
+
+
+def migrate(pool, name, host):
+    if pool.vm(name)["host"] != host:
+        pool.holdfast("vm", "migrate", name, "--host", host)
+
+
+def black_out(pool, seconds):
+    for host in pool.hosts:
+        pool.power_off(host)
+    time.sleep(seconds)
+    for host in pool.hosts:
+        pool.power_on(host)
+    pool.wait_until_whole()
+
+
+def gaps(pool):
+    """For each VM, when each of its runs wrote last and the next one first, in seconds since 1970."""
+    offset = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME)
+    runs = json.loads(pool.control("check", "--json").stdout)["runs"]
+    found = {}
+    for name in {one["vm"] for one in runs}:
+        own = sorted((one for one in runs if one["vm"] == name), key=lambda one: one["firstIssued"])
+        found[name] = [(one["lastIssued"] / 1e9 + offset, two["firstIssued"] / 1e9 + offset) for one, two in zip(own, own[1:])]
+    return found
+
+
+def strike(pool, chance, kind):
+    name, (host, pid) = chance.choice(sorted(pool.guests().items()))
+    if kind == "kill":
+        run("kill", "-KILL", pid)
+    elif kind == "blackout":
+        black_out(pool, 20)
+    else:
+        pool.may_reset(host)
+        pool.fault(kind, host)
+        pool.away.add(host)
+    within(120, f"{name} runs again", lambda: pool.guests()[name][1] != pid if name in pool.guests() else False)
+    pool.heal()
+
+
+@pytest.mark.pool(profile="fast")
+@pytest.mark.parametrize("faults, migrations", [pytest.param(3, 18, marks=pytest.mark.ci), pytest.param(40, 1000, marks=pytest.mark.slow)])
+def test_history_agrees_with_the_writes(pool, pytestconfig, faults, migrations):
+    """Every restart is there with its length, and stays after routine work and a power cut of all hosts."""
+    chance = random.Random(pytestconfig.getoption("seed"))
+    pool.wait_until_whole()
+    for kind in ["kill", "power-off", "blackout", *chance.choices(["kill", "power-off", "cut-network"], [3, 3, 1], k=faults - 3)]:
+        strike(pool, chance, kind)
+    print(pool.holdfast("history", "--since", "yesterday").stdout)
+    before, worst = outages(pool), 0
+    for name, own in gaps(pool).items():
+        for (began, ended), outage in zip(own, [one for one in before if one["vm"] == name], strict=True):
+            least, most = outage["ended"]["earliest"] - outage["began"]["latest"], outage["ended"]["latest"] - outage["began"]["earliest"]
+            if " to " not in outage["lengthWords"]:
+                least = most = (max(least, 0) + most) // 2
+                worst = max(worst, abs(ended - began - least))
+                least, most = least - 3, most + 3
+            assert least <= ended - began <= most and abs(outage["began"]["earliest"] - began) < 8, (outage, began, ended)
+    print(f"{len(before)} outages; the worst length is {worst:.1f} s off")
+    pool.set("parallel-moves=3")
+    for number in range(migrations // 3):
+        jobs = [pool.begin(pool.command("lab1", "vm", "migrate", vm["name"], "--host", f"lab{int(vm['host'][-1]) % 3 + 1}")) for vm in pool.vms()]
+        assert not any(job.wait() for job in jobs)
+    assert outages(pool) == before, "a migration is no outage, and pushes none out"
+    black_out(pool, 1)
+    report = pool.ask("history")
+    assert report["outages"][:len(before)] == before
+    assert any("set parallel-moves=3" in change["text"] for change in report["changes"])
+
+
+def test_wrong_input(pool):
+    pool.wait_until_whole()
+    pool.refuses("is not today, yesterday", "history", "--since", "2026-02-30")
+    pool.refuses("there is no VM 'none'", "history", "none")
+    pool.refuses("this host has no folder /none", *pool.set_words("guest-state-directory=/none"))
+    said = pool.set("alerts.receivers.ops.type=webhook", "alerts.receivers.ops.url=http://127.0.0.1:9/hook").stdout
+    assert "127.0.0.1 does not answer on port 9" in said

@@ -1,0 +1,79 @@
+"""VMs return after work on a host, and `pool reboot` does that work. test_systemd.py has it with real reboots."""
+
+import time
+
+import pytest
+
+from lab import expect, within
+
+
+def places(pool):
+    return {vm["name"]: vm.get("host") for vm in pool.vms()}
+
+
+def spread(pool):
+    pool.wait_until_whole()
+    for name, host in {"vm-web": "lab2", "vm-db": "lab1", "vm-batch": "lab3"}.items():
+        if pool.vm(name)["host"] != host:
+            pool.holdfast("vm", "migrate", name, "--host", host)
+    return places(pool)
+
+
+def cycle(pool, host):
+    pool.power_off(host)
+    time.sleep(1)
+    pool.power_on(host)
+
+
+def is_told_to_reboot(pool, host):
+    """A lab host has no systemd, so the case does what its manager asks for."""
+    return "this host is to reboot" in pool.log(host, "holdfast-manager")
+
+
+def test_vms_return_after_a_shutdown_and_after_maintenance(pool):
+    before = spread(pool)
+    pool.holdfast("host", "leave", "--evacuate", "--wait", 60, "--or-fence", on="lab2")
+    cycle(pool, "lab2")
+    within(120, "the VM is back", lambda: places(pool) == before and pool.is_whole())
+    assert "tolerates 1 host failure instead of 2" in pool.holdfast("host", "maintenance", "on", "lab3").stdout
+    pool.holdfast("host", "maintenance", "off", "lab3")
+    within(60, "the VM is back", lambda: places(pool) == before and pool.is_whole())
+    pool.holdfast("host", "maintenance", "on", "lab3")
+    pool.holdfast("host", "maintenance", "off", "lab3", "--no-move-back")
+    pool.wait_until_whole()
+    time.sleep(10)
+    assert "lab3" not in places(pool).values()
+
+
+@pytest.mark.ci
+@pytest.mark.pool(profile="fast")
+def test_all_hosts_reboot(pool):
+    before = spread(pool)
+    assert "vm-web goes to" in pool.holdfast("pool", "reboot", "--dry-run").stdout
+    pool.holdfast("pool", "reboot", "--yes", "--no-wait")
+    for host in "lab2", "lab3", "lab1":
+        within(120, f"it is the turn of {host}", lambda: is_told_to_reboot(pool, host))
+        assert host not in places(pool).values()
+        cycle(pool, host)
+    assert "all hosts have rebooted" in pool.holdfast("pool", "reboot", on="lab2", timeout=180).stdout
+    assert places(pool) == before and not pool.ask("history")["outages"]
+
+
+@pytest.mark.pool(profile="fast")
+def test_the_reboots_stop_at_a_power_loss(pool):
+    spread(pool)
+    job = pool.begin(pool.command("lab1", "pool", "reboot", "--yes"))
+    within(120, "it is the turn of lab2", lambda: is_told_to_reboot(pool, "lab2"))
+    pool.power_off("lab3")
+    cycle(pool, "lab2")
+    text = job.communicate(timeout=300)[0]
+    expect(job.returncode == 1 and "lab3 is not rebooted" in text, text)
+    assert not is_told_to_reboot(pool, "lab1")
+    pool.heal()
+
+
+def test_remove_says_what_it_breaks(pool):
+    spread(pool)
+    assert "with this rule" in pool.holdfast("rule", "add", "split", "vm-web", "vm-db", "--apart", "--required").stdout
+    pool.set("ha-host-failures-to-tolerate=1")
+    pool.refuses("instead of 1, and ha-host-failures-to-tolerate is 1", "pool", "remove", "lab3")
