@@ -1,5 +1,5 @@
 // swift-tools-version: 6.2
-// docs/ARCHITECTURE.md explains the folders and layers. TidyTests checks the import rules.
+// docs/internals/architecture.md explains the folders and layers. TidyTests checks the import rules.
 import PackageDescription
 
 /// Deliberate breakages of the protocol, in a build that tests the proof; scripts/mutants.sh asks for it.

@@ -5,7 +5,7 @@ site_url: !ENV SITE_URL
 repo_url: !ENV REPO_URL
 use_directory_urls: false
 hooks: [scripts/site/hooks.py]
-not_in_nav: decisions/0*
+not_in_nav: internals/decisions/0*
 validation: {omitted_files: warn, absolute_links: warn, unrecognized_links: warn, anchors: warn}
 
 theme:
@@ -32,59 +32,66 @@ nav:
       - start/how-it-works.md
       - start/production.md
       - start/comparison.md
-      - What was tested: EVIDENCE.md
+      - start/evidence.md
   - How to:
       - Set up:
-          - Install the packages: PACKAGES.md
-          - Prepare the storage: STORAGE.md
-          - Make and change a pool: POOL.md
+          - how-to/packages.md
+          - how-to/storage.md
+          - how-to/watchdogs.md
           - how-to/networks.md
+          - how-to/pool.md
+          - how-to/pool-of-two.md
+          - how-to/choose-times.md
+          - how-to/protect-vms.md
           - how-to/migration.md
           - how-to/ansible.md
-          - Rehearse a failure: REHEARSAL.md
-          - Get alerts and metrics: MONITORING.md
+          - how-to/rehearsal.md
+          - how-to/monitoring.md
           - how-to/ups.md
-          - CEPH.md
-          - Use XCP-ng: XCP-NG.md
+          - how-to/ceph.md
+          - how-to/xcp-ng.md
       - Run:
-          - Watch a pool: PAGE.md
-          - Say where VMs run: PLACEMENT.md
-          - Restart VMs sooner: RECOVERY.md
-          - how-to/backups.md
+          - how-to/page.md
+          - how-to/review-an-outage.md
           - how-to/maintenance.md
+          - how-to/placement.md
+          - how-to/fence-agents.md
+          - how-to/backups.md
           - how-to/upgrade.md
           - how-to/upgrade-libvirt.md
           - how-to/configure.md
           - how-to/move-statefile.md
       - Repair:
+          - how-to/repair.md
           - how-to/lost-statefile.md
           - how-to/lost-portal.md
   - Reference:
       - Settings and commands: reference/settings.md
-      - Warnings, failures and alerts: OPERATING.md
-      - LIBVIRT.md
-      - Findings of pool check: AUDIT.md
-      - WATCHDOGS.md
-      - TIMING.md
+      - reference/status.md
+      - reference/alerts.md
+      - reference/libvirt.md
+      - reference/metrics.md
       - reference/scripts.md
       - reference/stability.md
       - reference/assumptions.md
       - SECURITY.md
-      - GLOSSARY.md
       - CHANGELOG.md
   - Internals:
       - Design:
-          - ARCHITECTURE.md
-          - Protocol: PROTOCOL.md
-          - FORMATS.md
-          - decisions/README.md
+          - internals/architecture.md
+          - internals/protocol.md
+          - internals/timing.md
+          - internals/formats.md
+          - internals/xapi.md
+          - internals/glossary.md
+          - internals/decisions/index.md
       - Tests:
-          - LAB.md
+          - internals/lab.md
+          - internals/matrix.md
+          - internals/exhaustive.md
+          - internals/mutants.md
           - Tests/Scenarios/README.md
-          - MATRIX.md
-          - EXHAUSTIVE.md
-          - Mutants: MUTANTS.md
           - Benchmarks/README.md
-          - Benchmark results: Benchmarks/RESULTS.md
+          - Benchmarks/RESULTS.md
           - findings/README.md
       - CONTRIBUTING.md

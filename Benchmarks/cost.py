@@ -1,10 +1,11 @@
 #!/usr/bin/python3
 """Measures what a pool costs at rest, for one change and for a failover, for several builds in one run.
 
-usage: Benchmarks/cost.py [--part hosts|vms|largest]... [--plot FILE.svg] [NAME=]PROGRAMS...      (root)
+usage: Benchmarks/cost.py [--part hosts|vms|libvirt|thousand|largest]... [--plot FILE.svg] [NAME=]PROGRAMS...      (root)
 
-Every pool is made by `pool create` on a real tgt, with the profile `default`. Its VMs are sleeping processes. The last
-build's lab runs all hosts, and ratios refer to the first build. `largest` runs only for the last build, and only on request.
+The profile is `default`, and ratios refer to the first build. `libvirt` and `thousand` have real libvirt and QEMU. In the other parts,
+the VMs are sleeping processes, the statefile is on a real tgt, and the last build's lab runs all hosts. `thousand` and `largest` run only
+for the last build, and only on request.
 """
 
 import argparse
@@ -13,12 +14,15 @@ import signal
 import sys
 import time
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from statistics import median
 
 sys.dont_write_bytecode = True
 from lab import Pool, run, within
 from lab.crowd import CrowdedPool, add_crowd
+from lab.guest import Guest
+from lab.libvirt import LibvirtPool
 from processor import processor_seconds
 
 
@@ -81,6 +85,59 @@ class MeasuredPool(CrowdedPool):
         ticks = int(Path("/proc", pids, "stat").read_text().split()[21])
         started = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + ticks / os.sysconf("SC_CLK_TCK")
         return {"certificate to last start, s": started - certified["wallMilliseconds"] / 1000}
+
+
+class FullHost(LibvirtPool):
+    """Two hosts, of which lab1 has all VMs. The guests write only every 7 s."""
+    ticks = 120
+    defaults = {**LibvirtPool.defaults, "hosts": 2, "profile": "default", "host_set": 'manager.memory="64 GiB"'}
+
+    def fill(self, running, stopped):
+        """Returns the seconds that virsh needs for the starts."""
+        for number in range(running + stopped):
+            (self.work / f"vm{number}.xml").write_text(Guest(self, f"vm{number}").xml)
+        begun = time.monotonic()
+        with ThreadPoolExecutor(4) as threads:
+            list(threads.map(lambda number: self.virsh("lab1", f"define {self.work}/vm{number}.xml; start vm{number}"), range(running)))
+        seconds = time.monotonic() - begun
+        for first in range(running, running + stopped, 40):
+            self.virsh("lab1", ";".join(f"define {self.work}/vm{number}.xml" for number in range(first, first + 40)))
+        time.sleep(10)
+        return seconds
+
+    def protect_all(self, count):
+        begun, calls = time.monotonic(), 0
+        while len(self.vms()) < count and calls < 10:
+            calls += 1
+            self.holdfast("vm", "protect", "--all", "--wait", 60, check=False, timeout=900)
+        return {"vm protect --all, s": time.monotonic() - begun, "its calls": calls, "VMs that it protected": len(self.vms())}
+
+    def rest(self):
+        time.sleep(20)
+        processes = {f"{program} on {host}: CPU s a minute": Path(f"/proc/{self.pid(host, program)}")
+                     for host in self.hosts for program in ("holdfast-manager", "libvirtd")}
+        before = list(map(processor_seconds, processes.values()))
+        time.sleep(60)
+        return {name: processor_seconds(process) - old for (name, process), old in zip(processes.items(), before)}
+
+    def failover(self, count):
+        self.power_off("lab1")
+        within(120, "the certificate", lambda: "is certified dead" in self.log("lab2", "holdfastd"))
+        return within(300, "all run", lambda: len(self.virsh("lab2", "list", "--state-running", "--name").split()) >= count, every=1)
+
+
+def libvirt(new_pool):
+    with new_pool(FullHost) as pool:
+        figures = {"virsh starts 60, s": pool.fill(60, 240)} | pool.protect_all(300) | pool.rest()
+        jobs = [pool.begin(pool.command("lab1", "vm", "list")) for _ in range(30)]
+        figures["answers to 30 commands at once"] = sum(job.communicate() and job.returncode == 0 for job in jobs)
+        yield 300, "libvirt VMs", figures | {"certificate to last start, s": pool.failover(60)}
+
+
+def thousand(new_pool):
+    with new_pool(FullHost) as pool:
+        pool.fill(0, 1000)
+        yield 1000, "stopped libvirt VMs", pool.protect_all(1000)
 
 
 def hosts(new_pool):
@@ -151,16 +208,18 @@ def plot(figures, path):
 
 
 def main():
-    parts = {part.__name__: part for part in (hosts, vms, largest)}
+    parts = {part.__name__: part for part in (hosts, vms, libvirt, thousand, largest)}
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("--part", action="append", choices=parts)
     parser.add_argument("--plot", help="needs python3-matplotlib")
     parser.add_argument("builds", nargs="+")
     arguments = parser.parse_args()
     builds, figures = [(word.split("=")[0], word.split("=")[-1]) for word in arguments.builds], {}
-    for part in arguments.part or ["hosts", "vms"]:
-        for name, programs in builds[-1:] if part == "largest" else builds:
-            for count, unit, values in parts[part](lambda **options: MeasuredPool(builds[-1][1], part, programs, **options)):
+    for part in arguments.part or ["hosts", "vms", "libvirt"]:
+        for name, programs in builds[-1:] if part in ("thousand", "largest") else builds:
+            def new_pool(kind=None, **options):
+                return kind(programs, part) if kind else MeasuredPool(builds[-1][1], part, programs, **options)
+            for count, unit, values in parts[part](new_pool):
                 print(name, count, unit, values, file=sys.stderr, flush=True)
                 for measure, value in values.items():
                     figures.setdefault((count, unit, measure), {})[name] = value

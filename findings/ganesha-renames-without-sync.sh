@@ -6,7 +6,7 @@
 #   before it answers, so clients rely on "write, then rename". The trace shows an fsync for a stable WRITE, and no
 #   kind of sync for RENAME or REMOVE. We did not cut the power; the trace is the evidence.
 # Holdfast: counts on a rename only after a later stable WRITE to that file, and asks for ext4 or XFS on the server
-#   (docs/decisions/0012-run-files.md; docs/STORAGE.md).
+#   (docs/internals/decisions/0012-run-files.md; docs/how-to/storage.md).
 # Needs: root, Debian 12, micromamba, cc, and a TMPDIR that nfs-ganesha can export, such as ext4.
 set -euo pipefail
 

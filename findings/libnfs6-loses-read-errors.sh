@@ -6,7 +6,7 @@
 #   For READ, rpc_service() returns -1 with an empty error text, and the callback is not called. libnfs 4.0.0 and
 #   5.0.2 pass the refusal on.
 # Holdfast: reads such handles whenever another host has restarted. It connects again and asks GETATTR
-#   (NFSSession+Files.swift; SessionTests.aFileThatWasReplacedBehindItsBackIsNoticed; docs/STORAGE.md).
+#   (NFSSession+Files.swift; SessionTests.aFileThatWasReplacedBehindItsBackIsNoticed; docs/how-to/storage.md).
 # Needs: root, Debian 12, micromamba, cc, and a TMPDIR that nfs-ganesha can export, such as ext4.
 set -euo pipefail
 

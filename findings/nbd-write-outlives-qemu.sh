@@ -7,7 +7,7 @@
 #   normally, so A's kernel keeps sending. When the path returns, qemu-nbd carries out the dead client's write.
 #   No program reports an error.
 # Holdfast: restarts the VM only when no closed socket holds data (UnsentWrites.swift; UnsentWritesTests;
-#   docs/LIBVIRT.md).
+#   docs/reference/libvirt.md).
 # Needs: root, Debian 12.
 set -euo pipefail
 

@@ -6,7 +6,7 @@
 #   Initiators rely on this to cancel the writes of a connection that they gave up. Here both sessions live on, and a
 #   write of the former one replaces newer data. If the initiator has any CHAP user set, the former session ends,
 #   although the target asks for no CHAP.
-# Holdfast: always sets a user (ISCSIConnection.swift; LateWriteTests; docs/decisions/0011-late-writes-over-iscsi.md).
+# Holdfast: always sets a user (ISCSIConnection.swift; LateWriteTests; docs/internals/decisions/0011-late-writes-over-iscsi.md).
 # Needs: root, Debian 12, cc.
 set -euo pipefail
 

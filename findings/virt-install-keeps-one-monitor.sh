@@ -5,7 +5,7 @@
 # Behaviour: `--disk help` offers the numbered options source.host[0-9]*.name. All numbers write the same element. The VM
 #   starts and runs, because one monitor names the others. While that one is down, the VM starts nowhere.
 #   The xpath options keep all three.
-# Holdfast: `vm protect` and `pool check` name a VM that knows only one monitor (CephDecisionTests; docs/CEPH.md).
+# Holdfast: `vm protect` and `pool check` name a VM that knows only one monitor (CephDecisionTests; docs/how-to/ceph.md).
 # Needs: root, Debian 12.
 set -euo pipefail
 

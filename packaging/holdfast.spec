@@ -134,15 +134,15 @@ fi
 
 %files -f main.files
 %license LICENSE third-party-notices
-%doc README.md CHANGELOG.md docs/*.md docs/how-to docs/reference docs/start
+%doc README.md CHANGELOG.md docs/how-to docs/reference docs/start
 
 %files ceph -f ceph.files
-%doc docs/CEPH.md
+%doc docs/how-to/ceph.md
 
 %files lab -f lab.files
 
 %files cockpit -f cockpit.files
-%doc docs/PAGE.md
+%doc docs/how-to/page.md
 
 %changelog
 * Wed Dec 30 2026 Holdfast maintainers <maintainers@holdfast.example.org> - 2.0.0-1

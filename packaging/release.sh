@@ -40,4 +40,4 @@ cd "$output"
 # The names have no folders, because people download single files.
 find . \( -name '*.deb' -o -name '*.rpm' \) -exec sha256sum {} + | sed 's|  .*/|  |' | sort -k 2 >SHA256SUMS
 sign --armor --detach-sign SHA256SUMS
-echo "packages: all is in $output; docs/PACKAGES.md says how to install it"
+echo "packages: all is in $output; docs/how-to/packages.md says how to install it"

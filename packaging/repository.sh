@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes a signed apt or yum repository. Copy its folder to the hosts, or serve it over HTTP (docs/PACKAGES.md).
+# Makes a signed apt or yum repository. Copy its folder to the hosts, or serve it over HTTP (docs/how-to/packages.md).
 #
 # usage: packaging/repository.sh apt|yum PACKAGES OUTPUT      (make packages; packaging/key.sh says who signs)
 set -euo pipefail

@@ -6,7 +6,7 @@
 #   ZSH_FOLDER       the folder for completions in PREFIX/share/zsh; default site-functions
 #   KEEP_SYMBOLS     if set, the programs are not stripped, so that a package can split off their symbols
 #
-# This is the only list of files: the Debian and RPM packages are made from what it installs (docs/PACKAGES.md).
+# This is the only list of files: the Debian and RPM packages are made from what it installs (docs/how-to/packages.md).
 # It never touches /etc/holdfast/holdfast.toml, the pool's key or /var/lib/holdfast. Installing again is an
 # upgrade, and `uninstall` leaves these files to the operator.
 set -euo pipefail
@@ -89,10 +89,10 @@ install_files() {
     install -D -m 644 integrations/ssh/holdfast.conf "$ssh_settings"
     install -D -m 755 packaging/package-step "$root/libexec/holdfast/package-step"
     install -D -m 644 systemd/sysusers.d/holdfast.conf "$root/lib/sysusers.d/holdfast.conf"
-    # Every alert links to its section of OPERATING.md, wherever a distribution puts the other documents.
-    install -D -m 644 -t "$root/share/holdfast" integrations/monitoring/holdfast.{rules.yml,dashboard.json} docs/OPERATING.md
+    # Every alert links to its section of alerts.md, wherever a distribution puts the other documents.
+    install -D -m 644 -t "$root/share/holdfast" integrations/monitoring/holdfast.{rules.yml,dashboard.json} docs/reference/alerts.md
     install -D -m 644 systemd/holdfast.catalog "$root/lib/systemd/catalog/holdfast.catalog"
-    for file in docs/man/*.[1-8]; do
+    for file in docs/reference/man/*.[1-8]; do
         [ -f "$file" ] || continue
         install -D -m 644 "$file" "$root/share/man/man${file##*.}/$(basename "$file")"
     done
@@ -135,8 +135,8 @@ remove_files() {
     rm -f "$root"/libexec/holdfast/{package-step,holdfast-ceph}
     rmdir "$root/libexec/holdfast" 2>/dev/null || true
     rm -f "$root/lib/sysusers.d/holdfast.conf" "$root/lib/systemd/catalog/holdfast.catalog"
-    for file in docs/man/*.[1-8]; do rm -f "$root/share/man/man${file##*.}/$(basename "$file")"; done
-    rm -f "$root"/share/holdfast/{holdfast.rules.yml,holdfast.dashboard.json,OPERATING.md}
+    for file in docs/reference/man/*.[1-8]; do rm -f "$root/share/man/man${file##*.}/$(basename "$file")"; done
+    rm -f "$root"/share/holdfast/{holdfast.rules.yml,holdfast.dashboard.json,alerts.md}
     rmdir "$root/share/holdfast" 2>/dev/null || true
     rm -f "$sample" "$hook" "$ssh_settings"
 }
@@ -147,7 +147,7 @@ case $verb in
         install_completions
         install_files
         [ -n "$destdir" ] || tell_system
-        echo "install: done below $root. Next: docs/OPERATING.md (a key, a configuration, a statefile, then the units)."
+        echo "install: done below $root. Next: docs/how-to/pool.md."
         ;;
     uninstall)
         if [ -z "$destdir" ] && systemctl is-active --quiet holdfastd 2>/dev/null; then

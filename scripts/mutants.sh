@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Breaks the protocol on purpose, one clause at a time, and sees that each break is caught (docs/MUTANTS.md).
+# Breaks the protocol on purpose, one clause at a time, and sees that each break is caught (docs/internals/mutants.md).
 #
 # usage: scripts/mutants.sh [SCRATCH [OPTIONS...]]     (make mutants)
 #        scripts/mutants.sh --absent-from BINARIES
@@ -46,6 +46,6 @@ holds_mutants "$scratch/release/holdfast-sim" || {
     echo "mutants: they are not found in a program that holds them; --absent-from is blind" >&2
     exit 1
 }
-# Some of them against the bounded search of whole engines as well (docs/EXHAUSTIVE.md).
+# Some of them against the bounded search of whole engines as well (docs/internals/exhaustive.md).
 [ $# -gt 1 ] || "$scratch/release/holdfast-sim" exhaust --mutants
 exec "$scratch/release/holdfast-sim" mutants "${@:2}"

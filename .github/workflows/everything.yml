@@ -1,4 +1,4 @@
-# Runs every integration case, also those that CI leaves to other days and the slow ones (docs/LAB.md).
+# Runs every integration case, also those that CI leaves to other days and the slow ones (docs/internals/lab.md).
 name: Everything
 
 on:

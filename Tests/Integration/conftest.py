@@ -1,4 +1,4 @@
-"""The options and fixtures of the integration suite (docs/LAB.md)."""
+"""The options and fixtures of the integration suite (docs/internals/lab.md)."""
 
 import os
 import shutil

@@ -1,4 +1,4 @@
-"""Three hosts with no storage but Ceph: the statefile is in RADOS, and QEMU guests write to RBD images (docs/CEPH.md)."""
+"""Three hosts with no storage but Ceph: the statefile is in RADOS, and QEMU guests write to RBD images (docs/how-to/ceph.md)."""
 
 import re
 import time
@@ -16,7 +16,7 @@ pytestmark = [pytest.mark.ceph, pytest.mark.pool(kind=CephPool, no_guests=False)
 
 # The object with the statefile's slots.
 STATEFILE = "holdfast"
-# How long Ceph keeps a dead client that nobody blocklists. docs/EVIDENCE.md compares the printed times with the aims.
+# How long Ceph keeps a dead client that nobody blocklists.
 WATCH_SECONDS = 30
 
 

@@ -1,4 +1,4 @@
-"""Makes pools from bare hosts, and changes them while VMs run (docs/POOL.md)."""
+"""Makes pools from bare hosts, and changes them while VMs run (docs/how-to/pool.md)."""
 
 import json
 import shutil

@@ -1,4 +1,4 @@
-"""Disks that change while the pool cannot record that (docs/LIBVIRT.md)."""
+"""Disks that change while the pool cannot record that (docs/reference/libvirt.md)."""
 import time
 
 import pytest

@@ -56,7 +56,7 @@ def test_guest_watchdog(pool, action):
     # As the guest's driver arms it, for 2 s. Nobody feeds it.
     guest.virsh("qemu-monitor-command", "--hmp", "o/b 0x443 14")
     is_back = runs_anew(guest, before)
-    pool.show("vm", "ledger", guest.name)
+    pool.show("history", guest.name, "--steps")
     assert is_back, f"{guest.entry['note']}; alerted: {pool.alerted('machine-down', guest.name)}"
 
 

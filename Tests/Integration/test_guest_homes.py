@@ -1,4 +1,4 @@
-"""A protected VM is defined on one host, and no other copy can do harm (docs/LIBVIRT.md)."""
+"""A protected VM is defined on one host, and no other copy can do harm (docs/reference/libvirt.md)."""
 
 import time
 

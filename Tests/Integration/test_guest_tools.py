@@ -1,4 +1,4 @@
-"""The tools that administrators use, on a protected VM: before and after a migration and a failover (docs/LIBVIRT.md)."""
+"""The tools that administrators use, on a protected VM: before and after a migration and a failover (docs/reference/libvirt.md)."""
 
 import json
 import re

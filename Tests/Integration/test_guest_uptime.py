@@ -184,7 +184,7 @@ def test_large_requests(pool):
 
 
 def test_new_pool(pool):
-    """A pool is made again, as docs/POOL.md says, and takes over the VMs. That is refused while they run."""
+    """A pool is made again, as docs/how-to/pool.md says, and takes over the VMs. That is refused while they run."""
     guests = [Guest(pool, host).start(host) for host in ("lab1", "lab3")]
     emulators = [guest.emulators() for guest in guests]
     operator = BarePool(pool.programs, pool.name, profile=pool.profile)

@@ -1,4 +1,4 @@
-"""The manager's code for logical volumes, on two emulated machines that share real LVM disks (docs/LIBVIRT.md)."""
+"""The manager's code for logical volumes, on two emulated machines that share real LVM disks (docs/reference/libvirt.md)."""
 import pytest
 
 from lab import run, within

@@ -1,4 +1,4 @@
-"""Metrics, rules, dashboard and alerts, against real servers (docs/MONITORING.md)."""
+"""Metrics, rules, dashboard and alerts, against real servers (docs/how-to/monitoring.md)."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""Fence agents and the release of locks under random faults, on real libvirt, QEMU and nfs-ganesha (docs/RECOVERY.md)."""
+"""Fence agents and the release of locks under random faults, on real libvirt, QEMU and nfs-ganesha (docs/how-to/fence-agents.md)."""
 
 import signal
 import time
@@ -42,7 +42,7 @@ def test_storm(pool, pytestconfig):
     pool.set_agents(board.agent(power_on=True) for board in boards.values())
 
     def strike(fault, host, chance):
-        # Nothing can refute a false "off" about a host that is cut off from everything (docs/RECOVERY.md).
+        # Nothing can refute a false "off" about a host that is cut off from everything (docs/how-to/fence-agents.md).
         lies = ["lies", "wrong"] if fault in (pool.power_off, pool.unplug_network) else []
         manner = chance.choice(["honest", "hangs", "hangs", "late", *lies])
         server = chance.choice(["honest", "honest", "restarts", "stalls", "loses locks"])

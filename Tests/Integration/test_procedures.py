@@ -19,16 +19,13 @@ from lab.guest import Guest
 from lab.libvirt import LibvirtPool
 from lab.recovering import RecoveringPool
 
-DOCUMENTS = "OPERATING POOL STORAGE WATCHDOGS LIBVIRT RECOVERY REHEARSAL PAGE MONITORING AUDIT PACKAGES PLACEMENT".split()
-
-
 def procedures():
     """The commands of each section that prints some in a block or in numbered steps, by 'DOCUMENT: heading'.
 
     Each row of the table of changes is a procedure of its own.
     """
     found = {}
-    for path in [*(TREE / f"docs/{name}.md" for name in DOCUMENTS), *TREE.glob("docs/how-to/*.md")]:
+    for path in set(TREE.glob("docs/how-to/*.md")) - {TREE / "docs/how-to/xcp-ng.md"}:
         name = path.stem
         is_block = is_step = False
         for line in path.read_text().splitlines():
@@ -39,8 +36,8 @@ def procedures():
                 commands = [line.split(" #")[0].strip().removeprefix("sudo ")]
             elif line.startswith("#"):
                 section = f"{name}: {line.lstrip('#0123456789. ')}"
-            elif name == "POOL" and (row := re.match(r"\| (.*?) \| `(holdfast .*?)`", line)):
-                found[f"POOL: {row[1].replace('`', '')}"] = [row[2]]
+            elif name == "pool" and (row := re.match(r"\| (.*?) \| `(holdfast .*?)`", line)):
+                found[f"pool: {row[1].replace('`', '')}"] = [row[2]]
             elif is_step := bool(re.match(r"\d+\. ", line) or is_step and line.startswith("   ")):
                 commands = re.findall(r"[Rr]un `(.*?)`", line) + re.findall(r"and then `(.*?)`", line)
             for command in commands:
@@ -146,45 +143,45 @@ def wire_board(pool):
 # What has to be true before the first command, and the options of the lab. The function may return further examples
 # with the words that replace them, and the host on which the operator types.
 PLAYED = {
-    "OPERATING: Protect VMs": (lambda _: {" database": " db"}, {"kind": GuestPool}),
-    "OPERATING: Reserve room for failures": (None, {}),
-    "OPERATING: Placement": (register_examples, {}),
+    "protect-vms: Reserve room for failures": (None, {}),
+    "networks: The gate": (None, {"gate": True}),
     "ups: Shut down on a UPS": (None, {}),
-    "PLACEMENT: Rules": (register_examples, {}),
-    "PLACEMENT: Racks": (None, {}),
-    "PLACEMENT: Bound VMs": (register_examples, {}),
-    "LIBVIRT: Prove a failover": (lambda _: {" web": " db"}, {"kind": GuestPool}),
+    "placement: Rules": (register_examples, {}),
+    "placement: Racks": (None, {}),
+    "placement: Bound VMs": (register_examples, {}),
+    "protect-vms: Prove a failover": (lambda _: {" web": " db"}, {"kind": GuestPool}),
     "upgrade-libvirt: Upgrade libvirt and QEMU": (lambda _: {"NAME": "db"}, {"kind": GuestPool}),
     "maintenance: One host": (None, {}),
     "configure: Change a host's configuration": (None, {}),
     "maintenance: The whole pool": (None, {}),
-    "OPERATING: The statefile": (None, {}),
     "lost-statefile: Replace a lost statefile": (lose_statefile, {}),
     "lost-portal: Remove a dead iSCSI portal": (lose_portal, {"statefile": "iscsi"}),
     "move-statefile: Move the statefile": (None, {}),
-    "OPERATING: After a fence": (None, {}),
-    "POOL: remove a host for good": (expect_removal, {"kind": MadePool}),
-    "POOL: replace a dead host": (bring_new_machine, {"kind": MadePool}),
-    "POOL: change an address": (give_address, {"kind": MadePool}),
-    "POOL: add a network": (name_addresses, {"kind": MadePool}),
-    "POOL: drop a network": (add_network, {"kind": MadePool}),
-    "POOL: rotate the key": (None, {}),
-    "POOL: change the times": (None, {}),
-    "POOL: change heartbeat.*, policy.* or fencing.*": (None, {}),
-    "POOL: change alerts.*, or a key without a section": (lambda _: {"KEY=VALUE": "parallel-moves=3"}, {}),
-    "PAGE: The support bundle": (None, {}),
-    "LIBVIRT: Protect a VM": (None, {"kind": GuestPool}),
-    "MONITORING: Alerts by mail, webhook and Alertmanager": (name_receiver, {}),
-    "RECOVERY: Set them up": (wire_board, {}),
-    "REHEARSAL: Rehearse": (None, {}),
+    "review-an-outage: What happened last night": (None, {}),
+    "pool: remove a host for good": (expect_removal, {"kind": MadePool}),
+    "pool: replace a dead host": (bring_new_machine, {"kind": MadePool}),
+    "pool: change an address": (give_address, {"kind": MadePool}),
+    "pool: add a network": (name_addresses, {"kind": MadePool}),
+    "pool: drop a network": (add_network, {"kind": MadePool}),
+    "pool: rotate the key": (None, {}),
+    "pool: change the times": (None, {}),
+    "pool: change heartbeat.*, policy.* or fencing.*": (None, {}),
+    "pool: change alerts.*, or a key without a section": (lambda _: {"KEY=VALUE": "parallel-moves=3"}, {}),
+    "review-an-outage: The support bundle": (None, {}),
+    "protect-vms: Protect a VM": (None, {"kind": GuestPool}),
+    "monitoring: Alerts by mail, webhook and Alertmanager": (name_receiver, {}),
+    "fence-agents: Set them up": (wire_board, {}),
+    "rehearsal: Rehearse": (None, {}),
 }
 # These make a pool, so they begin with bare hosts.
-MAKING = ["OPERATING: Set up a pool", "POOL: Make a pool", "STORAGE: Creating it", "POOL: Make a pool again"]
+MAKING = ["pool: Make a pool", "storage: Create it", "pool: Make a pool again"]
+# test_systemd.py plays this one, because a reboot needs systemd.
+ELSEWHERE = ["maintenance: Patch day"]
 
 
 @pytest.mark.ci
 def test_no_procedure_is_forgotten():
-    assert sorted(procedures()) == sorted([*PLAYED, *MAKING])
+    assert sorted(procedures()) == sorted([*PLAYED, *MAKING, *ELSEWHERE])
 
 
 def words_of(pool, command, host):

@@ -1,4 +1,4 @@
-"""Rehearsals (docs/REHEARSAL.md). No rehearsing host may be armed or reset, and no VM may stop there."""
+"""Rehearsals (docs/how-to/rehearsal.md). No rehearsing host may be armed or reset, and no VM may stop there."""
 
 import time
 from concurrent.futures import ThreadPoolExecutor

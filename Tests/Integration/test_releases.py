@@ -20,7 +20,7 @@ from lab.libvirt import LibvirtPool
 RELEASES = Path(__file__).parent / "releases"
 # The hosts' copies of the pool record are left out, so the VMs can only come from the statefile.
 HOST_FILES = ["holdfast.toml", "host.key", "hardware_id", "state"]
-LEFT_OUT = {"record.json", "flight"}
+LEFT_OUT = {"record.json", "flight", "hooks", "log", "cache", "lib"}
 
 
 def contents(pool):
@@ -45,36 +45,69 @@ def running(pool):
     return sorted(words[1] for pid, words in pool.processes("^/bin/sleep [0-9]d") if str(pid) in pids)
 
 
-@pytest.mark.ci
-@pytest.mark.pool(kind=BarePool, hosts=2)
-@pytest.mark.parametrize("version", ["1.0.0"])
-def test_the_pool_of_a_release_is_taken_over(pool, version):
+def restore(pool, version):
     pool.fault("power-off", "all")
     run("tar", "-xf", RELEASES / f"{version}.tar.xz", "-C", pool.work)
     run("dd", f"if={pool.work}/statefile", f"of={pool.root}/disks/statefile", "bs=1M", "conv=notrunc,sparse")
     pool.hosts = pool.machines
     for host in pool.hosts:
-        run("cp", "-a", pool.work / host, pool.root)
         file = pool.configuration(host)
-        cgroups = [settings["fencing"]["guest-cgroup"] for settings in (pool.local_settings(host), pool.sample(host))]
+        own = pool.local_settings(host) if file.exists() else pool.sample(host)
+        run("cp", "-a", pool.work / host, pool.root)
+        cgroups = [settings["fencing"]["guest-cgroup"] for settings in (pool.local_settings(host), own)]
         file.write_text(file.read_text().replace(*cgroups).replace("relmaker", pool.name))
     pool.fault("power-on", "all")
+
+
+@pytest.mark.ci
+@pytest.mark.pool(kind=BarePool, hosts=2)
+def test_the_pool_of_the_first_release_is_taken_over(pool):
+    """Its VMs are processes."""
+    restore(pool, "1.0.0")
     within(180, "the VMs that were on run again", lambda: running(pool) == ["1d", "2d"] and pool.all_vms_run())
     expect_kept(json.loads((pool.work / "export.json").read_text()), contents(pool))
     pool.holdfast("vm", "start", "spare", on="lab2")
     expect(running(pool) == ["1d", "2d", "3d"], "the pool takes a change")
 
 
+class KeptPool(LibvirtPool):
+    """Its definitions name their disks, so these have the same path in every lab."""
+    defaults = {**LibvirtPool.defaults, "hosts": 2, "profile": "default"}
+    shared = Path("/var/tmp/holdfast-release-disks")
+
+    def before_boot(self):
+        run("sh", "-c", f"umount -l {self.shared}; rmdir {self.shared}", check=False)
+        super().before_boot()
+        self.guests_by_name = {name: Guest(self, name, disk=self.shared / name) for name in ("db", "web", "spare")}
+        for guest in self.guests_by_name.values():
+            guest.disk.write_bytes(bytes(512 << 10))
+
+
+@pytest.mark.libvirt
+@pytest.mark.pool(kind=KeptPool)
+@pytest.mark.parametrize("version", ["2.0.0"])
+def test_the_pool_of_a_release_is_taken_over(pool, version):
+    restore(pool, version)
+    db, web, spare = pool.guests_by_name.values()
+    for guest in db, web:
+        guest.counts_on(180)
+    expect_kept(json.loads((pool.work / "export.json").read_text()), contents(pool))
+    assert any(outage["cause"] == "crashed" for outage in pool.ask("history", "--since", "2026-12-01")["outages"])
+    pool.holdfast("vm", "start", "spare", on="lab2")
+    spare.counts_on()
+
+
 def keep_release(programs):
-    with BarePool(programs, "relmaker", hosts=2) as pool:
-        pool.join("lab2", pool.create("--hosts", 4))
-        for days, name in enumerate(["db", "web", "spare"], 1):
-            pool.holdfast("vm", "register", name, "--memory", "16", "--ha-restart-priority", "restart", "--", "/bin/sleep", f"{days}d")
-        pool.holdfast("vm", "stop", "spare", "--force")
+    with KeptPool(programs, "relmaker") as pool:
+        db, web, spare = pool.guests_by_name.values()
+        db.at_work("lab1")
+        web.at_work("lab2")
+        pool.protect(spare.define("lab1"))
         pool.holdfast("vm", "set", "web", "order=2", "on-host-shutdown=restart")
         pool.holdfast("rule", "add", "spread", "db", "web", "--apart")
         pool.set("stop-grace=10min", "ha-host-failures-to-tolerate=1")
-        within(60, "two VMs run", lambda: running(pool) == ["1d", "2d"] and pool.vm("spare")["state"] == "off")
+        run("kill", "-KILL", *db.emulators())
+        within(60, "db has had an outage", lambda: pool.ask("history")["outages"][0]["ended"])
         (pool.work / "export.json").write_text(json.dumps(contents(pool), indent=1))
         version = pool.holdfast("--version").stdout.strip()
         pool.fault("power-off", "all")

@@ -1,4 +1,4 @@
-"""The settings of VMs and of the pool: set, get, export and import (docs/POOL.md)."""
+"""The settings of VMs and of the pool: set, get, export and import (docs/how-to/pool.md)."""
 
 import json
 import sys

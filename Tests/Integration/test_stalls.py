@@ -1,4 +1,4 @@
-"""The statefile's server fails, or a host's death stalls the storage (docs/STORAGE.md)."""
+"""The statefile's server fails, or a host's death stalls the storage (docs/how-to/storage.md)."""
 
 import time
 

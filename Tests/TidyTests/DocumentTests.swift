@@ -27,9 +27,9 @@ struct DocumentTests {
         return found
     }
 
-    @Test("every clause that code cites is a clause of docs/PROTOCOL.md")
+    @Test("every clause that code cites is a clause of docs/internals/protocol.md")
     func citedClausesExist() throws {
-        let known = clauses(in: try SourceTree.text(of: "docs/PROTOCOL.md"))
+        let known = clauses(in: try SourceTree.text(of: "docs/internals/protocol.md"))
         #expect(known.count > 30)
         let files = try SourceTree.files(in: "Sources") + SourceTree.files(in: "Tests")
         for file in files where file.target != "TidyTests" {
@@ -43,7 +43,9 @@ struct DocumentTests {
         let manager = FileManager.default
         let root = SourceTree.root
         let paths = try (SourceTree.files(in: "Sources") + SourceTree.files(in: "Tests")).map(\.path)
-        for document in ["docs/PROTOCOL.md", "docs/ARCHITECTURE.md", "docs/TIMING.md"] {
+        for document in [
+            "docs/internals/protocol.md", "docs/internals/architecture.md", "docs/internals/timing.md",
+        ] {
             let text = try SourceTree.text(of: document)
             for word in text.split(whereSeparator: { " `|(),\n".contains($0) }) {
                 if word.hasPrefix("Sources/") || word.hasPrefix("Tests/") {
@@ -84,7 +86,10 @@ struct DocumentTests {
             "holdfast.1", "holdfast-sim.1", "holdfast-lab.1", "holdfastd.8", "holdfast-rehearse.8",
             "holdfast-manager.8",
         ] {
-            #expect(try SourceTree.text(of: "docs/man/\(page)").contains("Holdfast \(version)"), "\(page)")
+            #expect(
+                try SourceTree.text(of: "docs/reference/man/\(page)").contains("Holdfast \(version)"),
+                "\(page)"
+            )
         }
     }
 

@@ -144,7 +144,7 @@ struct HabitTests {
         let foreign: Set = ["STONITH", "stonith", "Stonith"]
         for file in try SourceTree.files(in: "Sources") {
             for (line, word) in file.uses(of: foreign) {
-                Issue.record("\(file.path):\(line): \(word); see docs/GLOSSARY.md")
+                Issue.record("\(file.path):\(line): \(word); see docs/internals/glossary.md")
             }
         }
     }

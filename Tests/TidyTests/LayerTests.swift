@@ -1,6 +1,6 @@
 import Testing
 
-@Suite("The layers of docs/ARCHITECTURE.md")
+@Suite("The layers of docs/internals/architecture.md")
 struct LayerTests {
     @Test("every target that the rules name exists, and the engine is part of the core")
     func rulesNameTargets() throws {

@@ -1,4 +1,4 @@
-/// The rules of docs/ARCHITECTURE.md about what each target may import.
+/// The rules of docs/internals/architecture.md about what each target may import.
 enum Layers {
     /// The folders below `Sources`, and the other folders from which each may import.
     static let reach: [String: Set<String>] = [

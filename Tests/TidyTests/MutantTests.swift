@@ -32,9 +32,9 @@ struct MutantTests {
         #expect(try sites() == mutants)
     }
 
-    @Test("docs/MUTANTS.md tells of every mutant, and proves those that nobody catches")
+    @Test("docs/internals/mutants.md tells of every mutant, and proves those that nobody catches")
     func documentMatches() throws {
-        let document = try SourceTree.text(of: "docs/MUTANTS.md")
+        let document = try SourceTree.text(of: "docs/internals/mutants.md")
         let catchers = try SourceTree.text(of: "Sources/Proof/SimulatorProof/Mutation/KnownCatchers.swift")
         for mutant in try mutants() {
             #expect(document.contains("| `\(mutant)` |"), "\(mutant) is not in the table")

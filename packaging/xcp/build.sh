@@ -39,7 +39,7 @@ for library in $(ldd "$tree/libexec/holdfastd" | grep -o '/[^ ]*'); do
     [ ! -f "/usr/share/doc/$package/copyright" ] || cp "/usr/share/doc/$package/copyright" "$tree/doc/copyright.$package"
 done
 sort -u "$work/sources" >"$tree/doc/debian-sources"
-cp LICENSE docs/XCP-NG.md "$tree/doc/"
+cp LICENSE docs/how-to/xcp-ng.md "$tree/doc/"
 
 size=$(du -sk "$tree" | cut -f1)
 rpmbuild --quiet -bb packaging/xcp/holdfast-xcp.spec --define "_topdir $work" --define "_sourcedir $PWD" --define "_rpmdir $output" \

@@ -13,7 +13,7 @@ PROGRAMS = os.environ.get("HOLDFAST_PROGRAMS")
 # The site's files that lie outside of docs/, each with its name in the site.
 OUTSIDE = {"README.md": "index.md"} | {name: name for name in [
     "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "Benchmarks/README.md", "Benchmarks/RESULTS.md", "Benchmarks/cost.svg",
-    "Tests/Scenarios/README.md", "findings/README.md"]}
+    "Benchmarks/outages.svg", "Tests/Scenarios/README.md", "findings/README.md"]}
 SOURCES = {name: source for source, name in OUTSIDE.items()}
 LINK = re.compile(r"\[([^][]*)\]\(([^)#:\s]+)(#[^)\s]*)?\)")
 
@@ -26,7 +26,7 @@ def decisions():
     def row(path):
         title = path.read_text().splitlines()[0].lstrip("#0123456789:. ")
         return f"| {path.name[:4]} | [{title[0].upper()}{title[1:]}]({path.name}) |\n"
-    return "\n| number | decision |\n|---|---|\n" + "".join(map(row, sorted(TREE.glob("docs/decisions/[0-9]*.md"))))
+    return "\n| number | decision |\n|---|---|\n" + "".join(map(row, sorted(TREE.glob("docs/internals/decisions/[0-9]*.md"))))
 
 
 def on_files(files, config):
@@ -44,7 +44,7 @@ def on_page_markdown(markdown, page, config, files):
         if not (TREE / path).exists():
             logging.getLogger("mkdocs.hooks").warning("%s links to %s, which does not exist", name, target)
         inside = OUTSIDE.get(path, path.removeprefix("docs/"))
-        if file := files.get_file_from_path(inside) or files.get_file_from_path(f"{inside}/README.md"):
+        if file := files.get_file_from_path(inside) or files.get_file_from_path(f"{inside}/index.md"):
             return f"[{text}]({os.path.relpath(file.src_uri, Path(name).parent)}{anchor})"
         if config.repo_url:
             return f"[{text}]({config.repo_url}/blob/HEAD/{path}{anchor})"
@@ -52,7 +52,7 @@ def on_page_markdown(markdown, page, config, files):
 
     if name == "reference/settings.md" and PROGRAMS:
         return reference()
-    if name == "decisions/README.md":
+    if name == "internals/decisions/index.md":
         markdown += decisions()
     # GitHub nests the content of a list item by two or three spaces. Python-Markdown needs four.
     markdown = re.sub(r"(?m)^ {2,3}(?=- )", "    ", markdown)

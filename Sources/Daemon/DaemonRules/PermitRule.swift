@@ -5,7 +5,7 @@ package import PoolModel
 /// Whether a guest may be started here now, on a master's order ([ACT-1]).
 ///
 /// The rule is pure and uses a published status. Any status taken after the engine learned of the guest is
-/// safe, however old. A lease is never revoked (docs/decisions/0005-leases-are-not-taken-back.md), and a host
+/// safe, however old. A lease is never revoked (decision 0005), and a host
 /// with a guest does not leave. If the epoch has changed since, the result is the same as for an order
 /// checked just before the change.
 package enum PermitRule {

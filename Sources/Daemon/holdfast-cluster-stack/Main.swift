@@ -71,6 +71,6 @@ enum HoldfastClusterStack {
           dumpstatefile [--json]                  print the statefile
           restart                                 restart the daemon gracefully, after an upgrade
         -C FILE names another configuration than \(Dom0.configuration). A running daemon keeps its own.
-        XAPI calls the first seven. XCP-NG.md explains the exit codes.
+        XAPI calls the first seven. xcp-ng.md explains the exit codes.
         """
 }

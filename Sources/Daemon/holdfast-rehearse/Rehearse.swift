@@ -3,7 +3,7 @@ import Config
 import DaemonRuntime
 import PoolModel
 
-/// `holdfast-rehearse`, which takes the place of `holdfastd` while the pool rehearses (docs/decisions/0130).
+/// `holdfast-rehearse`, which takes the place of `holdfastd` while the pool rehearses (decision 0130).
 @main
 struct Rehearse: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -16,7 +16,7 @@ struct Rehearse: ParsableCommand {
     @Option(help: ArgumentHelp("The configuration file.", valueName: "file"))
     var config = DaemonSettings.defaultFile
 
-    /// Only a daemon that ends asks for this (docs/decisions/0061).
+    /// Only a daemon that ends asks for this (decision 0061).
     @Flag(help: .private)
     var feedWatchdog = false
 

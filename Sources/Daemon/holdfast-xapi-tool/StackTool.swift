@@ -159,7 +159,7 @@ struct StackTool {
             throw StackReply(
                 .invalidHostState,
                 "this host holds the master lock, so only XAPI may start its daemon; otherwise another host could"
-                    + " become a second coordinator; nothing was changed; see 'Emergency disable' in XCP-NG.md"
+                    + " become a second coordinator; nothing was changed; see 'Emergency disable' in xcp-ng.md"
             )
         }
         _ = try settings.engineSettings(header: HeaderFacts(header))

@@ -49,7 +49,7 @@ struct DepartureBook: Sendable {
         if noted != DepartureBook.unseen { return noted }
         guard record.wasRead else { return .distantFuture }
         // A joining run cannot promise anything before a view admits it. The host's former run ended before
-        // this run was first seen (docs/decisions/0003-joining-slots.md).
+        // this run was first seen (decision 0003).
         if record.verdict == .valid && record.slot.phase == .joining { return record.joiningSince }
         if record.verdict == .valid && record.slot.phase == .empty { return .distantPast }
         let grace = record.largestG > .zero ? record.largestG : fallbackGrace

@@ -1,4 +1,4 @@
-/// A branch of a clause of docs/PROTOCOL.md, sections 2 and 4 to 9, that a run can reach.
+/// A branch of a clause of docs/internals/protocol.md, sections 2 and 4 to 9, that a run can reach.
 public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     /// A host proposed although it was not first in turn ([VIEW-1]).
     case view1Turn

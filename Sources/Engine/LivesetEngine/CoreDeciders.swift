@@ -1,7 +1,7 @@
 package import PoolModel
 
 /// Exposes the lease, grant and certificate rules of three hosts to an exhaustive search
-/// (docs/EXHAUSTIVE.md).
+/// (docs/internals/exhaustive.md).
 ///
 /// The search varies a few instants millions of times. This type puts them into the engine's records, calls
 /// the engine's rules and returns the answer. It decides nothing itself. The victim is row 0, the voucher row

@@ -37,7 +37,7 @@ extension Engine {
             return write
         }
         // Every member keeps the adopted view in its own block ([VIEW-2], [VIEW-6]). Each run also writes the
-        // block once, because the former run's key may be retired soon (docs/decisions/0031).
+        // block once, because the former run's key may be retired soon (decision 0031).
         let isBehind = adopted.epoch > book.record.decided.epoch
         guard book.isLost || life != .joining && (isBehind || !book.isSigned) else { return nil }
         mark(isBehind ? .view2CaughtUp : .view2SignedAnew)

@@ -243,7 +243,7 @@ extension Engine {
     /// Rejoins under the same number with VMs running, when the pool is enabled again ([JOIN-3]).
     ///
     /// Peers see the host as a member only once its watchdog is open, which needs a lease ([LEASE-2]). See
-    /// docs/decisions/0039.
+    /// decision 0039.
     mutating func comeBack(now: MonotonicInstant, into orders: inout Orders) {
         mark(.join3Back)
         forgetMembership()

@@ -10,7 +10,7 @@ extension Engine {
         case fenced
         /// It ran on this machine, in an earlier boot.
         case earlierBoot
-        /// It may have run in this boot under an unknown number (docs/decisions/0008-unreadable-own-file.md).
+        /// It may have run in this boot under an unknown number (decision 0008).
         case presentBoot
         /// It is unknown which machine it ran on, and whether it is over.
         case unknown
@@ -159,7 +159,7 @@ extension Engine {
             span = timing.formerLifeWatch(watchdog: former.watchdog) + allowance
         case .presentBoot, .untraced:
             // If that life armed a watchdog, it is now unfed and resets this host within D. If VMs are
-            // running, the pool was disabled and no watchdog was armed (docs/decisions/0039).
+            // running, the pool was disabled and no watchdog was armed (decision 0039).
             mark(.inc1Unreadable)
             watch.waitsForGuests = hasGuests && !mutation.guestsForgotten
             if watch.waitsForGuests { return false }
@@ -279,6 +279,6 @@ extension Engine {
 }
 
 extension Slot {
-    /// VMs ran when it was written, and no watchdog was armed (docs/decisions/0039).
+    /// VMs ran when it was written, and no watchdog was armed (decision 0039).
     var runsGuestsUnarmed: Bool { hasGuests && (phase == .disabled || phase == .joining) }
 }

@@ -5,13 +5,13 @@ extension Engine {
     /// Whether a host may run VMs under `number` without a watchdog, so that its silence proves nothing.
     ///
     /// Its slot says so. An unreadable slot may have said so, unless the pool is active
-    /// (docs/decisions/0091).
+    /// (decision 0091).
     func mayRunGuestsUnarmed(_ host: HostIndex, _ number: IncarnationNumber) -> Bool {
         let isUnknown = known.state != .active && peers[host.row].verdict != .valid
         return isUnknown || peers[host.row].runsGuestsUnarmed(number)
     }
 
-    /// Whether this host waits to be readmitted under its current number (docs/decisions/0039).
+    /// Whether this host waits to be readmitted under its current number (decision 0039).
     ///
     /// Such a host runs VMs without a watchdog in a pool that is not enabled yet.
     var isWaitingToComeBack: Bool {
@@ -200,7 +200,7 @@ extension Engine {
     /// still get a *first* lease. A host that was admitted and paused before it armed can wake up, read the
     /// last view and adopt it. The pool therefore forms around such a host: the next view lists it as
     /// removed, and its certificate counts from the adoption of that view
-    /// (docs/decisions/0007-forming-around.md).
+    /// (decision 0007).
     private mutating func expireForForming(
         _ host: HostIndex,
         _ entry: ViewEntry,

@@ -34,7 +34,7 @@ extension Slot {
     }
 }
 
-// A fence that can be taken back ([GATE-1] to [GATE-5], docs/decisions/0240).
+// A fence that can be taken back ([GATE-1] to [GATE-5], decision 0240).
 extension Engine {
     /// The feature level from which a view can mark a host as gated.
     private static let gateLevel: UInt16 = 5

@@ -1,6 +1,6 @@
 import PoolModel
 
-// The protocol's feature level in a pool of mixed versions ([VIEW-7], docs/decisions/0040).
+// The protocol's feature level in a pool of mixed versions ([VIEW-7], decision 0040).
 extension Engine {
     /// Whether this program supports the feature level that `view` requires.
     func speaks(_ view: View) -> Bool { view.featureLevel <= settings.featureLevel }

@@ -1,7 +1,7 @@
 import PoolModel
 
 // A notice shortens the wait for a removal. No lease and no certificate depends on one
-// (docs/decisions/0151).
+// (decision 0151).
 extension Engine {
     /// Whether this host's slot and heartbeats give notice ([FAULT-10]).
     var isGoing: Bool { life == .fencing && fence.reason != .removedFromView && !fence.isSpent }

@@ -99,7 +99,7 @@ extension Engine {
     }
 
     private mutating func takeDisable() -> RequestAnswer {
-        // Cancel an enable request that has not started yet (docs/decisions/0071).
+        // Cancel an enable request that has not started yet (decision 0071).
         let wasAsked = requests.asksEnable
         requests.asksEnable = false
         guard life == .member else { return life == .disabled || wasAsked ? .accepted : .wrongPhase }

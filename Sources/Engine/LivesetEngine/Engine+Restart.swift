@@ -14,7 +14,7 @@ enum RestartStage: UInt8, BitwiseCopyable {
     case shortening
 }
 
-// A planned restart of the daemon ([RESTART-1] to [RESTART-3], docs/decisions/0230).
+// A planned restart of the daemon ([RESTART-1] to [RESTART-3], decision 0230).
 extension Engine {
     /// The feature level from which a view can mark a host.
     private static let restartLevel: UInt16 = 4

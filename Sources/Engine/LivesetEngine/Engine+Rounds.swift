@@ -165,7 +165,7 @@ extension Engine {
         }
         if result.slotsRead { readSlots(result, now: now, into: &orders) }
         if result.ballotsRead { readBallots(result, now: now, into: &orders) }
-        // The last write of a former run may have landed after this very read (docs/decisions/0031).
+        // The last write of a former run may have landed after this very read (decision 0031).
         if endsQuarantine { book.doubt() }
         if result.slotsRead && result.ballotsRead && (!round.hasSurveyed || life == .surveying) {
             survey(result, now: now, into: &orders)

@@ -27,7 +27,7 @@ struct OwnFileWrites: BitwiseCopyable, StateCodable {
     }
 }
 
-// An emergency disable is durable before the host disarms ([LEAVE-4], docs/decisions/0030).
+// An emergency disable is durable before the host disarms ([LEAVE-4], decision 0030).
 extension Engine {
     /// Programs below this feature level cannot read a view that marks a host as unguarded.
     private static let markingLevel: UInt16 = 3

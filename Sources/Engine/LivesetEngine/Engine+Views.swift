@@ -109,7 +109,7 @@ extension Engine {
 
     /// Whether no view will ever name the resumed number, because the statefile was reformatted.
     ///
-    /// After D, no watchdog that was armed under that number remains (docs/decisions/0008).
+    /// After D, no watchdog that was armed under that number remains (decision 0008).
     private func isNumberUnknown(now: MonotonicInstant) -> Bool {
         isStorageLive(at: now) && now - startedAt > settings.largestD
     }

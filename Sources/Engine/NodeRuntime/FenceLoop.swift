@@ -6,13 +6,13 @@ public import PoolModel
 /// The loop depends only on one atomic word. If the engine hangs, the lease in that word expires. Each turn
 /// takes commands, reads the word and the clock, compares them, feeds, and reads the clock again. If the
 /// lease ended during the feed, the host is reset at once, because the feed may have armed the watchdog for
-/// another W. A slow device alone causes no reset (docs/decisions/0062). Before the first lease the loop
+/// another W. A slow device alone causes no reset (decision 0062). Before the first lease the loop
 /// neither feeds nor fences ([LEASE-2], [LEASE-3]).
 ///
 /// When the lease ends or the engine orders a fence, the loop stops feeding at once. It gives the rest of the
 /// process `Timing.fenceLimit` to stop guests and write last words, and then fires. It fires at once on
 /// `Order.fire`, or if it notices the expiry more than W late, which means that the host slept. It calls
-/// reboot(2) only if no watchdog is open or the watchdog's reset is overdue (docs/decisions/0020).
+/// reboot(2) only if no watchdog is open or the watchdog's reset is overdue (decision 0020).
 ///
 /// With a gate, the loop also stores each lease in it. After the lease it feeds only while the engine permits
 /// that and a fresh check shows that nothing can leave the host ([GATE-2]).

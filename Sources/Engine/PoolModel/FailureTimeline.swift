@@ -34,7 +34,7 @@ public enum FailureKind: String, Hashable, Sendable, CaseIterable {
 
 /// The earliest and latest time of each step after a single failure.
 ///
-/// The times follow from the pool's timing and the duration of a statefile round. docs/TIMING.md section 7
+/// The times follow from the pool's timing and the duration of a statefile round. timing.md section 7
 /// proves them, and `FailureTimelineTests` checks them against the simulator. D includes clock-rate errors.
 /// The other times ignore them, because they are far below a tick.
 public struct FailureTimeline: Sendable {

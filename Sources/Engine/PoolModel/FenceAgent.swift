@@ -1,4 +1,4 @@
-/// A program that switches a host's power, by the convention of Debian's `fence-agents` (docs/RECOVERY.md).
+/// A program that switches a host's power, by the convention of Debian's `fence-agents` (fence-agents.md).
 package struct FenceAgent: Hashable, Sendable {
     /// The name of the host whose power it switches.
     package var host: String

@@ -1,4 +1,4 @@
-/// A deliberate protocol bug that a test build can switch on (docs/MUTANTS.md).
+/// A deliberate protocol bug that a test build can switch on (docs/internals/mutants.md).
 ///
 /// Code checks a mutant by name, as in `mutation.grantDatedAtReceipt`. Mutants exist only in a build that
 /// defines HOLDFAST_MUTANTS. In other builds the type is empty and each check is the constant false, so the

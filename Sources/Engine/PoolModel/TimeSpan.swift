@@ -1,7 +1,7 @@
 /// A length of time in whole nanoseconds.
 ///
 /// `Swift.Duration` counts attoseconds in 128 bits. The deciders compare and add times thousands of times per
-/// simulated second, so they use one 64-bit word (docs/decisions/0001-time-in-64-bits.md). The range is +-292
+/// simulated second, so they use one 64-bit word (decision 0001). The range is +-292
 /// years.
 public struct TimeSpan: BitwiseCopyable, Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The length in nanoseconds; negative when an instant lies before another.

@@ -1,4 +1,4 @@
-// Waits and intervals that follow from the times of docs/TIMING.md.
+// Waits and intervals that follow from the times of docs/internals/timing.md.
 extension Timing {
     /// How often the engine checks its timers.
     public var tickInterval: TimeSpan { heartbeatInterval / 8 }

@@ -181,6 +181,6 @@ public struct TimingError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The error message.
     public var description: String {
         "unsafe timing: \(inequality) does not hold: \(left) is more than \(right); \(remedy); "
-            + "see docs/TIMING.md"
+            + "see docs/internals/timing.md"
     }
 }

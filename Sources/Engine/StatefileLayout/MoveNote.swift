@@ -1,7 +1,7 @@
 public import ByteFormat
 public import PoolModel
 
-/// Records that the pool is moving, or has moved, to another statefile (docs/decisions/0055).
+/// Records that the pool is moving, or has moved, to another statefile (decision 0055).
 ///
 /// The note has its own sector after the header. Writing it never rewrites the header and cannot be torn.
 public struct MoveNote: Equatable, Sendable {

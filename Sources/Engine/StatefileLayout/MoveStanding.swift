@@ -1,6 +1,6 @@
 public import PoolModel
 
-/// What a move note requires of its reader, whether a host or the command (docs/decisions/0055).
+/// What a move note requires of its reader, whether a host or the command (decision 0055).
 ///
 /// A disabled pool needs every host of the table to decide a view. Once all hosts have stopped for the same
 /// note, no later view can make it void. A reader that sees this may leave the statefile permanently.

@@ -2,7 +2,7 @@ public import ByteFormat
 public import PoolModel
 
 // A slot may carry more bytes between its rows and its message code. Every decoder skips them. A rehearsal
-// keeps its records there (docs/decisions/0130-rehearsal-rides-in-the-slots.md).
+// keeps its records there (decision 0130).
 extension StatefileCodec {
     /// The most bytes that fit behind a slot's own fields.
     public var appendixRoom: Int {

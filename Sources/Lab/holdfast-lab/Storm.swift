@@ -55,7 +55,8 @@ struct Storm: ParsableCommand {
 
     @Option(
         parsing: .upToNextOption,
-        help: "Use the running lab, and let the calling test play these faults over a pipe (docs/LAB.md)."
+        help:
+            "Use the running lab, and let the calling test play these faults over a pipe (docs/internals/lab.md)."
     )
     var callerFaults: [String] = []
 

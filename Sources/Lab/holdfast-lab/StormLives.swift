@@ -67,7 +67,7 @@ struct StormLives {
 
     private var all: Set<Int> { Set(1...plan.hostCount) }
 
-    /// W of the lab's profile (docs/TIMING.md).
+    /// W of the lab's profile (docs/internals/timing.md).
     private var watchdogMilliseconds: Int {
         switch plan.profile {
         case "fast": 2000

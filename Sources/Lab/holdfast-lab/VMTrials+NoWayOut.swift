@@ -3,7 +3,7 @@ import LabPlatform
 import LabWorld
 import PoolModel
 
-// Trials with a watchdog that cannot be stopped once it is armed (docs/decisions/0061).
+// Trials with a watchdog that cannot be stopped once it is armed (decision 0061).
 extension VMTrials {
     /// Each step lasts longer than the watchdog timeout, so a missed feed causes a reset.
     static func noWayOut(_ drill: VMDrill) -> VMTrial {

@@ -10,7 +10,7 @@ import ManagerRuntime
 import PoolChange
 import PoolModel
 
-// The threads beside the manager's loop (docs/ARCHITECTURE.md); they live as long as the process.
+// The threads beside the manager's loop (docs/internals/architecture.md); they live as long as the process.
 extension ManagerService {
     /// Starts the service loop, the planner, the hooks and the metrics, and adds their commands.
     func startServices(_ shared: ManagerSharedState, _ jobs: BlockingJobs, _ router: inout AdminRouter)

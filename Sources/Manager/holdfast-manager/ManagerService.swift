@@ -15,7 +15,7 @@ import Synchronization
 
 /// Assembles and runs the manager.
 ///
-/// The manager's loop runs on the main thread. docs/ARCHITECTURE.md lists the other threads.
+/// The manager's loop runs on the main thread. docs/internals/architecture.md lists the other threads.
 final class ManagerService {
     let settings: DaemonSettings
     private let monitor: ConfigurationMonitor

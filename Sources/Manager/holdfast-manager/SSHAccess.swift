@@ -6,7 +6,7 @@ import ManagerAPI
 import ManagerCore
 import PoolModel
 
-/// Lets the pool's hosts reach each other's libvirt over SSH (docs/decisions/0201).
+/// Lets the pool's hosts reach each other's libvirt over SSH (decision 0201).
 ///
 /// integrations/ssh/holdfast.conf and the account's home name the same files.
 struct SSHAccess {

@@ -2,7 +2,7 @@
     import LivesetEngine
     package import PoolModel
 
-    /// Runs the bounded search of whole engines against mutants (docs/MUTANTS.md).
+    /// Runs the bounded search of whole engines against mutants (docs/internals/mutants.md).
     package enum PoolMutants {
         /// The mutants that the quick searches are known to find.
         package static let known: [Mutant] =

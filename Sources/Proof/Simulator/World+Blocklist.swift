@@ -8,7 +8,7 @@ struct SimulatedCephClient {
     var takesOverAt: Int64?
 }
 
-/// A model of a statefile in RADOS (docs/PROTOCOL.md, section 10).
+/// A model of a statefile in RADOS (docs/internals/protocol.md, section 10).
 ///
 /// A quarantine does not wait for late writes. A client registers at its first write, and has all earlier
 /// clients of its host blocklisted, also a living one. Until then their writes may land in any order.

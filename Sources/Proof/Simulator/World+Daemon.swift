@@ -42,7 +42,7 @@ extension World {
         gateTurn(host)
     }
 
-    /// Whether the watchdog is running only because it cannot be stopped (docs/decisions/0061).
+    /// Whether the watchdog is running only because it cannot be stopped (decision 0061).
     ///
     /// In that case systemd stores the descriptor under another name. If no process holds the device, the
     /// daemon opens it, unless this host is a member that could resume.

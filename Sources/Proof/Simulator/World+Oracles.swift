@@ -2,7 +2,7 @@ import LivesetEngine
 import NodeRuntime
 import PoolModel
 
-/// Checks the promises of docs/PROTOCOL.md, section 1, and their supporting invariants after each step.
+/// Checks the promises of protocol.md, section 1, and their supporting invariants after each step.
 extension World {
     // MARK: SAFE-1
 

@@ -7,7 +7,7 @@ struct PortalState {
     var lateWrites: [(portal: Int, operation: Int)] = []
 }
 
-/// A model of an iSCSI statefile with several portals (docs/PROTOCOL.md, section 10).
+/// A model of an iSCSI statefile with several portals (docs/internals/protocol.md, section 10).
 ///
 /// I/O fails over after half of its deadline. The write that was given up may land until its portal is back.
 /// A quarantine lasts until every portal was logged in to.

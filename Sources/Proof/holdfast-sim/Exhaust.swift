@@ -12,7 +12,7 @@ struct Exhaust: ParsableCommand {
         discussion: """
             The rules for leases, vouches and certificates are searched completely, with D at its exact bound, and one \
             tick below it, where a violation must be found. Pools of two and of three whole engines are searched with \
-            a bounded number of deviations. docs/EXHAUSTIVE.md lists what is left out.
+            a bounded number of deviations. docs/internals/exhaustive.md lists what is left out.
 
             EXAMPLES:
               holdfast-sim exhaust --quick
@@ -42,7 +42,7 @@ struct Exhaust: ParsableCommand {
     var json = false
 
     #if HOLDFAST_MUTANTS
-        @Flag(help: "Break whole engines on purpose; --only names a mutant of docs/MUTANTS.md.")
+        @Flag(help: "Break whole engines on purpose; --only names a mutant of docs/internals/mutants.md.")
         var mutants = false
     #endif
 

@@ -11,7 +11,7 @@ struct Matrix: ParsableCommand {
 
             EXAMPLES:
               holdfast-sim matrix
-              holdfast-sim matrix --markdown > docs/MATRIX.md
+              holdfast-sim matrix --markdown > docs/internals/matrix.md
             """
     )
 
@@ -21,7 +21,7 @@ struct Matrix: ParsableCommand {
     @Flag(help: "Print JSON for programs.")
     var json = false
 
-    @Flag(help: "Print the document docs/MATRIX.md.")
+    @Flag(help: "Print the document docs/internals/matrix.md.")
     var markdown = false
 
     /// A row of the JSON output.

@@ -8,7 +8,7 @@ struct Mutants: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Break the protocol on purpose, one clause at a time: each break has to be caught.",
         discussion: """
-            Without options each mutant gets the run that is known to catch it (docs/MUTANTS.md). This needs a build \
+            Without options each mutant gets the run that is known to catch it (mutants.md). This needs a build \
             with the mutants in it, which is for tests only: scripts/mutants.sh makes one and runs this.
 
             EXAMPLES:
@@ -32,7 +32,7 @@ struct Mutants: ParsableCommand {
     @Option(help: "Use only this template; print the end of the trace of the failing or last run.")
     var with: String?
 
-    @Flag(help: "Print the table of docs/MUTANTS.md.")
+    @Flag(help: "Print the table of docs/internals/mutants.md.")
     var markdown = false
 
     func run() throws {
@@ -69,7 +69,9 @@ struct Mutants: ParsableCommand {
 
         private func hunt() throws {
             if let stranger = only.first(where: { Mutant(rawValue: $0) == nil }) {
-                throw SimExit.usage("holdfast-sim: --only \(stranger): no such mutant; see docs/MUTANTS.md")
+                throw SimExit.usage(
+                    "holdfast-sim: --only \(stranger): no such mutant; see docs/internals/mutants.md"
+                )
             }
             let chosen = Mutant.allCases.filter { only.isEmpty || only.contains($0.rawValue) }
             if let with { return try watch(chosen, with) }
@@ -95,11 +97,11 @@ struct Mutants: ParsableCommand {
         /// The result as a line of text.
         var line: String {
             guard let catcher else { return "SURVIVED \(mutant.rawValue) (\(runs) runs, \(seconds) s)" }
-            let how = failure.map { "\(runs) runs, \(seconds) s: \($0)" } ?? "see docs/MUTANTS.md"
+            let how = failure.map { "\(runs) runs, \(seconds) s: \($0)" } ?? "see docs/internals/mutants.md"
             return "caught \(mutant.rawValue) by \(catcher.words) (\(how))"
         }
 
-        /// A row of the table in docs/MUTANTS.md.
+        /// A row of the table in docs/internals/mutants.md.
         var row: String {
             let who = catcher?.words ?? "**survived**"
             let cells = [

@@ -9,7 +9,7 @@ struct PlayTemplates: ParsableCommand {
         abstract: "Play the directed scenarios that each test one clause; each seed plays a variant.",
         discussion: """
             Every template passes on the unmodified engine with any seed. They reach the clauses that random \
-            faults seldom reach, and catch the mutants (docs/MUTANTS.md).
+            faults seldom reach, and catch the mutants (docs/internals/mutants.md).
 
             EXAMPLES:
               holdfast-sim templates --list

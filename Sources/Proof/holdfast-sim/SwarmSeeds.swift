@@ -54,7 +54,7 @@ struct SwarmSeeds: ParsableCommand {
 
     @Flag(
         help:
-            "Report which clauses of docs/PROTOCOL.md the seeds and templates reach; fail if any is missed."
+            "Report which clauses of docs/internals/protocol.md the seeds and templates reach; fail if any is missed."
     )
     var coverage = false
 

@@ -1,7 +1,7 @@
 package import LivesetEngine
 package import PoolModel
 
-/// The answer of `ha_query_liveset`; docs/XCP-NG.md explains each element.
+/// The answer of `ha_query_liveset`; docs/how-to/xcp-ng.md explains each element.
 package struct LivesetXML {
     private let status: EngineStatus
     private let uuids: [String]

@@ -9,7 +9,7 @@ extension DaemonSettings {
     package func watchdogObstacles(of path: String) -> [String] {
         guard SmallFile.exists(path) else {
             return [
-                "there is no \(path): load the driver of this host's watchdog (docs/WATCHDOGS.md lists them)"
+                "there is no \(path): load the driver of this host's watchdog (docs/how-to/watchdogs.md lists them)"
             ]
         }
         let kernel = WatchdogSysfs(path)

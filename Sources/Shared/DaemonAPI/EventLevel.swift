@@ -1,4 +1,4 @@
-/// The severity of an event (docs/OPERATING.md says what to do at each level).
+/// The severity of an event (docs/reference/alerts.md says what to do at each level).
 package enum EventLevel: String, Sendable, CaseIterable {
     /// This host is about to stop or is unguarded.
     case critical

@@ -203,7 +203,7 @@ package struct FencingReport: Codable, Sendable, Equatable {
     package init() {}
 }
 
-/// The timing in force (docs/PROTOCOL.md, section 3).
+/// The timing in force (docs/internals/protocol.md, section 3).
 package struct TimingReport: Codable, Sendable, Equatable {
     /// The profile or the storage-stall-tolerance from which they were derived.
     package var choice = ""

@@ -513,13 +513,13 @@ extension Condition.Kind {
             .statefileDivided,
             .critical,
             consequence: "Hosts use different copies of the statefile, and VMs may run twice.",
-            remedy: "See docs/STORAGE.md, section 5."
+            remedy: "See docs/how-to/storage.md."
         ),
         Self(
             .statefileWentBack,
             .warning,
             consequence: "The pool may have lost decisions.",
-            remedy: "See docs/STORAGE.md, section 5."
+            remedy: "See docs/how-to/storage.md."
         ),
         Self(
             .statefileMoved,
@@ -787,7 +787,7 @@ extension Condition.Kind {
             .softdog,
             .warning,
             consequence: "A hung kernel is not reset, and its VMs may then run twice.",
-            remedy: "Use a hardware watchdog (docs/WATCHDOGS.md)."
+            remedy: "Use a hardware watchdog (docs/how-to/watchdogs.md)."
         ),
         Self(
             .softdogAllowed,

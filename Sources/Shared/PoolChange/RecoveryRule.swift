@@ -1,7 +1,7 @@
 package import LivesetEngine
 package import PoolModel
 
-/// How a pool gets a new statefile from what its hosts know (docs/decisions/0180).
+/// How a pool gets a new statefile from what its hosts know (decision 0180).
 package enum RecoveryRule {
     /// What a daemon does next for an order that it has recorded.
     package enum Action: Equatable, Sendable {

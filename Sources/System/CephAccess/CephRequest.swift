@@ -16,7 +16,7 @@ package enum CephReply<Answer: Codable & Sendable>: Codable, Sendable {
     case error(CephError)
 }
 
-/// The only program that links Ceph's libraries (docs/decisions/0195).
+/// The only program that links Ceph's libraries (decision 0195).
 package enum CephProgram {
     /// Its path, in a build folder or an installation; throws if it is not installed.
     package static func path() throws(CephError) -> String {

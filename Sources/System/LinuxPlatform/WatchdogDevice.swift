@@ -151,7 +151,7 @@ package struct WatchdogDevice: ~Copyable, Sendable {
     ///
     /// The magic character alone proves nothing. With *nowayout* the kernel accepts it, closes the device and
     /// keeps counting. WDIOC_SETOPTIONS instead fails with EBUSY, while the device is still open and can be
-    /// fed (docs/decisions/0061). If a driver lacks that command, its option bits decide.
+    /// fed (decision 0061). If a driver lacks that command, its option bits decide.
     ///
     /// On success the caller drops the value, which closes the device. On failure the caller keeps feeding
     /// it.

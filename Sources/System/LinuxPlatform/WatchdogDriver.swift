@@ -2,7 +2,7 @@ package import PoolModel
 
 /// Known properties of a watchdog driver that the driver does not report.
 ///
-/// The sources are in docs/WATCHDOGS.md.
+/// The sources are in docs/how-to/watchdogs.md.
 package struct WatchdogDriver: Sendable, Hashable {
     /// The kernel module.
     package let module: String

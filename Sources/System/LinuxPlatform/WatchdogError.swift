@@ -45,7 +45,7 @@ package enum WatchdogError: Error, Hashable, Sendable, CustomStringConvertible {
             "watchdog \(path) (\(identity)) takes \(least) s at least"
                 + (most > 0 ? " and \(most) s at most" : "")
                 + "; this profile needs \(seconds) s: choose another "
-                + "timing profile (docs/WATCHDOGS.md) or another device"
+                + "timing profile (docs/how-to/watchdogs.md) or another device"
         case .timeoutRefused(let error, let seconds):
             "\(error): the timeout of \(seconds) s was refused; choose another timing profile or another driver"
         case .notInherited(let error):

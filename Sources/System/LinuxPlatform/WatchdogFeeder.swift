@@ -3,7 +3,7 @@ import Glibc
 package import PoolModel
 
 /// A small process that feeds a watchdog which cannot be stopped (*nowayout*) while no daemon runs
-/// (docs/decisions/0061).
+/// (decision 0061).
 ///
 /// Its standard input is the open device. Its standard output is a locked file that holds its PID. The lock
 /// is released however the process ends, so a daemon that gets the lock knows that no other process feeds.

@@ -7,7 +7,7 @@ package import LinuxPlatform
 /// The hash states after the inner and outer key blocks are computed once and copied for each message. This
 /// saves two compressions and needs no allocation or lock. With OpenSSL 3.0.19 and 1,200 bytes, a code takes
 /// 0.63 us. EVP_MAC with a reused context takes 0.71 us and two allocations. That is why the older SHA256_*
-/// functions are used (docs/FORMATS.md, section 7). Use one authenticator per thread. No call blocks.
+/// functions are used (formats.md, section 7). Use one authenticator per thread. No call blocks.
 ///
 /// Key rotation takes three steps, each completed on all hosts before the next. First add the new key as
 /// `previous`. Then swap the two keys. Then remove the old key.

@@ -2,7 +2,7 @@ import CCeph
 import CephAccess
 import Glibc
 
-/// The objects of one statefile (docs/FORMATS.md); each call blocks until Ceph answers.
+/// The objects of one statefile (docs/internals/formats.md); each call blocks until Ceph answers.
 ///
 /// Safety: the context is valid until the process ends, and librados allows calls from any thread. An
 /// operation copies what it is given, and is released by the function that created it.

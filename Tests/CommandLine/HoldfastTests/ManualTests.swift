@@ -9,7 +9,7 @@ struct ManualTests {
     @Test("the manual page has every command, by the words that are typed")
     func everyCommand() throws {
         let root = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
-        var page = try String(contentsOfFile: "/\(root)/docs/man/holdfast.1", encoding: .utf8)
+        var page = try String(contentsOfFile: "/\(root)/docs/reference/man/holdfast.1", encoding: .utf8)
         for font in ["\\fB", "\\fR", "\\fI"] { page = page.split(separator: font).joined() }
         let known = Reference.commands()
         #expect(known.count > 30)

@@ -67,7 +67,7 @@ struct FileTests {
         return file
     }
 
-    @Test("the head's bytes are those of docs/FORMATS.md")
+    @Test("the head's bytes are those of docs/internals/formats.md")
     func goldenHead() throws {
         var expected: [UInt8] = Array("HFflight".utf8) + [1, 0, 1, 0, 53, 0, 0, 0]
         expected += [2, 1, 2, 3, 8, 7, 6, 5, 4, 3, 2, 1, 9, 0, 0, 0, 0, 0, 0, 0]
@@ -82,7 +82,7 @@ struct FileTests {
         #expect(file.damage == nil)
     }
 
-    @Test("a segment's bytes are those of docs/FORMATS.md")
+    @Test("a segment's bytes are those of docs/internals/formats.md")
     func goldenSegment() throws {
         let body: [UInt8] = [0xAA, 0xBB]
         let bytes = FlightFile.encode(

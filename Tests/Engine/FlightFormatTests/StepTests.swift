@@ -126,7 +126,7 @@ struct StepTests {
         #expect(read == expected)
     }
 
-    @Test("the bytes of steps are those of docs/FORMATS.md")
+    @Test("the bytes of steps are those of docs/internals/formats.md")
     func goldenBytes() throws {
         var bench = BodyBench(hostCount: 2)
         let now = MonotonicInstant(nanoseconds: 300)

@@ -22,7 +22,7 @@ struct HeartbeatCodecTests {
         }
     }
 
-    @Test("the bytes of a heartbeat are those of docs/FORMATS.md")
+    @Test("the bytes of a heartbeat are those of docs/internals/formats.md")
     func goldenBytes() throws {
         var bench = try GateBench(hostCount: 3)
         var heartbeat = Heartbeat(

@@ -5,7 +5,7 @@ import SlowSuites
 import Testing
 
 @Suite(
-    "What a failure costs, second by second (docs/TIMING.md section 7)",
+    "What a failure costs, second by second (docs/internals/timing.md section 7)",
     .enabled(if: Slow.runs, "\(Slow.reason)")
 )
 struct FailureTimelineTests {

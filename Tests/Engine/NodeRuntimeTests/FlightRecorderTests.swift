@@ -86,7 +86,7 @@ struct FlightRecorderTests {
         #expect(ring.lostStepCount == 0)
     }
 
-    /// docs/FORMATS.md, section 8: how far the usual ring reaches back.
+    /// docs/internals/formats.md, section 8: how far the usual ring reaches back.
     @Test func theUsualRingReachesBackForHours() throws {
         let usual = 4 << 20
         #expect(FlightRing(byteCount: usual, hostCount: 64).byteCount == usual)

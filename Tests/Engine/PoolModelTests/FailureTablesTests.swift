@@ -2,13 +2,14 @@ import Foundation
 import PoolModel
 import Testing
 
-@Suite("The tables of docs/TIMING.md section 7")
+@Suite("The tables of docs/internals/timing.md section 7")
 struct FailureTablesTests {
     private static let page: String = {
         let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
             .deletingLastPathComponent()
-        return (try? String(contentsOf: root.appending(path: "docs/TIMING.md"), encoding: .utf8)) ?? ""
+        return (try? String(contentsOf: root.appending(path: "docs/internals/timing.md"), encoding: .utf8))
+            ?? ""
     }()
 
     private func hundredths(_ span: TimeSpan) -> String {
@@ -28,7 +29,7 @@ struct FailureTablesTests {
             let row =
                 "| \(lines[0][place].what) | \(lines[0][place].clause) | \(cells.joined(separator: " | ")) |"
             let isThere = Self.page.contains(row)
-            #expect(isThere, "docs/TIMING.md lacks: \(row)")
+            #expect(isThere, "docs/internals/timing.md lacks: \(row)")
         }
     }
 

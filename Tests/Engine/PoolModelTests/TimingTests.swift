@@ -25,7 +25,7 @@ struct TimingTests {
         ),
     ]
 
-    @Test("each choice gives the row of docs/TIMING.md", arguments: table)
+    @Test("each choice gives the row of docs/internals/timing.md", arguments: table)
     func derivation(row: Row) {
         let timing = Timing(row.choice)
         let derived = [
@@ -109,7 +109,7 @@ struct TimingTests {
         #expect(message.contains(example.inequality))
         #expect(message.contains("\(error.left) is more than \(error.right)"))
         #expect(message.contains(error.remedy))
-        #expect(message.contains("docs/TIMING.md"))
+        #expect(message.contains("docs/internals/timing.md"))
     }
 
     @Test("a larger timeout read back from the device raises D by twice the difference and the feed period")

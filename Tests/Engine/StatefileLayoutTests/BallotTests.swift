@@ -26,7 +26,7 @@ struct BallotTests {
         }
     }
 
-    @Test("the bytes of a ballot record are those of docs/FORMATS.md")
+    @Test("the bytes of a ballot record are those of docs/internals/formats.md")
     func goldenBytes() throws {
         var bench = try Bench(hostCount: 2, blockBytes: 512)
         var ballot = BallotRecord(formattedFor: HostIndex(1))

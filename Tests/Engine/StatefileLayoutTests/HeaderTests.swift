@@ -210,7 +210,7 @@ struct HeaderTests {
         #expect(StatefileRecognition.recognise([UInt8]().span) == .empty)
     }
 
-    @Test("the bytes of a header are those of docs/FORMATS.md")
+    @Test("the bytes of a header are those of docs/internals/formats.md")
     func goldenBytes() throws {
         let header = try Self.header(
             names: ["lab1", "lab2"],

@@ -37,7 +37,7 @@ struct MoveNoteTests {
         #expect(try Self.header(3, deviceBytes: 16 << 10).geometry.moveNoteArea == nil)
     }
 
-    @Test("the bytes are those of docs/FORMATS.md, and read back")
+    @Test("the bytes are those of docs/internals/formats.md, and read back")
     func layout() throws {
         let codec = try Self.header().codec
         let note = Self.note()

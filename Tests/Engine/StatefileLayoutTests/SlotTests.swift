@@ -23,7 +23,7 @@ struct SlotTests {
         }
     }
 
-    @Test("the bytes of a slot are those of docs/FORMATS.md")
+    @Test("the bytes of a slot are those of docs/internals/formats.md")
     func goldenBytes() throws {
         var bench = try Bench(hostCount: 2, blockBytes: 512)
         var slot = Slot(emptyFor: HostIndex(1))

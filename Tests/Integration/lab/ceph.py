@@ -1,4 +1,4 @@
-"""A pool of libvirt hosts with a real Ceph cluster, and guests on its RBD images (docs/LAB.md)."""
+"""A pool of libvirt hosts with a real Ceph cluster, and guests on its RBD images (docs/internals/lab.md)."""
 
 import ctypes
 import json

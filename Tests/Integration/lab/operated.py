@@ -74,7 +74,7 @@ class OperatedGuest(Guest):
         self.stale[self.disk], self.disk = self.disk.read_bytes(), target
 
     def check_definition(self):
-        """An edit that a failover has overtaken may be only in a saved copy (docs/LIBVIRT.md)."""
+        """An edit that a failover has overtaken may be only in a saved copy (docs/reference/libvirt.md)."""
         texts = [text for host in self.pool.machines if "<domain" in (text := self.text(host, "--inactive"))]
         assert texts, f"lost definition: no host has {self.name}"
         texts += [file.read_text() for file in self.pool.root.glob(f"lab?/state/libvirt/lib/holdfast/saved/{self.uuid}.*")]

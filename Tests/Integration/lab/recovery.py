@@ -1,4 +1,4 @@
-"""A pool for the faster ways of recovery (docs/RECOVERY.md): fence agents, and managers that see an NFS mount."""
+"""A pool for the faster ways of recovery (docs/how-to/fence-agents.md): fence agents, and managers that see an NFS mount."""
 
 import ctypes
 import os

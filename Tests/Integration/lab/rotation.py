@@ -1,4 +1,4 @@
-"""A plug-in that chooses one day's share of the cases that CI does not always run (docs/LAB.md)."""
+"""A plug-in that chooses one day's share of the cases that CI does not always run (docs/internals/lab.md)."""
 
 import time
 import zlib

@@ -122,7 +122,7 @@ struct RecordLogTests {
         #expect(throws: RecordError.self) { try SamplePool(vms: 20, hosts: 4).record.check(hostCount: 2) }
     }
 
-    @Test("a head has the bytes of docs/FORMATS.md, and names no page outside its area")
+    @Test("a head has the bytes of docs/internals/formats.md, and names no page outside its area")
     func head() {
         let segment = RecordHead.Segment(digest: 0x0201, byteCount: 9000, pages: [4, 5, 1])
         let head = RecordHead(

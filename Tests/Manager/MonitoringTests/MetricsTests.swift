@@ -128,10 +128,10 @@ struct MetricsTests {
             )
         }
         #expect(families.count == heads.count)
-        #expect(try names(in: "docs/MONITORING.md").symmetricDifference(families) == [])
+        #expect(try names(in: "docs/reference/metrics.md").symmetricDifference(families) == [])
         for path in [
             "integrations/monitoring/holdfast.rules.yml", "integrations/monitoring/holdfast.dashboard.json",
-            "docs/OPERATING.md",
+            "docs/reference/alerts.md",
         ] {
             #expect(try names(in: path).subtracting(families) == [], "\(path)")
         }
@@ -140,14 +140,14 @@ struct MetricsTests {
     @Test("every problem has a rule, and every rule has its section of the runbook")
     func runbook() throws {
         let (rules, runbook) = (
-            try file("integrations/monitoring/holdfast.rules.yml"), try file("docs/OPERATING.md")
+            try file("integrations/monitoring/holdfast.rules.yml"), try file("docs/reference/alerts.md")
         )
         let alerts = rules.split(separator: "- alert: ").dropFirst().map {
             (name: String($0.prefix { $0.isLetter }), rule: $0)
         }
         for (name, rule) in alerts {
             #expect(
-                rule.contains("OPERATING.md#\(name.lowercased())\n") && runbook.contains("### \(name)\n"),
+                rule.contains("alerts.md#\(name.lowercased())\n") && runbook.contains("### \(name)\n"),
                 "\(name)"
             )
         }

@@ -112,7 +112,7 @@ struct CommandTests {
     @Test("each command shows an example in its help, and appears in the manual")
     func manual() throws {
         let root = #filePath.split(separator: "/").dropLast(4).reduce("") { $0 + "/" + $1 }
-        let manual = try #require(ScenarioFile.text(of: root + "/docs/man/holdfast-sim.1"))
+        let manual = try #require(ScenarioFile.text(of: root + "/docs/reference/man/holdfast-sim.1"))
         let commands = HoldfastSim.configuration.subcommands
         try #require(commands.count >= 9)
         for command in commands {

@@ -32,9 +32,9 @@ struct MatrixTests {
         #expect(rows.count { $0.extent == .array } >= 3)
     }
 
-    @Test("docs/MATRIX.md is what the matrix prints")
+    @Test("docs/internals/matrix.md is what the matrix prints")
     func document() throws {
-        #expect(try ScenarioFolder.text(of: "docs/MATRIX.md") == MatrixTable.markdown(Self.rows()))
+        #expect(try ScenarioFolder.text(of: "docs/internals/matrix.md") == MatrixTable.markdown(Self.rows()))
     }
 
     @Test(

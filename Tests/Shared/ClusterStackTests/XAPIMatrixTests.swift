@@ -5,7 +5,7 @@ import SimulatorScenarios
 import SlowSuites
 import Testing
 
-/// The table of cases in docs/XCP-NG.md, with T = 60; the last host is the coordinator.
+/// The table of cases in docs/how-to/xcp-ng.md, with T = 60; the last host is the coordinator.
 @Suite(.enabled(if: Slow.runs, "\(Slow.reason)"))
 struct XAPIMatrixTests {
     /// Each fault is a letter and hosts: p power, n network cable, s storage, l the link between two hosts,

@@ -66,7 +66,7 @@ struct XAPIOutageTests {
         #expect(pool.world.view(of: 1).liveness == HostSet(first: given.hosts).subtracting(victims))
     }
 
-    /// The times in docs/XCP-NG.md.
+    /// The times in docs/how-to/xcp-ng.md.
     @Test(arguments: [(isPowerLoss: true, seconds: 95.0...110), (false, 145...160)], UInt64(1)...3)
     func twoOfThreeAreReportedTLater(given: (isPowerLoss: Bool, seconds: ClosedRange<Double>), seed: UInt64)
         throws

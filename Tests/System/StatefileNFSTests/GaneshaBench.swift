@@ -16,7 +16,7 @@ final class GaneshaBench: Sendable {
         var squash = "None"
         var security = "sys"
         var isThere = true
-        /// Configured as docs/STORAGE.md says, and so in a grace period for 90 s after its start: locks may
+        /// Configured as storage.md says, and so in a grace period for 90 s after its start: locks may
         /// be claimed again, and no file can be given a size.
         var isAsDocumented = false
     }

@@ -11,7 +11,8 @@ struct PoolRemove: ParsableCommand {
         abstract: "Remove a host from the pool for good; run it on another host.",
         discussion: """
             A member is first put into maintenance, so its VMs migrate away. A dead host is removed once it is \
-            certified dead. The command first says how the protection changes. If you no longer trust the host, run 'holdfast pool key \
+            certified dead. The command first says how the protection changes. If you no longer trust the host, \
+            run 'holdfast pool key \
             rotate' afterwards.
 
             EXAMPLE: holdfast pool remove lab3

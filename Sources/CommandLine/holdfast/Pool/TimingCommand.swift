@@ -9,7 +9,7 @@ struct TimingCommand: ParsableCommand {
         discussion: """
             A preview only computes; it needs neither a pool nor root. All times derive from one choice: a \
             profile, or the longest storage stall to survive. An unsafe choice is refused, and the conflicting \
-            values are shown. docs/TIMING.md explains the derivation.
+            values are shown. docs/internals/timing.md explains the derivation.
 
             To see whether your storage is fast enough, run 'holdfast statefile check' and pass its longest round as \
             --round-time.

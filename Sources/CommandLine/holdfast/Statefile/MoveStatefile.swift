@@ -7,7 +7,7 @@ import PoolModel
 import Statefile
 import StatefileLayout
 
-/// `holdfast statefile move` (docs/decisions/0055).
+/// `holdfast statefile move` (decision 0055).
 struct MoveStatefile: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "move",

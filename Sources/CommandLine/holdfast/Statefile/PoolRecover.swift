@@ -9,7 +9,7 @@ import PoolModel
 import Statefile
 import StatefileLayout
 
-/// `holdfast pool recover` (docs/decisions/0180).
+/// `holdfast pool recover` (decision 0180).
 struct PoolRecover: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",

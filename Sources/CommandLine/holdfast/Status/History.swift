@@ -86,7 +86,7 @@ struct HistoryReport: Codable, Equatable {
         /// The sum of their lengths, at least and at most.
         var leastDownSeconds: Int64
         var mostDownSeconds: Int64
-        /// The share of that time without an outage, from `mostDownSeconds`, and rounded down to three decimals.
+        /// The share of that time without an outage, from `mostDownSeconds`; rounded down to 0.001.
         var percent: Double
     }
 

@@ -4,8 +4,8 @@ import ManagerAPI
 
 /// The last loss of hosts, of a VM, or of this host's statefile, in a few sentences.
 ///
-/// The outages of the ledger outlast restarts and are the same on all hosts, but have only hosts that ran VMs. The daemon
-/// adds the others, and exact times. All times here are milliseconds since 1970.
+/// The ledger's outages outlast restarts and are the same everywhere, but have only hosts that ran VMs. The
+/// daemon adds the others, and exact times. All times here are milliseconds since 1970.
 struct IncidentStory {
     private struct Loss {
         var row: Int

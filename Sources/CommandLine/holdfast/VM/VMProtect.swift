@@ -201,9 +201,8 @@ struct VMProtect: RequestCommand {
             try submit(change).requireAnswer()
             outcome.notes.append("UEFI variables and TPM state are kept in \(folder) (guest-state-directory)")
         } catch {
-            outcome.obstacles.append(
-                "\(folder) is not the guest-state-directory: \((error as? CommandFailure)?.message ?? error.localizedDescription)"
-            )
+            let reason = (error as? CommandFailure)?.message ?? error.localizedDescription
+            outcome.obstacles.append("\(folder) is not the guest-state-directory: \(reason)")
             return false
         }
         // The other hosts find the first copies within seconds.

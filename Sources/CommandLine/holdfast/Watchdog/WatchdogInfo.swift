@@ -11,7 +11,7 @@ struct WatchdogInfo: ParsableCommand {
         abstract: "Show which watchdog this host has, who holds it, and whether it fits the timing.",
         discussion: """
             This command does not open the device, because opening a watchdog arms it. The information comes \
-            from sysfs and from the list of known drivers (docs/WATCHDOGS.md).
+            from sysfs and from the list of known drivers (docs/how-to/watchdogs.md).
 
             EXAMPLE: holdfast watchdog info
             """
@@ -43,7 +43,7 @@ struct WatchdogInfo: ParsableCommand {
         guard FileManager.default.fileExists(atPath: path) else {
             throw CommandFailure(
                 .missing,
-                "there is no \(path): load the driver of this host's watchdog (docs/WATCHDOGS.md lists them)"
+                "there is no \(path): load the driver of this host's watchdog (docs/how-to/watchdogs.md lists them)"
             )
         }
         let report = WatchdogInfoReport(path: path, settings: settings)

@@ -102,7 +102,7 @@ struct WatchdogTest: ParsableCommand {
         throw CommandFailure(
             .refused,
             "the watchdog did not reset this host within \(limit): do not rely on it. It stays armed, so that a"
-                + " reset may still come; see docs/WATCHDOGS.md for the driver, and the firmware's settings"
+                + " reset may still come; see docs/how-to/watchdogs.md for the driver, and the firmware's settings"
         )
     }
 }

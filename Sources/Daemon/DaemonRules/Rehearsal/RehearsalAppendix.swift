@@ -2,7 +2,7 @@ import ByteFormat
 import PoolModel
 package import StatefileLayout
 
-/// What a rehearsing host appends to its slot (docs/FORMATS.md, section 3).
+/// What a rehearsing host appends to its slot (docs/internals/formats.md, section 3).
 ///
 ///     offset  size  field      meaning
 ///     0       4     magic      HFre

@@ -7,7 +7,7 @@ package import PoolModel
 
 /// A watchdog that was disarmed by permit but keeps counting, because its driver has *nowayout*.
 ///
-/// It must be fed as long as this host runs (docs/decisions/0061). The main thread calls `feed` until the
+/// It must be fed as long as this host runs (decision 0061). The main thread calls `feed` until the
 /// fence loop takes over. A `WatchdogFeeder` feeds it while no daemon runs. Main thread only.
 package final class DisarmedWatchdog {
     private let settings: DaemonSettings

@@ -3,7 +3,7 @@ import PoolModel
 
 /// Implements `holdfastd --feed-watchdog`, which feeds an unstoppable watchdog until it gets a signal.
 ///
-/// Standard input is the open device (docs/decisions/0061).
+/// Standard input is the open device (decision 0061).
 ///
 /// No peer relies on this host's reset any more. So the timeout can be long, and a late feed does not reset a
 /// busy host.

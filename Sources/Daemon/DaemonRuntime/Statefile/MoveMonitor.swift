@@ -12,7 +12,7 @@ import StatefileLayout
 
 /// Restarts the daemon when the statefile moves or is formatted, because an engine cannot switch statefiles.
 ///
-/// See docs/decisions/0055. It polls only while this host is disarmed, as in a disabled pool. It runs on a
+/// See decision 0055. It polls only while this host is disarmed, as in a disabled pool. It runs on a
 /// separate thread, because the storage may hang.
 struct MoveMonitor: Sendable {
     let shared: DaemonSharedState

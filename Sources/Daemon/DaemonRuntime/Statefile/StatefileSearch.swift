@@ -11,7 +11,7 @@ import StatefileLayout
 
 /// Finds the pool's statefile before the engine starts, beginning at the last known location.
 ///
-/// During a move, this host reports that it has stopped, waits, and then follows (docs/decisions/0055). One
+/// During a move, this host reports that it has stopped, waits, and then follows (decision 0055). One
 /// thread owns the search.
 struct StatefileSearch {
     enum Finding {

@@ -1,7 +1,7 @@
 import DaemonAPI
 import PoolModel
 
-/// Summarises the rejection counters in at most one log line per minute (docs/PROTOCOL.md, section 11).
+/// Summarises the rejection counters in at most one log line per minute (protocol.md, section 11).
 struct RejectionSummary: Sendable {
     private var reported: [String: UInt64] = [:]
     private var nextWord = MonotonicInstant.distantPast

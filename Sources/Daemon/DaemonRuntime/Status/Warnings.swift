@@ -171,7 +171,7 @@ enum SafetyWarnings {
             message:
                 "this host is itself a virtual machine: \(evidence). Do not pause it, do not restore it from a snapshot"
                 + " with memory, and do not migrate it with a stop of more than \(watchdog): its clock does not count"
-                + " that time, and its VMs may run twice (docs/OPERATING.md)"
+                + " that time, and its VMs may run twice (docs/reference/assumptions.md)"
         )
     }
 

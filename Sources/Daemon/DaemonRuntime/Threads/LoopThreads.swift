@@ -19,7 +19,7 @@ enum LoopPriority {
     static let storage = 20
 }
 
-/// The threads of the three loops (docs/ARCHITECTURE.md).
+/// The threads of the three loops (docs/internals/architecture.md).
 ///
 /// Each is made here, with everything it will ever own.
 struct LoopThreads {

@@ -87,7 +87,7 @@ extension DomainXML {
         return found
     }
 
-    /// What it takes of things that a host has only so many of; networks are counted by `GuestNeeds.networks`.
+    /// What it takes of things that a host has only so many of, apart from `GuestNeeds.networks`.
     var countedNeeds: [String: Int]? { hugePageMiB.map { [GuestNeeds.hugePages(sizeMiB: $0): memoryMiB] } }
 }
 
@@ -98,7 +98,7 @@ extension XMLTree {
             ?? children.lazy.compactMap(\.firstPath).first
     }
 
-    /// The running domain with each transient disk in place of the overlay that libvirt has made for this run.
+    /// The running domain with each transient disk in place of libvirt's overlay for this run.
     func withoutTransientOverlays(state: DomainXML?) -> XMLTree {
         var tree = self
         tree["devices"]?.changeAll("disk") { disk in

@@ -1,4 +1,4 @@
-/// A definition in the pool record (docs/decisions/0185).
+/// A definition in the pool record (decision 0185).
 ///
 /// Its text is the domain XML with which the VM is restarted: the stored definition, with the disks that the
 /// guest writes and the devices that were plugged into it. One more element holds the stored definition, if

@@ -6,7 +6,7 @@ import LinuxPlatform
 /// Every call may block.
 ///
 /// Each run of the VM gives the file a higher *serial*. `PATH.holdfast` holds it, and a copy has it as its
-/// first line. A file from before the first run counts by its age, and no file as 0 (docs/decisions/0101).
+/// first line. A file from before the first run counts by its age, and no file as 0 (decision 0101).
 struct FirmwareFile: Hashable, Sendable {
     let path: String
     let uuid: String

@@ -22,7 +22,7 @@ final class Chores: Sendable {
     func report(_ item: StoreNews) { news.withLock { $0.append(item) } }
 }
 
-/// Stored definitions (docs/decisions/0185).
+/// Stored definitions (decision 0185).
 extension LibvirtDriver: DefinitionStore {
     /// A manager that has not seen libvirt for longer may have missed a change that another host reported.
     private static let gap = TimeSpan.seconds(4)

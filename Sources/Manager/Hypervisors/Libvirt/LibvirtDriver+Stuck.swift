@@ -18,7 +18,8 @@ extension LibvirtDriver {
         let isLate = now - run.progress.at > limit
         if run.step == .creating, isLate {
             let reason =
-                "libvirt did not create it, and nothing has happened for \(limit); see 'journalctl -u libvirtd' on this host"
+                "libvirt did not create it, and nothing has happened for \(limit);"
+                + " see 'journalctl -u libvirtd' on this host"
             run.step = .failing(.failed(name: run.record.name, reason: reason))
         }
         guard run.isCondemned || run.wasStopped, run.isAwaited || error != nil else { return }

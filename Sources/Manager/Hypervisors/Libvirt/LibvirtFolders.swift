@@ -38,7 +38,7 @@ package struct LibvirtFolders: Sendable {
     struct Stamp: Equatable, Sendable {
         let name: String
         let id: Int32?
-        /// The time and the inode of its status, its definition, and the folders of its snapshots and checkpoints.
+        /// Time and inode of its status, its definition, and the folders of its snapshots and checkpoints.
         let files: [SIMD2<Int64>?]
 
         var hasHistory: Bool { files.suffix(2).contains { $0 != nil } }

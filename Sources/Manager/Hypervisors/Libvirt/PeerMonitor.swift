@@ -2,7 +2,7 @@ import LinuxPlatform
 import PoolModel
 import Synchronization
 
-/// Watches the libvirt of another host, on a thread of its own (docs/decisions/0103).
+/// Watches the libvirt of another host, on a thread of its own (decision 0103).
 ///
 /// It changes nothing there. It lists the domains after each event, and every second while it polls.
 final class PeerMonitor: Sendable {

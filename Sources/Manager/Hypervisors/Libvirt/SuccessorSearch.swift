@@ -4,7 +4,7 @@ import ManagerAPI
 import PoolModel
 import Synchronization
 
-/// Looks for a file that took a disk's place while no manager watched (docs/decisions/0102).
+/// Looks for a file that took a disk's place while no manager watched (decision 0102).
 ///
 /// Every call may block.
 struct SuccessorSearch: Sendable {

@@ -64,7 +64,7 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
     package var findings: [Finding] = []
     /// By VM: the parts that no host has checked.
     package var notChecked: [String: [String]]?
-    /// A `guest-state-directory` beside the disk of a VM that needs one; nil if the pool has one, or needs none.
+    /// A `guest-state-directory` beside the disk of a VM that needs one; nil if the pool has or needs none.
     package var stateFolder: String?
     /// The VMs that no host can start.
     package var unstartable: [String] = []

@@ -10,7 +10,7 @@ package struct PoolAuditCommand: AdminQuestion {
 
 /// What one host has measured; the command line judges it.
 package struct HostAudit: Codable, Hashable, Sendable {
-    /// The largest heartbeat that a pool of 64 hosts sends, in bytes of a UDP datagram (docs/FORMATS.md).
+    /// The largest heartbeat that a pool of 64 hosts sends, in bytes of a UDP datagram (formats.md).
     package static let heartbeatBytes = 1452
 
     package struct Network: Codable, Hashable, Sendable {

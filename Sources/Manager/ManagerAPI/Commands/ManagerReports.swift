@@ -117,7 +117,7 @@ package struct LedgerReport: Codable, Sendable, Equatable {
     package var entries: [LedgerEntry] = []
     /// Oldest first; nil from version 1.0.0.
     package var outages: [VMOutage]?
-    /// By VM: since when all of its outages are known, in seconds since 1970; nil unless a time was asked for.
+    /// By VM: since when all its outages are known, in seconds since 1970; nil unless asked for a time.
     package var recordedSince: [String: Int64]?
     /// The hosts' names by row.
     package var hosts: [String] = []

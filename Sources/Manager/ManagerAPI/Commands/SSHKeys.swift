@@ -1,4 +1,4 @@
-/// A host's public keys for live migration over SSH (docs/decisions/0201).
+/// A host's public keys for live migration over SSH (decision 0201).
 ///
 /// Each is a line as `ssh-keygen` writes it.
 package struct SSHKeys: Codable, Hashable, Sendable {

@@ -1,4 +1,4 @@
-/// What the pool knows about changes of a VM's disks, for the search before a start (docs/decisions/0102).
+/// What the pool knows about changes of a VM's disks, for the search before a start (decision 0102).
 ///
 /// All times are seconds since 1970, because they are compared with the times of files.
 package struct DiskHistory: Codable, Hashable, Sendable {

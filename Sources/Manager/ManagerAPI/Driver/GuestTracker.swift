@@ -181,7 +181,7 @@ package struct Inspection: Codable, Hashable, Sendable {
     package var deadUplinks: [String]?
     /// The `GuestNeeds.networks` that end at this host, sorted.
     package var localNetworks: [String]?
-    /// By the names in `GuestNeeds.amounts`: how much this host has for the pool's VMs, whether or not they run.
+    /// By the names in `GuestNeeds.amounts`: how much this host has for the pool's VMs, running or not.
     package var capacities: [String: Int]?
     /// By their names in `GuestNeeds.secrets`: a `KeyedDigest` of each value; empty if it is private.
     package var secrets: [String: String]?

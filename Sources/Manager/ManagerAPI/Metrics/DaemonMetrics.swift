@@ -1,6 +1,6 @@
 package import DaemonAPI
 
-// docs/MONITORING.md lists every family.
+// docs/reference/metrics.md lists every family.
 extension MetricsText {
     /// Writes when the metrics were taken and who answered; `isManagerUp` is nil where no manager belongs.
     package mutating func addSources(isDaemonUp: Bool, isManagerUp: Bool?, wallSeconds: Int64) {

@@ -23,7 +23,7 @@ package struct PoolFigures: Sendable {
     package init() {}
 }
 
-// docs/MONITORING.md lists every family.
+// docs/reference/metrics.md lists every family.
 extension MetricsText {
     package mutating func addManager(_ status: ManagerStatusReport) {
         gauge("manager_acting", "Whether this manager decides for the pool.", status.role == "acting")

@@ -36,7 +36,7 @@ package struct CephClients: Codable, Hashable, Sendable {
     }
 }
 
-/// The Ceph clients that a VM's last run has left behind (docs/decisions/0196).
+/// The Ceph clients that a VM's last run has left behind (decision 0196).
 ///
 /// Ceph lists a dead client as a watcher of its image for 30 s, and nobody gets its lock meanwhile.
 package struct FormerClients: Hashable, Sendable {

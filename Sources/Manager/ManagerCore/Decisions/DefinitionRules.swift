@@ -52,8 +52,8 @@ enum DefinitionRules {
 
     /// Why a VM with these needs cannot be in one pool with `others`.
     ///
-    /// Others may read the disk of a VM that is off, as linked clones do with their template. It then does not
-    /// start while they are on.
+    /// Others may read the disk of a VM that is off, as linked clones do with their template. It then does
+    /// not start while they are on.
     static func clash(_ needs: GuestNeeds?, isOn: Bool = true, with others: [VMEntry]) -> String? {
         guard let needs, let uuid = needs.uuid else { return nil }
         if let other = others.first(where: { $0.uuid == uuid }) {

@@ -1,6 +1,6 @@
 import ManagerAPI
 
-/// What the record remembers about disks, and who else uses them (docs/decisions/0102).
+/// What the record remembers about disks, and who else uses them (decision 0102).
 extension RecordTransaction {
     /// Remembers which files each running VM writes.
     ///

@@ -1,6 +1,6 @@
 import ManagerAPI
 
-/// The record follows what runs, and no VM starts while the two may differ (docs/decisions/0100).
+/// The record follows what runs, and no VM starts while the two may differ (decision 0100).
 extension RecordTransaction {
     /// Takes over the definitions that hosts report.
     ///

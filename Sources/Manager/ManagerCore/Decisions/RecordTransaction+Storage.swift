@@ -1,7 +1,7 @@
 import DaemonAPI
 import ManagerAPI
 
-/// What the master decides about storage that knows its clients, or that hosts serve (docs/decisions/0196).
+/// What the master decides about storage that knows its clients, or that hosts serve (decision 0196).
 extension RecordTransaction {
     /// Notes the storage's clients of each VM's run; the last report of a dead host counts too.
     mutating func followDiskClients() {

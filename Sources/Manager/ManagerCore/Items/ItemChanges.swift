@@ -6,7 +6,7 @@ package protocol ItemCoding {
 
 /// The items of a pool record or a report that have changed: the new text for each key.
 ///
-/// Both are stored as items, so that a change writes and decodes only itself (docs/FORMATS.md, section 5).
+/// Both are stored as items, so that a change writes and decodes only itself (formats.md, section 5).
 package struct ItemChanges {
     /// The text of an item that no longer exists.
     package static let removed = "\0"

@@ -1,6 +1,6 @@
 import ManagerAPI
 
-/// A pool record as items: three for each VM, one for each line and outage of the ledger, and a few for the rest.
+/// A pool record as items: three for each VM, one for each line and outage of the ledger, and a few more.
 extension PoolRecord {
     /// How the keys of definitions and needs begin; they are large, and change seldom.
     package static let definitionPrefix = "definition/"

@@ -107,7 +107,7 @@ final class DefinitionFollower: LoopPart {
         )
     }
 
-    // MARK: Guests behind a silent manager (docs/decisions/0103)
+    // MARK: Guests behind a silent manager (decision 0103)
 
     /// Watches the hypervisors of this host's wards, and returns the reports that their managers owe.
     private func standIn(_ tracker: any GuestTracker) -> [HypervisorReport.Drift] {

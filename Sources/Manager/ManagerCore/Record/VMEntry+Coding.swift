@@ -1,6 +1,6 @@
 import ManagerAPI
 
-// In the pool record, the keys of the spec stand beside the others (docs/FORMATS.md).
+// In the pool record, the keys of the spec stand beside the others (docs/internals/formats.md).
 extension VMEntry: Codable {
     enum CodingKeys: String, CodingKey, CaseIterable {
         case name, definitionHash, isWantedOn, wantedSince, isStopForced, homeHost

@@ -91,7 +91,7 @@ package final class AlertSender: Sendable {
                 throw AdminFailure(
                     .wrongPhase,
                     "there is no receiver \(name.map { "'\($0)'" } ?? "of alerts") (this manager knows: \(known)); add"
-                        + " one with 'holdfast pool set', as docs/MONITORING.md describes"
+                        + " one with 'holdfast pool set', as docs/how-to/monitoring.md describes"
                 )
             }
             for name in name.map({ [$0] }) ?? names {

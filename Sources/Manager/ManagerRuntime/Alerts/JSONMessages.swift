@@ -4,7 +4,7 @@ import DaemonAPI
 import FoundationEssentials
 import ManagerCore
 
-/// The body of a webhook's request; docs/MONITORING.md describes it.
+/// The body of a webhook's request; docs/how-to/monitoring.md describes it.
 private struct WebhookMessage: Encodable {
     struct Entry: Encodable {
         var kind, subject, level, title, message, runbook, since: String

@@ -78,7 +78,7 @@ package struct CorePlan: Hashable, Sendable {
     package var stopsBeforeFeed = true
     /// Skips moves that another move dominates.
     ///
-    /// docs/EXHAUSTIVE.md justifies each reduction. If false, the search explores every move.
+    /// docs/internals/exhaustive.md justifies each reduction. If false, the search explores every move.
     package var isReduced = true
     /// Deliberate mistakes.
     package var slips: CoreSlips = []

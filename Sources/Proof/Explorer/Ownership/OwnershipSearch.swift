@@ -1,6 +1,6 @@
 import PoolModel
 
-/// Breadth-first search of every order of steps around the shipped `Ownership` (docs/EXHAUSTIVE.md).
+/// Breadth-first search of every order of steps around the shipped `Ownership` (exhaustive.md).
 enum OwnershipSearch {
     /// A state that was seen is kept as its 64-bit hash, with the step that led to it.
     private static let stateBytes = 40

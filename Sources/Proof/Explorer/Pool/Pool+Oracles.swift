@@ -1,7 +1,7 @@
 import LivesetEngine
 import PoolModel
 
-// Checks the promises of docs/PROTOCOL.md and their supporting invariants in each step.
+// Checks the promises of docs/internals/protocol.md and their supporting invariants in each step.
 extension Pool {
     // MARK: SAFE-1
 

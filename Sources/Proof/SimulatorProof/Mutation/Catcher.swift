@@ -9,10 +9,10 @@
         case managers(seed: UInt64)
         /// A swarm of three hosts whose operator works by hand during faults.
         case byHand(seed: UInt64)
-        /// No run, because the mutant is equivalent; docs/MUTANTS.md proves this under the mutant's name.
+        /// No run, because the mutant is equivalent; mutants.md proves this under the mutant's name.
         case equivalent
 
-        /// The text for the table in docs/MUTANTS.md.
+        /// The text for the table in docs/internals/mutants.md.
         package var words: String {
             switch self {
             case .template(let name, let seed): "`\(name)` \(seed)"

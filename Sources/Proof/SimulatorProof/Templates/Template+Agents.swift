@@ -129,7 +129,7 @@ extension Template {
         Template("agent-storm", "hosts fail while agents hang, answer late or switch another host") { stage in
             guard let world = pool(stage, hosts: 4, powersOn: stage.chance.oneIn(2)) else { return }
             // A write that lands long after its host was switched off makes an honest agent look like a liar
-            // (docs/RECOVERY.md). The swarm has such writes.
+            // (docs/how-to/fence-agents.md). The swarm has such writes.
             world.changeStorage { $0.lateWriteLandsOneIn = 0 }
             for _ in 0..<4 {
                 let victim = Int(stage.chance.below(4))

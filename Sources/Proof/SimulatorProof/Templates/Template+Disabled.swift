@@ -2,7 +2,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Pools that are disabled and enabled again while their VMs run ([JOIN-3], docs/decisions/0039).
+/// Pools that are disabled and enabled again while their VMs run ([JOIN-3], decision 0039).
 extension Template {
     static let disabled: [Template] = [
         Template("enabled-anew", "a pool is enabled while its VMs run; the first try may time out") {

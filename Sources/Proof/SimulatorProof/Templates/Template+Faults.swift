@@ -2,7 +2,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Silent hosts and partitions, where a wrong decision fences an extra host (docs/PROTOCOL.md, section 6).
+/// Silent hosts and partitions, where a wrong decision fences an extra host (protocol.md, section 6).
 extension Template {
     static let faults: [Template] = [
         Template(

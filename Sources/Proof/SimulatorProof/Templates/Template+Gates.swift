@@ -2,7 +2,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// The fence that can be taken back (docs/decisions/0240).
+/// The fence that can be taken back (decision 0240).
 extension Template {
     static let gates: [Template] = outages + certificatesOfGates + barriers
 

@@ -2,7 +2,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Situations in which a lease must end, or must not begin (docs/PROTOCOL.md, section 5).
+/// Situations in which a lease must end, or must not begin (docs/internals/protocol.md, section 5).
 extension Template {
     static let leases: [Template] = [
         Template("crash-loop", "the daemon of a host that is cut off crashes again and again (H8)") { stage in

@@ -2,7 +2,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// A host is reset only if that brings a VM back (docs/decisions/0230).
+/// A host is reset only if that brings a VM back (decision 0230).
 extension Template {
     static let uptime: [Template] = waits + withdrawals + restarts
 

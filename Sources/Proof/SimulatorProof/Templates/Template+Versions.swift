@@ -2,7 +2,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Pools of mixed versions ([VIEW-7], docs/decisions/0040).
+/// Pools of mixed versions ([VIEW-7], decision 0040).
 extension Template {
     static let versions: [Template] = [
         Template(

@@ -72,7 +72,7 @@ extension Swarm {
         return scenario
     }
 
-    /// How long a host may count a dead one as alive; a change may add three seconds (docs/POOL.md).
+    /// How long a host may count a dead one as alive; a change may add three seconds (docs/how-to/pool.md).
     package static func certificateLimit(_ times: Timing) -> TimeSpan {
         .milliseconds(
             (times.certainlyDead + times.grace + times.roundInterval * 3 + .seconds(3)).inMilliseconds

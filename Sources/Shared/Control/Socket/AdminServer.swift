@@ -16,7 +16,7 @@ package struct AdminServerError: Error, Sendable, CustomStringConvertible {
 /// It serves at most `connectionLimit` clients; more wait in the kernel's queue. It handles one request per
 /// client at a time and limits the line length. A client that does not read its reply gets no further one. A
 /// slow or stuck server does no harm, because nothing in the daemon waits for it
-/// (docs/decisions/0002-admin-socket-without-nio.md).
+/// (decision 0002).
 package final class AdminServer: Sendable {
     /// The maximum number of callers at once.
     package static let connectionLimit = 32

@@ -1,6 +1,6 @@
 package import PoolModel
 
-/// How long the two sides of a move wait for each other (docs/decisions/0055).
+/// How long the two sides of a move wait for each other (decision 0055).
 ///
 /// The command times out long before the hosts do. Otherwise it could declare the new statefile after some
 /// hosts had returned to the old one.

@@ -51,7 +51,7 @@ package struct StallCover: Sendable, CustomStringConvertible {
                 ? "without the majority lease" : "with a majority lease of \(majorityLease)"
         return
             "\(cause), but \(reason) the pool survives only \(survived): one death can reset all other hosts;"
-            + " \(remedy) (docs/STORAGE.md)"
+            + " \(remedy) (docs/how-to/storage.md)"
     }
 
     private var remedy: String {

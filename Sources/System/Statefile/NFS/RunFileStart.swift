@@ -4,7 +4,7 @@ protocol RunFileContent: Equatable, Sendable {
     mutating func absorb(_ other: Self) -> Bool
 }
 
-/// Creates the file that only one daemon run writes ([VIEW-3] on NFS; PROTOCOL.md, section 10).
+/// Creates the file that only one daemon run writes ([VIEW-3] on NFS; protocol.md, section 10).
 ///
 /// A server may execute an abandoned write after an unbounded delay. Such a write must not reach data that
 /// this life relies on. Each run therefore writes to its own file, and readers use the file with the highest
@@ -26,7 +26,7 @@ protocol RunFileContent: Equatable, Sendable {
 /// Records keep their original sequence. Suppose that step 2 gave the copy a higher one. After a crash
 /// between steps 3 and 4, the next start would prefer the copy to the late record that C acted on. Step 5
 /// precedes step 6 because a late write to an older file could carry a sequence that this run also uses. See
-/// docs/decisions/0012-run-files.md.
+/// decision 0012.
 ///
 /// Temporary files of former lives are removed before a run number is chosen. A late rename then finds no
 /// source. It cannot replace this run's file, even if the host has lost its record of the last run number.

@@ -4,7 +4,7 @@ import Synchronization
 /// Keeps the sockets of openings that timed out, until the NFS service has answered on them.
 ///
 /// A slow nfsd of Linux 6.12.117 came to refuse all new connections while clients gave up on it
-/// (docs/STORAGE.md). Nothing more is sent on these sockets, and no write is in flight on them.
+/// (docs/how-to/storage.md). Nothing more is sent on these sockets, and no write is in flight on them.
 enum UnansweredSockets {
     /// Beyond this count the oldest is closed, because each holds a port.
     private static let limit = 8

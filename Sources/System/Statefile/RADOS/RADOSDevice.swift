@@ -3,7 +3,7 @@ import CephAccess
 import LinuxPlatform
 package import PoolModel
 
-/// A statefile in objects of a Ceph pool, through `holdfast-ceph` (docs/decisions/0195).
+/// A statefile in objects of a Ceph pool, through `holdfast-ceph` (decision 0195).
 ///
 /// The client outlives timeouts and `close`, because a new one needs the monitors. It registers before its
 /// first write, and then has its predecessors blocklisted ([VIEW-3]). Opening alone shuts nobody out: a clone
