@@ -4,7 +4,7 @@
 usage: Benchmarks/cost.py [--part hosts|vms|libvirt|thousand|largest]... [--plot FILE.svg] [NAME=]PROGRAMS...      (root)
 
 The profile is `default`, and ratios refer to the first build. `libvirt` and `thousand` have real libvirt and QEMU. In the other parts,
-the VMs are sleeping processes, the statefile is on a real tgt, and the last build's lab runs all hosts. `thousand` and `largest` run only
+the VMs are sleeping processes, and the statefile is on a real tgt. The last build's lab runs all hosts. `thousand` and `largest` run only
 for the last build, and only on request.
 """
 
@@ -20,7 +20,7 @@ from statistics import median
 
 sys.dont_write_bytecode = True
 from lab import Pool, run, within
-from lab.crowd import CrowdedPool, add_crowd
+from lab.crowd import CrowdedPool, MixedBuilds, add_crowd
 from lab.guest import Guest
 from lab.libvirt import LibvirtPool
 from processor import processor_seconds
@@ -87,10 +87,17 @@ class MeasuredPool(CrowdedPool):
         return {"certificate to last start, s": started - certified["wallMilliseconds"] / 1000}
 
 
-class FullHost(LibvirtPool):
+class FullHost(MixedBuilds, LibvirtPool):
     """Two hosts, of which lab1 has all VMs. The guests write only every 7 s."""
     ticks = 120
     defaults = {**LibvirtPool.defaults, "hosts": 2, "profile": "default", "host_set": 'manager.memory="64 GiB"'}
+
+    def after_boot(self):
+        """The tree's hook cannot ask a manager of version 1, which therefore runs without one."""
+        super().after_boot()
+        if self.holdfast("--version").stdout.startswith("1."):
+            for host in self.hosts:
+                self.hook(host).write_text("#!/bin/sh\n")
 
     def fill(self, running, stopped):
         """Returns the seconds that virsh needs for the starts."""
@@ -217,8 +224,8 @@ def main():
     builds, figures = [(word.split("=")[0], word.split("=")[-1]) for word in arguments.builds], {}
     for part in arguments.part or ["hosts", "vms", "libvirt"]:
         for name, programs in builds[-1:] if part in ("thousand", "largest") else builds:
-            def new_pool(kind=None, **options):
-                return kind(programs, part) if kind else MeasuredPool(builds[-1][1], part, programs, **options)
+            def new_pool(kind=MeasuredPool, **options):
+                return kind(builds[-1][1], part, programs, **options)
             for count, unit, values in parts[part](new_pool):
                 print(name, count, unit, values, file=sys.stderr, flush=True)
                 for measure, value in values.items():

@@ -85,7 +85,9 @@ def measure(number, kind, programs, profile, first_cut):
     def new_pool():
         return kind(programs, f"out{number}", profile=profile)
     times = sorted(restart_time(new_pool) for _ in range(3))
-    return free_cut(new_pool, first_cut), times
+    figures = free_cut(new_pool, first_cut), times
+    print(kind.__name__, programs, profile, figures, file=sys.stderr, flush=True)
+    return figures
 
 
 def throughput(programs):

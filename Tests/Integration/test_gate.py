@@ -64,6 +64,7 @@ def test_the_gate_follows_the_host_and_its_vms(pool):
     within(20, "lab3 gives its gate up for a VM", lambda: reason("lab3") == "vm-device" and pool.vm("sleeper")["state"] == "running")
     expect("Without the gate, and reset when cut off: lab2, lab3" in screen(pool, "lab1"), screen(pool, "lab1"))
     pool.holdfast("vm", "stop", "sleeper", "--force")
+    within(20, "it is off", lambda: pool.holdfast("vm", "remove", "sleeper", "--yes"))
     run(*pool.on_network("lab2"), "tc", "qdisc", "del", "dev", "stor", "root")
     pool.wait_until_whole()
     expect(pool.restart_daemons(*pool.hosts), "the daemons restart")

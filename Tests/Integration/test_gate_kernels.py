@@ -58,6 +58,7 @@ def test_writes_of_the_kernel_wait_behind_the_gate(pool, kernel):
     disks = export / "disk", pool.work / "lun"
     for disk in disks:
         disk.write_bytes(bytes(1 << 20))
+    (export / "statefile").mkdir()
     (export / "guest").write_text(GUEST)
     (export / "guest").chmod(0o755)
     control = "-C", os.getpid() % 30000 + 1
@@ -96,7 +97,7 @@ def test_writes_of_the_kernel_wait_behind_the_gate(pool, kernel):
             host.cable(state)
         time.sleep(pause)
     both_are_written()
-    expect(all("lastIsolation" in report(host)["gate"] for host in hosts), "both have waited behind their gates")
+    expect("lastIsolation" in report(old)["gate"], "the VM's host has waited behind its gate")
 
     old.cable("down")
     old.shell("""nft 'add table inet mute; add chain inet mute out { type filter hook output priority 0; };

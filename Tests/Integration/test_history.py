@@ -48,7 +48,7 @@ def strike(pool, chance, kind):
         pool.may_reset(host)
         pool.fault(kind, host)
         pool.away.add(host)
-    within(120, f"{name} runs again", lambda: pool.guests()[name][1] != pid if name in pool.guests() else False)
+    within(120, f"{name} runs again", lambda: pool.guests().get(name, (host, pid))[1] != pid)
     pool.heal()
 
 

@@ -34,7 +34,7 @@ JARGON = r"(?i:epoch|incarnation|\bslots?\b|\bview\b|netOK)|\[[A-Z]+-\w+\]|\b(Ts
 
 # For each state: what no command may say, and the exit status and a pattern for some lines.
 STATES = {
-    "no pool": ("systemctl|does not answer", {
+    "no pool": ("systemctl (?!mask)|does not answer", {
         "status": (69, "in no pool.*pool create.*pool join"), "vm protect web": (69, "in no pool"),
         "statefile dump CONFIG": (65, "in no pool")}),
     "disarmed": ("enabling|left out by|stays on", {

@@ -20,7 +20,7 @@ from lab.libvirt import LibvirtPool
 RELEASES = Path(__file__).parent / "releases"
 # The hosts' copies of the pool record are left out, so the VMs can only come from the statefile.
 HOST_FILES = ["holdfast.toml", "host.key", "hardware_id", "state"]
-LEFT_OUT = {"record.json", "flight", "hooks", "log", "cache", "lib"}
+LEFT_OUT = {"record.json", "flight", "hooks", "log", "cache", "lib", "libvirtd.conf", "qemu.conf"}
 
 
 def contents(pool):
@@ -90,6 +90,9 @@ def test_the_pool_of_a_release_is_taken_over(pool, version):
     restore(pool, version)
     db, web, spare = pool.guests_by_name.values()
     for guest in db, web:
+        # Without its host's copy of the record, a VM waits for the operator's word on its disks.
+        within(120, "it waits", lambda: "needs the operator" in pool.vm(guest.name)["note"])
+        pool.holdfast("vm", "start", guest.name, "--force")
         guest.counts_on(180)
     expect_kept(json.loads((pool.work / "export.json").read_text()), contents(pool))
     assert any(outage["cause"] == "crashed" for outage in pool.ask("history", "--since", "2026-12-01")["outages"])
@@ -107,7 +110,7 @@ def keep_release(programs):
         pool.holdfast("rule", "add", "spread", "db", "web", "--apart")
         pool.set("stop-grace=10min", "ha-host-failures-to-tolerate=1")
         run("kill", "-KILL", *db.emulators())
-        within(60, "db has had an outage", lambda: pool.ask("history")["outages"][0]["ended"])
+        within(60, "db has had an outage", lambda: any("ended" in one for one in pool.ask("history")["outages"]))
         (pool.work / "export.json").write_text(json.dumps(contents(pool), indent=1))
         version = pool.holdfast("--version").stdout.strip()
         pool.fault("power-off", "all")
@@ -152,6 +155,7 @@ def test_guests_move_and_fail_over_during_an_upgrade(new_pool, programs, former_
     pool.heal()
     upgrade("lab2")
     upgrade("lab1")
+    within(60, "the hosts without that VM use the gate", lambda: sum(bool(host.get("isGated")) for host in pool.status()["hosts"]) >= 2)
     guest.fail_over()
     guest.counts_on()
     assert not any("damaged" in pool.log(host, "holdfast-manager") for host in pool.hosts)

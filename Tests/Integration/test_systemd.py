@@ -6,6 +6,7 @@ import shutil
 import subprocess
 import threading
 import time
+import uuid
 from functools import partial
 
 import pytest
@@ -15,7 +16,9 @@ from lab.debian import base_system
 
 pytestmark = pytest.mark.packages
 # A container shows the boot id of its machine. /run/boot_id changes with each boot of the container.
-SETTINGS = ['host.boot-id-file="/run/boot_id"', 'fencing.sysrq="/dev/holdfast-sysrq"', 'manager.memory="1 GiB"']
+# Nor has it a board, whose UUID would tell it from a clone.
+SETTINGS = ['host.boot-id-file="/run/boot_id"', 'host.hardware-id-file="/etc/board"',
+            'fencing.sysrq="/dev/holdfast-sysrq"', 'manager.memory="1 GiB"']
 
 
 def install(programs, host):
@@ -38,6 +41,7 @@ def site(new_containers, programs, request):
         host.make(base_system(), nowayout=host.name == "lab2")
         install(programs, host)
         copy_libraries(programs, host)
+        (host.root / "etc/board").write_text(f"{uuid.uuid4()}\n")
         run("mke2fs", "-q", "-t", "ext4", image := host.root.with_name("state.img"), "32M")
         run("mount", "--mkdir", "-o", "loop", image, host.root / "var/lib/holdfast")
         request.addfinalizer(partial(run, "umount", "--lazy", host.root / "var/lib/holdfast"))
@@ -219,6 +223,7 @@ def test_a_reboot_moves_the_vm_and_a_nowayout_watchdog_is_fed(site, lab1, lab2):
     wait_for_vm(lab2, 2)
     assert "web2 has migrated to lab1" in lab2.journal("holdfast-evacuate", "-o", "cat")
 
+    lab2.run("holdfast", "vm", "migrate", "web2", "--host", "lab1")
     lab2.run("systemctl", "stop", "holdfastd")
     assert has_feeder()
     # W is 4 s.

@@ -23,7 +23,6 @@ struct Holdfast: ParsableCommand {
             Work on it:
               vm start          Start a VM on the best host
               vm stop           Stop a VM, and keep it off
-              vm migrate        Move a running VM
               host maintenance  Empty a host, or bring it back
               pool reboot       Reboot all hosts, one at a time
 

@@ -93,7 +93,8 @@ static inline void hf_libvirt_watch_power(
     if (!relay) return release(context);
     *relay = (struct hf_libvirt_relay){changed, context, release};
     if (virConnectDomainQemuMonitorEventRegister(
-            connection, NULL, "^(POWERDOWN|RESET|WATCHDOG)$", hf_libvirt_on_power, relay, hf_libvirt_end_relay,
+            connection, NULL, "^(POWERDOWN|RESET|WATCHDOG)$", hf_libvirt_on_power, relay,
+            hf_libvirt_end_relay,
             VIR_CONNECT_DOMAIN_QEMU_MONITOR_EVENT_REGISTER_REGEX
         ) < 0)
         hf_libvirt_end_relay(relay);

@@ -2,7 +2,7 @@ import DaemonAPI
 import DaemonRules
 import LivesetEngine
 import NodeRuntime
-package import PoolModel
+import PoolModel
 
 /// The gate of one boot of a host.
 final class SimulatedGate: GateBarriers {

@@ -87,7 +87,7 @@ package struct StayCommand: DaemonOrder {
     package init(by: String? = nil) { self.by = by }
 }
 
-/// `rejoin`: a host that has left joins again, in a new run of its daemon.
+/// `rejoin`: a host that has left joins again, in a new run of its daemon; one that is leaving stays.
 package struct RejoinCommand: AdminCommand {
     package typealias Reply = Accepted
     package static let name = "rejoin"

@@ -1,4 +1,4 @@
-package import PoolModel
+import PoolModel
 
 /// Identifies a process by PID and start time, so that a reused PID is detected.
 package struct ProcessIdentity: Hashable, Sendable {

@@ -87,7 +87,7 @@ package final class GateFilter: Sendable {
         guard let state = unsafe state else { return }
         func fill<Word: FixedWidthInteger>(_ bytes: UnsafeMutableRawBufferPointer, _ words: [Word]) {
             let room = unsafe bytes.bindMemory(to: Word.self)
-            for index in unsafe room.indices { unsafe room[index] = index < words.count ? words[index] : 0 }
+            for index in room.indices { unsafe room[index] = index < words.count ? words[index] : 0 }
         }
         unsafe withUnsafeMutableBytes(of: &state.pointee.addresses) { unsafe fill($0, addresses) }
         unsafe withUnsafeMutableBytes(of: &state.pointee.ssh_ports) {

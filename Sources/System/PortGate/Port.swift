@@ -15,7 +15,7 @@ package struct Port: Hashable, Sendable {
 
     /// All ports, and the MAC addresses of the host itself with those of the ports first.
     package static func survey() throws(SystemError) -> (ports: [Port], addresses: [UInt64]) {
-        let links = try list(hf_link()) { unsafe hf_links($0, $1) }
+        let links = try unsafe list(hf_link()) { unsafe hf_links($0, $1) }
         let ports = links.filter {
             !$0.is_loopback && ($0.leads_elsewhere || ["", "veth"].contains(text($0.kind)))
         }
@@ -47,7 +47,7 @@ package struct Port: Hashable, Sendable {
     }
 
     private static func queues() throws(SystemError) -> [hf_queue] {
-        try list(hf_queue()) { unsafe hf_queues($0, $1) }
+        try unsafe list(hf_queue()) { unsafe hf_queues($0, $1) }
     }
 
     /// `read` fills in at most as many items as it is given room for.

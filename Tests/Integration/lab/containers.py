@@ -45,6 +45,7 @@ class Host:
         self.folder, self.netns = site.work / self.name, f"hfc-{site.name}-{number}"
         self.root, self.cgroup = self.folder / "root", site.cgroup / self.name
         self.container = None
+        self.cut_at = self.powered_at = 0
 
     def __repr__(self):
         return self.name
@@ -113,13 +114,20 @@ class Host:
         return self.container.poll() is None
 
     def was_reset(self):
-        return "event reset" in (self.folder / "log/hardware.log").read_text()
+        """The stand-in for its watchdog counts on while the host has no power, so that time is left out."""
+        text = (self.folder / "log/hardware.log").read_text()
+        return "event reset" in text[:self.cut_at] + text[len(text) if self.powered_at is None else self.powered_at:]
+
+    def log_length(self):
+        return len((self.folder / "log/hardware.log").read_text())
 
     def power_off(self):
+        self.cut_at, self.powered_at = self.log_length(), None
         run("ip", "-n", self.site.switch, "link", "set", self.name, "down")
         (self.cgroup / "cgroup.kill").write_text("1")
 
     def power_on(self):
+        self.powered_at = self.log_length()
         run("ip", "-n", self.site.switch, "link", "set", self.name, "up")
         self.boot()
 

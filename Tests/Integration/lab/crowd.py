@@ -7,7 +7,7 @@ from collections import Counter
 from pathlib import Path
 
 from lab.bare import BarePool
-from lab.commands import run, within
+from lab.commands import expect, run, within
 
 
 def crowd(names, **fields):
@@ -34,9 +34,17 @@ class MixedBuilds:
         super().before_boot()
         if self.product:
             lab, self.programs = self.programs, self.work
-            self.options["binaries"] = self.work
+            # Otherwise the lab turns the gate off, with a setting that earlier builds refuse.
+            self.options.update(binaries=self.work, gate=True)
             self.install(lab, "*holdfast-lab*")
             self.install(self.product, "holdfast", "holdfastd", "holdfast-manager")
+
+    def finds_hosts_well(self, host):
+        """The services of version 1.0.0 report no conditions."""
+        if not self.product:
+            return super().finds_hosts_well(host)
+        expect(len(self.status(host)["members"]) == len(self.hosts), f"{host} has all members")
+        return True
 
     def install(self, folder, *patterns):
         for program in (program for pattern in patterns for program in Path(folder).resolve().glob(pattern)):

@@ -17,6 +17,10 @@ private struct BruteForce {
     /// Whether the required rules let the VM join the others on `host`.
     func obeys(_ vm: Int, _ host: HostIndex, _ homes: [Int?], alive: HostSet, first: [Int?]) -> Bool {
         bonds.all.filter { $0.isRequired && $0.members.contains(vm) }.allSatisfy { bond in
+            if let amounts = bond.amounts {
+                let here = bond.members.filter { $0 == vm || homes[$0] == host.row }
+                return here.reduce(0) { $0 + (amounts[$1] ?? 0) } <= bond.room[host.row]
+            }
             let others =
                 bond.members.compactMap { homes[$0] } + bond.anchors.filter(alive.contains).map(\.row)
             switch bond.kind {
@@ -85,12 +89,18 @@ struct ToleranceBruteForceTests {
         let rules = (0...random.below(3)).map { number in
             // The last name stands for a VM that is not protected.
             let members = Set((0..<2 + random.below(2)).map { _ in "vm\(random.below(vms.count + 1))" })
-            return PlacementRule(
+            var rule = PlacementRule(
                 "r\(number)",
                 PlacementRule.Kind.allCases[random.below(3)],
                 vms: members.sorted(),
                 isRequired: random.below(6) > 0
             )
+            // Some share a counted thing, such as huge pages.
+            if rule.kind == .apart, rule.isRequired, random.below(2) == 0 {
+                rule.amounts = Dictionary(uniqueKeysWithValues: rule.vms.map { ($0, 1 + random.below(3)) })
+                rule.capacities = Dictionary(uniqueKeysWithValues: names.map { ($0, random.below(7)) })
+            }
+            return rule
         }
         let book = PlacementRules(rules, hosts: names, racks: names.map { _ in "rack\(random.below(3))" })
         let anchor = HostIndex(random.below(hosts))

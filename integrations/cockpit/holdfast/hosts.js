@@ -13,7 +13,7 @@ function hearing(host, hosts) {
 
 function remark(host, { timing, statefile, poolState }) {
     if (host.word === "Entering maintenance" && host.vmCount) return `${count(host.vmCount, "VM")} left`;
-    if (poolState !== "active") return "";
+    if (poolState !== "active" || host.word === "Off") return "";
     if (!host.isInLiveset || !host.isSilent || host.isStorageLive || !statefile.isLive) return "";
     const left = timing.certainlyDeadMilliseconds - Math.min(host.slotAge ?? 0, host.heartbeatAgeMilliseconds ?? Infinity);
     return left > 0 ? `certainly off in about ${Math.ceil(left / 1000)} s` : "it may still run";

@@ -100,6 +100,7 @@ struct PoolReboot: RequestCommand {
     }
 
     private func plan() throws(CommandFailure) -> Plan {
+        if let blindness = connection.blindness { throw CommandFailure(.refused, blindness) }
         let status = try connection.ask(.daemon, StatusCommand())
         let all = status.hosts.map(\.name).filter { $0 != status.host } + [status.host]
         var plan = Plan(hosts: [])

@@ -232,17 +232,13 @@ enum DaemonRouter {
                 message: "this host leaves with the next view and disarms; 'status' shows when it has left"
             )
         }
-        router.on(StayCommand.self) { command, peer throws(AdminFailure) in
-            try requests.ask(
-                .stay,
-                "stay in the liveset",
-                by: command.by,
-                peer: peer,
-                message: "this host stays"
-            )
+        @Sendable func stay(by name: String?, _ peer: AdminPeer) throws(AdminFailure) -> Accepted {
+            try requests.ask(.stay, "stay in the liveset", by: name, peer: peer, message: "this host stays")
         }
-        router.on(RejoinCommand.self) { _, _ throws(AdminFailure) in
+        router.on(StayCommand.self) { command, peer throws(AdminFailure) in try stay(by: command.by, peer) }
+        router.on(RejoinCommand.self) { _, peer throws(AdminFailure) in
             let status = try requests.parts().engine.status.read()
+            if status?.phase == .leaving { return try stay(by: "holdfast-manager", peer) }
             guard status?.phase == .left else {
                 throw AdminFailure(
                     .wrongPhase,

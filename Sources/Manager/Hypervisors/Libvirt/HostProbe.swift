@@ -60,11 +60,9 @@ struct HostProbe: Sendable {
             // A mount can put another file at the path.
             return Outcome(obstacle: obstacle, stamp: "\(DiskFile.Key(status))")
         case .folder(let path):
-            guard let error = HostProbe.denial(of: path, .write) else { return Outcome() }
-            guard error.name != "EROFS" else {
-                return Outcome(obstacle: "has \(path) on a read-only file system")
-            }
-            return lacking(error.name == "ENOENT", "does not reach \(path)")
+            let denial = HostProbe.denial(of: path, .write)?.name
+            if denial == "EROFS" { return Outcome(obstacle: "has \(path) on a read-only file system") }
+            return lacking(denial == "ENOENT", "does not reach \(path)")
         case .pipe(let path):
             return lacking([path, path + ".in"].allSatisfy(DiskImages.isMissing), "does not reach \(path)")
         case .tapName(let name):
@@ -91,9 +89,8 @@ struct HostProbe: Sendable {
         case .secret(let name):
             do throws(LibvirtError) {
                 let value = try connection.value(ofSecret: name)
-                return Outcome(
-                    stamp: value.flatMap { keyedDigest?(Array("secret \(name) ".utf8) + $0) } ?? ""
-                )
+                let digest = value.flatMap { keyedDigest?(Array("secret \(name) ".utf8) + $0) }
+                return Outcome(stamp: digest ?? "")
             } catch { return Outcome(obstacle: "cannot read the secret \(name): \(error)") }
         // Only `NeedMonitor` knows the other domains.
         case .claim: return Outcome()

@@ -50,6 +50,12 @@ extension HostAgent {
         _ record: PoolRecord,
         _ liveset: LivesetSnapshot
     ) -> AgentAction? {
+        // A VM was sent here just as this host asked to leave. It could neither run nor let the host go.
+        if liveset.phase == "leaving", !record.isInMaintenance(host),
+            running.contains(where: { $0.guest.orderID != nil })
+        {
+            return .rejoin
+        }
         guard let entry = record.maintenance(of: host), (entry.lastBoot ?? boot) == boot else {
             // The master forgets a maintenance that ends while its host is still leaving.
             if liveset.phase != "leaving", liveset.phase != "left" { hasAskedToLeave = false }

@@ -215,11 +215,10 @@ extension RestartDecider {
 
     private func lapsed(_ vm: VMEntry, _ startOrder: StartOrder, _ transaction: inout RecordTransaction) {
         let host = transaction.name(startOrder.host)
-        let epoch = transaction.input.liveset.epoch
         let text =
             startOrder.isRunning
-            ? "\(host) has shown epoch \(epoch) and no longer runs it"
-            : "\(host) has shown epoch \(epoch) and had not started it: order \(startOrder.orderID) is void"
+            ? "\(host) reports that it no longer runs it"
+            : "the pool changed before \(host) had started it, so order \(startOrder.orderID) is void"
         let release = OrderRelease(
             cause: startOrder.isRunning ? .crashed : .orderVoid,
             host: startOrder.host,

@@ -14,7 +14,7 @@ package protocol DaemonPort: AnyObject {
     func permit(epoch: UInt64, masterNumber: UInt32) throws(StartRefusal) -> MonotonicInstant
     /// Asks the daemon to leave the liveset ([LEAVE-1]).
     func leave(by: String) throws(DaemonFailure)
-    /// Asks a daemon that has left to join again.
+    /// Asks a daemon that has left to join again, and one that is leaving to stay.
     func rejoin() throws(DaemonFailure)
     /// Asks for a view in which this host, called `host`, is the master ([VIEW-6]).
     func takeMastership(host: String, why: String) throws(DaemonFailure)

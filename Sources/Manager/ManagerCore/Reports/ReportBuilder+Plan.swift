@@ -29,6 +29,7 @@ extension ReportBuilder {
             reports: reports,
             silent: view.core?.silentHosts ?? []
         )
+        report.failuresToTolerate = record.settings.failuresToTolerate
         report.failuresToTolerateNow = record.failuresToTolerateNow
         return report
     }

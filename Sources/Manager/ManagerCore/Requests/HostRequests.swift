@@ -181,9 +181,12 @@ extension RecordTransaction {
         let lacked = record.vms.lazy.filter { $0.moveTo?.host == host }.compactMap {
             fitness.obstacle($0, on: host)
         }
-        return targetObstacle(host) ?? facts?.conditions?.first?.message(for: "") ?? facts?.unheard.first.map
-        { "does not hear \($0)" }
-            ?? lacked.first
+        // Another host's failure is for the next step to find.
+        let unheard = input.liveset.members.keys.sorted().map(name).first {
+            facts?.unheard.contains($0) == true
+        }
+        return targetObstacle(host) ?? facts?.conditions?.first?.message(for: "")
+            ?? unheard.map { "does not hear \($0)" } ?? lacked.first
     }
 
     /// Why no host may be rebooted now; nil if the pool is whole.

@@ -111,6 +111,7 @@ final class SimulatedDaemonSocket: DaemonPort {
     }
 
     func rejoin() throws(DaemonFailure) {
+        if host.phase == .leaving { return _ = world.request(.stay, of: host) }
         guard host.phase == .left else { throw DaemonFailure("this host has not left") }
         world.restart(host)
     }

@@ -106,6 +106,8 @@ extension Template {
             }
             let isVerified = world.verifyAgent(of: victim, on: (victim + 1) % 3)
             stage.expect(isVerified == (manner == .honest), "only an honest agent passes", in: world)
+            // Its VMs migrate back now.
+            world.run(atMost: .seconds(60)) { $0.areGuestsPlaced }
             stage.expect(world.areGuestsPlaced, "every VM runs", in: world)
             stage.mend(world)
         },
