@@ -59,7 +59,7 @@ class Pacemaker(BarePool):
         self.fault("heal")
 
     def has_restarted(self, host, among=None):
-        return any((self.roots[one] / "run/resource-agents/Dummy-vm1.state").exists() for one in among or self.roots if one != host)
+        return any((self.roots[one] / "run/Dummy-vm1.state").exists() for one in among or self.roots if one != host)
 
 
 def free_cut(new_pool, seconds):

@@ -6,6 +6,7 @@ The lab's FUSE disks bypass a gate. So these guests send over the cable, or have
 import os
 import subprocess
 import time
+from pathlib import Path
 
 import pytest
 
@@ -67,6 +68,12 @@ def test_the_gate_follows_the_host_and_its_vms(pool):
     within(20, "it is off", lambda: pool.holdfast("vm", "remove", "sleeper", "--yes"))
     run(*pool.on_network("lab2"), "tc", "qdisc", "del", "dev", "stor", "root")
     pool.wait_until_whole()
+    # A firewall's rules were saved while the host was isolated, and are loaded again.
+    nft = (*pool.on_network("lab1"), "nft")
+    run(*nft, "add table bridge holdfast-gate; add chain bridge holdfast-gate forward; add table inet holdfast-gate;"
+        "add chain inet holdfast-gate output; add chain inet holdfast-gate forward")
+    within(10, "the seal is gone", lambda: "holdfast-gate" not in run(*nft, "list tables").stdout)
+    pool.wait_until_whole()
     expect(pool.restart_daemons(*pool.hosts), "the daemons restart")
     pool.wait_until_whole()
     pool.set("fencing.gate=off")
@@ -105,16 +112,21 @@ def reload_driver(pool):
     pool.ip("lab3", "link", "set", "stor", "up", "master", "br0")
 
 
-def restart_networking(pool):
-    """What ifupdown, systemd-networkd and NetworkManager do to a bridge."""
-    pool.ip("lab3", "-batch", "-", input="link delete br0\nlink set stor down\nlink set stor up\n")
-    pool.bridge("lab3")
-    pool.ip("lab3", "link", "set", "vnet0", "master", "br0")
+def restart_networking(tool):
+    """The real tool takes the bridge over. The guest's tap is then put back, so that only the gate stops its frames."""
+    def mishap(pool):
+        script = Path(__file__).parent / "lab/networking.sh", pool.work / "tools"
+        if not script[1].exists():
+            run(*script, "fetch")
+        run(*pool.on_network("lab3"), *script, tool, "10.77.1.3/24")
+        pool.ip("lab3", "link", "set", "vnet0", "master", "br0")
+    return mishap
 
 
 MISHAPS = {
     "running": lambda pool: None, "stopped": signal_daemon("STOP"), "killed": signal_daemon("KILL"),
-    "firewall": on_lab3("nft", "flush", "ruleset"), "driver": reload_driver, "networking": restart_networking,
+    "terminated": signal_daemon("TERM"), "firewall": on_lab3("nft", "flush", "ruleset"), "driver": reload_driver,
+    **{tool: restart_networking(tool) for tool in ("ifupdown", "networkd", "NetworkManager")},
 }
 
 
@@ -201,6 +213,28 @@ def old_write_never_lands(pool, guest):
 @pytest.mark.parametrize("protocol", [pytest.param("nbd", marks=pytest.mark.ci), "iscsi"])
 def test_a_write_in_flight_never_lands(pool, protocol):
     old_write_never_lands(pool, served_guest(pool, protocol).at_work("lab3"))
+
+
+@pytest.mark.libvirt
+@WITH_QEMU
+def test_the_gate_follows_what_a_guest_has_now(pool):
+    def gate():
+        return pool.status("lab3")["gate"].get("obstacle", {}).get("subject", "")
+
+    guest = served_guest(pool, "nbd").at_work("lab3")
+    within(30, "all use the gate", lambda: are_gated(pool))
+    # A hook may mount a local file system from a disk that other hosts have too.
+    pool.holdfast("vm", "set", guest.name, "hook-provides-disks=true")
+    within(20, "lab3 gives its gate up", lambda: "disks that a hook provides" in gate())
+    pool.holdfast("vm", "set", guest.name, "hook-provides-disks=false")
+    within(30, "all use the gate", lambda: are_gated(pool))
+    # Such a device never enters the pool's definition.
+    device = f"<shmem name='{pool.name}-gate'><model type='ivshmem-plain'/><size unit='M'>1</size></shmem>"
+    try:
+        pool.virsh("lab3", "attach-device", guest.name, "/dev/stdin", "--live", input=device)
+        within(20, "lab3 gives its gate up", lambda: "<shmem>" in gate())
+    finally:
+        Path(f"/dev/shm/{pool.name}-gate").unlink(missing_ok=True)
 
 
 @pytest.mark.ceph

@@ -55,7 +55,8 @@ def test_all_hosts_reboot(pool):
         within(120, f"it is the turn of {host}", lambda: is_told_to_reboot(pool, host))
         assert host not in places(pool).values()
         cycle(pool, host)
-    assert "all hosts have rebooted" in pool.holdfast("pool", "reboot", on="lab2", timeout=180).stdout
+    assert "all hosts have rebooted" in pool.holdfast("pool", "reboot", "--status", on="lab2", timeout=180).stdout
+    assert "all hosts have rebooted" in pool.holdfast("pool", "reboot", "--status").stdout
     assert places(pool) == before and not pool.ask("history")["outages"]
 
 

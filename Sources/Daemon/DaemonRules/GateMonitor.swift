@@ -63,8 +63,8 @@ package struct GateMonitor {
         } catch {
             (failure, isBreached, barriers.sealedAt) = ((error, now), isClosed, .distantPast)
         }
-        // A host that has disarmed has opened its gate for ever.
-        if barriers.isInPlace, barriers.deadline == .distantFuture { barriers.uncover() }
+        // A host that has disarmed has opened its gate for ever. The seal has gone first.
+        if barriers.isInPlace, !isClosed, barriers.deadline == .distantFuture { barriers.uncover() }
         judge(barriers, passage)
         publish(holds)
         let isUnwanted = obstacle != nil && obstacle?.kind != .markUnseen
@@ -87,7 +87,8 @@ package struct GateMonitor {
             (isBreached, barriers.sealedAt) = (false, .distantPast)
             // The filter is whole before the seal goes, because the lease may end again meanwhile.
             if barriers.isInPlace || isWanted { _ = try barriers.cover() }
-            if wasSealed { try barriers.unseal() }
+            // A firewall's saved rules can bring it back.
+            if wasSealed || barriers.hasSeal { try barriers.unseal() }
             return isSealed = false
         }
         let isWhole = Result { () throws(GateObstacle) in try barriers.cover() }

@@ -36,9 +36,6 @@ extension Slot {
 
 // A fence that can be taken back ([GATE-1] to [GATE-5], decision 0240).
 extension Engine {
-    /// The feature level from which a view can mark a host as gated.
-    private static let gateLevel: UInt16 = 5
-
     // MARK: The mark
 
     /// Whether a ballot of this host may yet decide a view with another mark for it.
@@ -73,7 +70,7 @@ extension Engine {
     /// Sets or clears this host's mark in the next view, and returns whether that is a reason to propose it.
     mutating func markGate(in view: inout View) -> Bool {
         Self.dropIdleGates(in: &view)
-        guard view.state == .active, adopted.featureLevel >= Self.gateLevel else { return false }
+        guard view.state == .active, adopted.featureLevel >= EngineSettings.gateLevel else { return false }
         switch gate.proof {
         case .unknown: break
         case .holds: if watchdog.isOpen, !isLeaving { view.entries[own].isGated = true }

@@ -54,6 +54,8 @@ public struct EngineSettings: BitwiseCopyable, Sendable {
     public var enableTimeout = TimeSpan.seconds(120)
     /// Identifies this machine to operators when two hosts have the same name ([INC-2]).
     public var origin = SlotOrigin.unknown
+    /// The feature level from which a view can mark a host as gated ([GATE-1]).
+    public static let gateLevel: UInt16 = 5
     /// The newest protocol feature level that this program supports ([VIEW-7]).
     public var featureLevel = EngineSettings.newestFeatureLevel
     /// The newest feature level that this version supports.

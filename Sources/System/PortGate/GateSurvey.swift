@@ -33,6 +33,13 @@ package struct GateSurvey: Sendable {
                 "the virtual functions of",
                 names("class/net").filter { value("class/net/\($0)/device/sriov_numvfs") ?? "0" != "0" }
             ),
+            // The filter knows only Ethernet. 32 is ARPHRD_INFINIBAND.
+            (
+                "the InfiniBand port",
+                names("class/net").filter {
+                    value("class/net/\($0)/type") == "32" && value("class/net/\($0)/operstate") != "down"
+                }
+            ),
             ("the vDPA device", names("bus/vdpa/devices")),
         ]
         return found.lazy.compactMap { kind, names in names.min().map { "\(kind) \($0)" } }.first

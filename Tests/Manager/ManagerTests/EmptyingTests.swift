@@ -40,6 +40,69 @@ struct EmptyingTests {
         #expect(lab.pool.place("a") == 1)
     }
 
+    private func reboot(_ host: Int, _ lab: inout RunningPool) {
+        var step = MaintenanceRequest(host: host, isOn: true)
+        step.rebootsFrom = "boot-\(host)"
+        lab.ask(SequenceRequest("pool reboot", token: "t", steps: [step]))
+        lab.wait(2)
+    }
+
+    @Test("a host whose reboot has failed does not reboot later by itself")
+    func failedReboot() throws {
+        var lab = RunningPool(hosts: 2, ["a": (0, 100)])
+        reboot(0, &lab)
+        #expect(lab.pool.record.maintenance(of: 0)?.rebootsFrom != nil)
+        for _ in 0..<3 { try failMigration(&lab) }
+        lab.wait(3)
+        #expect(lab.pool.record.sequence?.outcome?.message.contains("maintenance off lab1") == true)
+        #expect(lab.pool.record.isInMaintenance(0) && lab.pool.record.maintenance(of: 0)?.rebootsFrom == nil)
+    }
+
+    @Test("the reboots stop if a VM does not return")
+    func failedReturn() throws {
+        var lab = RunningPool(hosts: 2, ["a": (0, 100)])
+        reboot(1, &lab)
+        lab.pool.record.update("a") { $0.movedFrom = 1 }
+        lab.pool.reports[1]?.boot = "next"
+        for _ in 0..<3 { try failMigration(&lab) }
+        lab.wait(3)
+        #expect(lab.pool.record.sequence?.outcome?.message.contains("a does not return to lab2") == true)
+        #expect(lab.pool.record.vm("a")?.moveTo == nil)
+    }
+
+    @Test("a VM that cannot return still leaves a host in maintenance")
+    func returnWithoutRoom() {
+        var lab = RunningPool(["a": (0, 300), "big": (1, 900)])
+        lab.pool.record.update("a") { $0.moveTo = MoveRequest(host: 1, isReturn: true) }
+        #expect(lab.ask(MaintenanceRequest(host: 0, isOn: true)) == nil)
+        #expect(lab.target("a") == 2)
+    }
+
+    @Test("a template does not wait for the moment in which its clone is down")
+    func template() {
+        var lab = RunningPool(["base": (0, 100), "web": (1, 100)])
+        lab.ask(.stop(name: "base", isForced: true))
+        lab.pool.end("base", outcome: .stopped)
+        lab.wait(1)
+        lab.needs("base") { $0.disks = ["/base": .write] }
+        lab.needs("web") { $0.disks = ["/base": .read, "/web": .write] }
+        #expect(lab.ask(.start(name: "base", host: nil))?.contains("'web' has the disk /base") == true)
+        lab.lose(1)
+        #expect(lab.pool.place("base") == nil)
+    }
+
+    @Test("an outage ends when the operator stops a VM that a disk error has paused")
+    func stoppedWhilePaused() {
+        var lab = RunningPool(["a": (0, 100)])
+        lab.pool.reports[0]?.running[0].state = .paused
+        lab.pool.reports[0]?.running[0].pause = .diskError
+        lab.wait(1)
+        lab.ask(.stop(name: "a", isForced: true))
+        lab.pool.end("a", outcome: .stopped)
+        lab.wait(1)
+        #expect(lab.pool.record.ledger.outages.map { $0.ended != nil } == [true])
+    }
+
     @Test("--restart stops no VM that could not start elsewhere")
     func nowhere() {
         var lab = RunningPool(hosts: 2, ["a": (0, 100)])

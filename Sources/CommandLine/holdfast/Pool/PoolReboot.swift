@@ -12,7 +12,7 @@ struct PoolReboot: RequestCommand {
             The pool empties a host, reboots it, waits until it and its storage are healthy, and brings its VMs \
             back. Then it takes the next one, and this host last. It stops at the first problem.
 
-            The pool goes on if this command is interrupted. Run it again, on any host, to see the progress.
+            The pool goes on if this command is interrupted. --status shows the progress, on any host.
 
             EXAMPLE: holdfast pool reboot --dry-run
             EXAMPLE: holdfast pool reboot lab2 lab3 --yes
@@ -24,6 +24,7 @@ struct PoolReboot: RequestCommand {
     @Flag(help: "Show where each VM would go, and change nothing.") var dryRun = false
     @Flag(help: "Shut down the VMs that cannot migrate, and restart them on other hosts.") var restart = false
     @Flag(help: "Return once the pool has begun.") var noWait = false
+    @Flag(help: "Follow the reboots that are under way, or say how the last ones ended.") var status = false
     @Flag(help: "Reboot no further host; the one whose turn it is finishes.") var cancel = false
     @OptionGroup var confirmation: Confirmation
     @OptionGroup var asker: Operator
@@ -39,13 +40,19 @@ struct PoolReboot: RequestCommand {
 
     func validate() throws {
         guard Set(hosts).count == hosts.count else { throw ValidationError("a host is named twice") }
-        guard !cancel || hosts.isEmpty && !dryRun else { throw ValidationError("--cancel stands alone") }
+        guard !cancel && !status || cancel != status && hosts.isEmpty && !dryRun else {
+            throw ValidationError("--cancel and --status each stand alone")
+        }
     }
 
     func run() throws {
-        let present = try connection.ask(.manager, SequenceCommand()).last.flatMap {
-            $0.request.title == Self.title && $0.progress.state != .done && $0.progress.state != .failed
-                ? $0 : nil
+        let last = try connection.ask(.manager, SequenceCommand()).last.flatMap {
+            $0.request.title == Self.title ? $0 : nil
+        }
+        let present = last?.progress.state == .done || last?.progress.state == .failed ? nil : last
+        if status {
+            guard let last else { throw CommandFailure(.refused, "the pool knows of no reboots") }
+            return try finish(last.request)
         }
         if cancel {
             guard let present else { throw CommandFailure(.refused, "the pool does not reboot its hosts") }
@@ -86,9 +93,9 @@ struct PoolReboot: RequestCommand {
             token: String(KernelRandom.bits64(), radix: 36),
             steps: steps
         )
-        let status = try submit(sequence, waitingAtLeast: 15)
-        guard !noWait, status.state == .accepted else { return try conclude(status) }
-        output.note(status.message)
+        let answer = try submit(sequence, waitingAtLeast: 15)
+        guard !noWait, answer.state == .accepted else { return try conclude(answer) }
+        output.note(answer.message)
         try finish(sequence)
     }
 

@@ -12,7 +12,8 @@ struct History: ParsableCommand {
         abstract: "Show each outage with its length and cause, each VM's availability, and who changed what.",
         discussion: """
             An outage is a time in which a VM was to run, and did not. The guest's own boot comes on top. A time \
-            that is not known within 3 s is shown as a range. All times are in UTC.
+            that is not known within 3 s is shown as a range. All times are in UTC. Nothing is recorded while \
+            high availability is off, so that time counts as available.
 
             The pool keeps outages for a year: 2,048 of them, or one for each 512 bytes of a smaller record area. \
             Beyond that, the VM with the most loses its oldest. Changes and steps share the last 512 lines.

@@ -40,7 +40,10 @@ struct GateThread {
         if now - host.at > Self.surveyInterval, now < gate.deadline ?? .distantFuture {
             host = (HostGate.obstacle(shared.settings), now)
         }
-        let passage = host.obstacle.map(GatePassage.bypasses) ?? shared.guests.settledPassage
+        var passage = host.obstacle.map(GatePassage.bypasses) ?? shared.guests.settledPassage
+        // Below that level an older version may be installed again, which would let the filter close.
+        let level = parts.engine.status.read()?.view.featureLevel ?? 0
+        if passage == .passes, !gate.isInPlace, level < EngineSettings.gateLevel { passage = .unknown }
         let next = monitor.turn(gate, passage: passage, now: BootClock().now()) { [shared, parts] holds in
             shared.note(gateHolds: holds)
             _ = shared.showGuests(to: parts.engineClient)

@@ -116,6 +116,8 @@ final class DomainRun {
     var migrationBlocker: String?
     /// Why libvirt would refuse to migrate it now, although another host could restart it.
     var migrationObstacle: String?
+    /// Of the newest state in which it was seen running.
+    var liveNeeds: GuestNeeds?
     /// What its definition says was taken over at least once.
     var isDescribed = false
 
@@ -150,6 +152,7 @@ final class DomainRun {
         guest.address = address
         guest.isWatched = step == .creating
         guest.migrationBlocker = migrationBlocker
+        guest.liveNeeds = liveNeeds
         guest.uuid = record.uuid.isEmpty ? nil : record.uuid
         if step == .running, !isStranded {
             guest.pause = pause

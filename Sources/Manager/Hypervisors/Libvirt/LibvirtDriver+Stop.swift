@@ -81,7 +81,8 @@ extension LibvirtDriver {
 
     private func noteSeen(_ run: DomainRun, _ snapshot: LibvirtSnapshot) {
         if snapshot.domain(run.record.uuid) != nil {
-            run.watchedAt = snapshot.confirmed
+            // A domain that could not be read may have changed its disks.
+            if snapshot.texts[run.record.uuid] != nil { run.watchedAt = snapshot.confirmed }
             run.hasEndedUnwatched = nil
         } else if run.hasEndedUnwatched == nil, run.record.phase == .running {
             run.hasEndedUnwatched = snapshot.begun - (run.watchedAt ?? run.record.startedAt) > .seconds(3)

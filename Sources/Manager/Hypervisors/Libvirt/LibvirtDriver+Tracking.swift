@@ -166,6 +166,7 @@ extension LibvirtDriver: GuestTracker {
                 }
             }
             if let state = live.state { followRoutes(of: run, state, isNew: isNew) }
+            if isNew || run.liveNeeds == nil { run.liveNeeds = live.state?.needs }
             guard !run.isUnmanaged else { continue }
             if isNew || !run.isDescribed, let state = live.state {
                 run.migrationBlocker = state.migrationBlocker

@@ -30,6 +30,8 @@ package struct Guest: Hashable, Sendable {
     package var address: String?
     /// Why it cannot migrate to another host (a local disk, a device passed through); nil when it can.
     package var migrationBlocker: String?
+    /// What it uses now, with the devices that were plugged in; nil if the driver has not read that.
+    package var liveNeeds: GuestNeeds?
     /// Its identity; nil if the driver knows only its name.
     package var uuid: String?
     /// The driver ends its start if that stops making progress, so no other limit is needed.

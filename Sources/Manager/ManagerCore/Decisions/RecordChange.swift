@@ -119,6 +119,9 @@ extension PoolRecord {
     }
 
     private mutating func advance(to next: RunningSequence, _ wallSeconds: Int64) {
+        if next.failure != nil, let host = rebootingHost {
+            updateMaintenance(of: host) { $0.rebootsFrom = nil }
+        }
         sequence = next
         guard let outcome = next.outcome else { return }
         let text =

@@ -93,7 +93,12 @@ extension RestartDecider {
             barred[host] =
                 "the last move to it failed (\(vm.failedMoves?.text ?? "no reason is known")), the next one waits"
         }
-        return transaction.migrationNeed(of: vm, to: vm.moveTo?.host, barred: barred)
+        // A VM that has to leave does not wait for the host to which it was to return.
+        let mustLeave = vm.startOrders.contains {
+            transaction.record.isInMaintenance($0.host) || transaction.awaitsReset($0.host)
+        }
+        let target = mustLeave && vm.moveTo?.isReturn == true ? nil : vm.moveTo?.host
+        return transaction.migrationNeed(of: vm, to: target, barred: barred)
     }
 
     private mutating func begin(_ vm: VMEntry, to host: Int, _ transaction: inout RecordTransaction) -> Bool {
@@ -116,6 +121,8 @@ extension RestartDecider {
     /// An operator's migration is tried once; migrations for maintenance are retried.
     private func giveUp(_ vm: VMEntry, _ ordering: Ordering, _ transaction: inout RecordTransaction) {
         guard let request = vm.moveTo, let reason = ordering.reasons[vm.name] else { return }
+        // The reboots must see that it has failed.
+        guard !request.isReturn || transaction.record.rebootingHost != request.host else { return }
         guard transaction.hasGivenUp(vm) || !request.isReturn && !transaction.follows(vm) else { return }
         transaction.add(.move(vm: vm.name, .forgotten(reason)))
     }

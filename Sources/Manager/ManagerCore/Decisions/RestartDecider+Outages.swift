@@ -13,8 +13,11 @@ extension RestartDecider {
             {
                 stopped.insert(request.vm)
             }
-            guard case .release(let name, let orderID, let release, let kind, _) = change,
-                let former = input.record.vm(name), former.isWantedOn, let vm = transaction.record.vm(name),
+            guard case .release(let name, let orderID, let release, let kind, _) = change else { continue }
+            if release.cause == .requested, transaction.record.vm(name)?.isWantedOn == false {
+                stopped.insert(name)
+            }
+            guard let former = input.record.vm(name), former.isWantedOn, let vm = transaction.record.vm(name),
                 let order = former.startOrders.first(where: { $0.orderID == orderID }),
                 order.isRunning || order.arrival?.stage == .freed,
                 !vm.startOrders.contains(where: \.isRunning)

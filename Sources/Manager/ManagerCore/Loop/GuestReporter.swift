@@ -43,14 +43,24 @@ final class GuestReporter: LoopPart {
     private func examineGate() {
         examined = (digest.version, host.now())
         guard digest.version != nil, let record = core?.agent.record else { return passage = nil }
-        let unordered = driver.guests().filter { $0.orderID == nil }.compactMap(\.uuid)
+        let guests = driver.guests()
+        let unordered = guests.filter { $0.orderID == nil }.compactMap(\.uuid)
         arrivals = arrivals.filter { examined.at - $1.at < StartHook.limit }
         let vms = digest.own.map(\.vm) + unordered.compactMap { record.vm(uuid: $0) }
         for vm in vms { if let needs = vm.needs { arrivals[vm.uuid ?? vm.name] = (needs, examined.at) } }
         let volumes = tracker?.volumes ?? [:]
+        // The record describes the next boot. What runs can have other devices.
+        let live = guests.filter { $0.uuid.map(arrivals.keys.contains) == true }.compactMap(\.liveNeeds)
+        let expected = arrivals.sorted { $0.key < $1.key }.map { key, arrival in
+            var needs = arrival.needs
+            // A hook may mount a local file system from a disk that other hosts have too.
+            if record.vm(uuid: key)?.hookProvidesDisks == true {
+                needs.gateBypass = "disks that a hook provides"
+            }
+            return (needs.name ?? key, needs)
+        }
         passage = GatePassage(
-            of: vms.map { ($0.name, $0.needs) }
-                + arrivals.sorted { $0.key < $1.key }.map { ($1.needs.name ?? $0, $1.needs) },
+            of: vms.map { ($0.name, $0.needs) } + expected + live.map { ($0.name ?? "", $0) },
             volumes: volumes
         ) { places in
             // The disks of the other VMs are examined in advance, so that a failover does not wait for that.

@@ -100,8 +100,14 @@ extension RecordTransaction {
 }
 
 extension RecordTransaction {
-    /// Why the operator cannot name this host for a start; nil if that is fine.
+    /// Why the operator cannot start the VM, or not on this host; nil if that is fine.
     func refusal(toStart vm: VMEntry, on host: Int?, _ overrides: StartOverrides?) -> String? {
+        // A template that waited for its clones would take their disk at the next failover.
+        if !vm.isWantedOn, overrides?.trustsRecord != true,
+            let clash = DefinitionRules.clash(vm.needs, with: record.vms.filter(\.isWantedOn))
+        {
+            return clash
+        }
         guard let host, vm.startOrders.isEmpty else { return nil }
         var named = vm
         named.homeHost = vm.boundHost == nil || overrides?.trustsRecord == true ? host : vm.homeHost

@@ -160,7 +160,9 @@ extension MaintenanceRequest: MasterRequest, CheckedRequest {
         {
             let text =
                 "\(step.vm) does not migrate: \(step.failure ?? ""). \(report.host) stays in maintenance."
-                + " Remove the cause and repeat the command,"
+                + " Remove the cause"
+                + (rebootsFrom == nil ? "" : ", run 'holdfast host maintenance off \(report.host)'")
+                + " and repeat the command,"
                 + " or add --restart to shut the VM down and restart it elsewhere"
             return RequestProgress(.failed, text)
         }
@@ -237,6 +239,12 @@ extension HostOrderRequest: CheckedRequest {
 }
 
 extension PoolRecord {
+    /// The host whose turn it is in `pool reboot`.
+    var rebootingHost: Int? {
+        let step = sequence?.begunAt == nil ? nil : sequence?.step?.kind as? MaintenanceRequest
+        return step?.rebootsFrom == nil ? nil : step?.host
+    }
+
     mutating func updateMaintenance(of host: Int, _ change: (inout Maintenance) -> Void) {
         guard let index = maintenance?.firstIndex(where: { $0.host == host }), var entry = maintenance?[index]
         else { return }
