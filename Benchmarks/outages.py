@@ -113,7 +113,7 @@ def plot(figures, path):
     for name, (cut, times) in figures.items():
         axis.errorbar(cut, times[1], [[times[1] - times[0]], [times[2] - times[1]]], marker="o", linestyle="", label=name)
     axis.set(xlabel="longest cut without a reset (s); more is better", ylabel="power loss to restart (s); less is better", xlim=0, ylim=0)
-    axis.legend()
+    axis.legend(loc="lower right")
     figure.savefig(path, metadata={"Date": None})
 
 

@@ -50,7 +50,9 @@ package struct GuestLedger: Equatable, Sendable {
         if passage != .unknown { settledPassage = passage }
     }
 
-    /// What the engine is to be told of the gate; nil for nothing. The monitor may have seen an older word.
+    /// What the engine is to be told of the gate; nil for nothing.
+    ///
+    /// The monitor may have seen an older word.
     package func gateWord(monitorHolds holds: Bool?) -> Bool? {
         if case .bypasses = settledPassage { false } else { holds }
     }

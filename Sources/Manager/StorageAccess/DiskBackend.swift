@@ -134,7 +134,9 @@ package final class StorageProbe: Sendable {
         return examiner.poll().findings
     }
 
-    /// The files of one mount hang together. Each device and each list of servers has its own lane.
+    /// The files of one mount hang together.
+    ///
+    /// Each device and each list of servers has its own lane.
     private static func lanes(of places: Set<String>) -> [String: String] {
         let table = try? MountTable()
         return Dictionary(

@@ -18,7 +18,9 @@ package enum SocketMark {
 
 /// Tells this host's own addresses from those of others.
 package enum OwnHost {
-    /// Whether the name or address leads to this host; nil if it cannot be resolved. It may block.
+    /// Whether the name or address leads to this host; nil if it cannot be resolved.
+    ///
+    /// It may block.
     package static func isNamed(_ host: String) -> Bool? {
         let answer = unsafe ls_is_own_host(host)
         return answer < 0 ? nil : answer > 0

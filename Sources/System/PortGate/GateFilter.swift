@@ -29,7 +29,9 @@ package final class GateFilter: Sendable {
 
     package var isLoaded: Bool { address.load(ordering: .acquiring) != 0 }
 
-    /// Loads the program, unless this process has one. It is closed until the next `open`.
+    /// Loads the program, unless this process has one.
+    ///
+    /// It is closed until the next `open`.
     package func load() throws(SystemError) {
         guard !isLoaded else { return }
         var gate = unsafe hf_gate()

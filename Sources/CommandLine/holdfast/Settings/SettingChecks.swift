@@ -6,7 +6,9 @@ import Mounts
 enum SettingChecks {
     private static let ports: [String: UInt16] = ["http": 80, "https": 443, "smtp": 25, "smtps": 465]
 
-    /// Throws for a folder that cannot serve. A server may be down just now, so that is only a warning.
+    /// Throws for a folder that cannot serve.
+    ///
+    /// A server may be down just now, so that is only a warning.
     static func check(_ texts: [String: String], _ output: Output) throws(CommandFailure) {
         for (key, text) in texts.sorted(by: { $0.key < $1.key }) where !text.isEmpty {
             if key == "guest-state-directory" { try check(folder: text, of: key, output) }

@@ -77,7 +77,9 @@ struct History: ParsableCommand {
     }
 }
 
-/// What `history` prints, and the page draws. All times are in seconds since 1970.
+/// What `history` prints, and the page draws.
+///
+/// All times are in seconds since 1970.
 struct HistoryReport: Codable, Equatable {
     struct Availability: Codable, Equatable {
         var vm: String

@@ -43,7 +43,9 @@ struct DomainCache {
         self.refresh = refresh
     }
 
-    /// `named` are the UUIDs of the events since the last list. `answered` is called after each domain.
+    /// `named` are the UUIDs of the events since the last list.
+    ///
+    /// `answered` is called after each domain.
     mutating func list(named: Set<String>, begun: MonotonicInstant, answered: () -> Void)
         throws(LibvirtError) -> LibvirtSnapshot
     {

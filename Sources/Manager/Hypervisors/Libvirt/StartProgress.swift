@@ -28,10 +28,14 @@ struct StartProgress {
         (at, begunAt, last) = (now, now, (now, 0, 0))
     }
 
-    /// How long it may stand still. After a restart of Linux 6.12's NFS server, an open waited for 106 s.
+    /// How long it may stand still.
+    ///
+    /// After a restart of Linux 6.12's NFS server, an open waited for 106 s.
     var limit: TimeSpan { .seconds(isOnNFS ? 240 : 60) }
 
-    /// `process` finds the emulator. Processor time does not count, because a hung one can spin.
+    /// `process` finds the emulator.
+    ///
+    /// Processor time does not count, because a hung one can spin.
     mutating func look(now: MonotonicInstant, process: () -> ProcessIdentity?) {
         guard now - begunAt > Self.usualTime, now - last.at >= .seconds(2) else { return }
         let folder = process().map { "/proc/\($0.pid)" }

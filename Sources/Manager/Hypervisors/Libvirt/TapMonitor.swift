@@ -18,7 +18,9 @@ struct TapMonitor: Sendable {
     /// A tap counts as lost at the second look, because libvirt may be moving it.
     private var suspects: Set<String> = []
 
-    /// Returns, by UUID, a tap that stays without its bridge. `note` gets a sentence for each repair.
+    /// Returns, by UUID, a tap that stays without its bridge.
+    ///
+    /// `note` gets a sentence for each repair.
     mutating func look(_ snapshot: LibvirtSnapshot?, pool: Set<String>, note: (String) -> Void) -> [String:
         Tap]
     {

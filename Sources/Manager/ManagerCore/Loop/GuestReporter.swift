@@ -22,7 +22,9 @@ final class GuestReporter: LoopPart {
 
     /// Whether the pool's VMs that run or start here pass the gate; nil while the record is unknown.
     private var passage: GatePassage? { didSet { if passage != oldValue { reported = nil } } }
-    /// By UUID or name: the VMs that were to run here lately. One whose order became void is expected again.
+    /// By UUID or name: the VMs that were to run here lately.
+    ///
+    /// One whose order became void is expected again.
     private var arrivals: [String: (needs: GuestNeeds, at: MonotonicInstant)] = [:]
     private var examined: (version: RecordVersion?, at: MonotonicInstant) = (nil, .distantPast)
 

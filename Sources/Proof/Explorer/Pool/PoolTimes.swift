@@ -27,7 +27,9 @@ enum PoolTimes {
     /// L, a little more than the time in which a partition settles.
     static let channelLimit = TimeSpan.seconds(20)
 
-    /// A. The long W exceeds D, so that a certificate that does not wait for it comes too early.
+    /// A.
+    ///
+    /// The long W exceeds D, so that a certificate that does not wait for it comes too early.
     static let restartAllowance = TimeSpan.seconds(30)
 
     /// Long enough for a host to form a pool around the isolated ones.
