@@ -27,7 +27,7 @@ enum PoolTimes {
     /// L, a little more than the time in which a partition settles.
     static let channelLimit = TimeSpan.seconds(20)
 
-    /// A.
+    /// The time A for a planned restart.
     ///
     /// The long W exceeds D, so that a certificate that does not wait for it comes too early.
     static let restartAllowance = TimeSpan.seconds(30)
