@@ -110,7 +110,8 @@ def test_a_full_root_disk_and_a_reboot_of_the_nas(pool):
     """Rows 25 and 15. The outage outlasts the majority lease, so every host has to take part."""
     pool.fill_root_disk("lab2")
     expect(pool.restart_daemons("lab2"), "the daemon restarts")
-    pool.wait_until_whole()
+    # The pool is not whole if lab2 has had to write its copy of the record since.
+    within(60, "lab2 is a member, and all VMs run", lambda: pool.status("lab2")["phase"] == "member" and pool.all_vms_run())
     pool.fault("server", "killed")
     expect_no_reset(pool, 140)
 

@@ -103,7 +103,8 @@ def test_verify_outlasts_its_terminal(pool):
     pool.wait_until_whole()
     levels = pool.ask("fence", "list", check=False)["levels"]
     assert [level["host"] for level in levels if level["isVerified"]] == [host]
-    assert pool.vm(name)["host"] != host
+    within(60, "its VM is back", lambda: pool.vm(name)["host"] == host)
+    assert not pool.ask("history")["outages"]
 
 
 def test_hung_hypervisor(pool):

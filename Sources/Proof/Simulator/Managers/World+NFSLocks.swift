@@ -60,7 +60,7 @@ extension World {
         else { return "it is no longer due" }
         mark(.lockRelease)
         for machine in hosts + clones where machine.index.row == row && !oracle.claimedDead[row] {
-            guard machine.hypervisor?.running.isEmpty == false else { continue }
+            guard machine.hypervisor?.running.isEmpty == false, !isHeldBack(machine) else { continue }
             broken("LOCKS", "\(host.index) takes the disks away from the guests that run on host \(row)")
         }
         dropStaleLocks(of: row)

@@ -36,7 +36,7 @@ extension World {
     func blocklist(_ clients: [String], by host: SimulatedHost) {
         for machine in hosts + clones where !oracle.claimedDead[machine.index.row] {
             for domain in machine.hypervisor?.running ?? []
-            where domain.cephClient.map(clients.contains) == true {
+            where domain.cephClient.map(clients.contains) == true && !isHeldBack(machine) {
                 broken(
                     "LOCKS",
                     "\(host.index) blocklists \(domain.guest.name), which runs on \(machine.index)"
