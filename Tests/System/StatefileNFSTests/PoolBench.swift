@@ -32,7 +32,7 @@ final class PoolHost {
         try FileTree.makeFolder(state)
         let device = NFSDevice(
             address,
-            StatefileUse(.readWrite, .rounds),
+            StatefileUse(.readWrite, .rounds, timeout: ioDeadline),
             hostName: header.hostNames[row],
             stateDirectory: state
         )

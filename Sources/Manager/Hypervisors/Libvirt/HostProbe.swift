@@ -45,10 +45,10 @@ struct HostProbe: Sendable {
         }
         switch need {
         case .path(let path):
-            return lacking(
-                DiskImages.isMissing(path) && !StartChecks.isVolume(path),
-                "does not reach \(path)"
-            )
+            let isMissing = DiskImages.isMissing(path) && !StartChecks.isVolume(path)
+            // A mount can put another folder at the path.
+            let stamp = (try? FileStatus.of(path)).map { "\(DiskFile.Key($0))" }
+            return Outcome(obstacle: isMissing ? "does not reach \(path)" : nil, stamp: stamp)
         case .disk(let path, let isWritten, let isRelabeled):
             // Another check reports a missing disk, and a start activates a logical volume.
             guard let status = try? FileStatus.of(path) else { return Outcome() }
