@@ -205,9 +205,6 @@ struct VMProtect: RequestCommand {
             outcome.obstacles.append("\(folder) is not the guest-state-directory: \(reason)")
             return false
         }
-        // The other hosts find the first copies within seconds.
-        for _ in Polling(for: .seconds(15), every: .seconds(1))
-        where (try? connection.check(nil))?.bound == nil { break }
         return true
     }
 
@@ -216,6 +213,11 @@ struct VMProtect: RequestCommand {
         var outcome = outcome
         var check = try connection.check(nil)
         if let folder = check.stateFolder, offer(stateFolder: folder, &outcome) {
+            check = try connection.check(nil)
+        }
+        // The other hosts find the first copies within seconds.
+        for _ in Polling(for: .seconds(15), every: .seconds(1)) {
+            guard check.awaitsCopies == true else { break }
             check = try connection.check(nil)
         }
         let after = try connection.ask(.manager, VMListCommand())

@@ -66,6 +66,8 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
     package var notChecked: [String: [String]]?
     /// A `guest-state-directory` beside the disk of a VM that needs one; nil if the pool has or needs none.
     package var stateFolder: String?
+    /// The pool has that folder, and a host has not found the newest copy of a VM's state there yet.
+    package var awaitsCopies: Bool?
     /// The VMs that no host can start.
     package var unstartable: [String] = []
     /// The VMs that no host but their home can start.

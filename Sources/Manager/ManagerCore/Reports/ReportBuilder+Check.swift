@@ -40,6 +40,11 @@ extension ReportBuilder {
             if record.settings.guestStateDirectory == nil, report.stateFolder == nil {
                 report.stateFolder = vm.needs?.suggestedStateFolder
             }
+            if record.settings.guestStateDirectory != nil,
+                hosts.contains(where: { transaction.fitness.firmwareObstacle(vm, on: $0) != nil })
+            {
+                report.awaitsCopies = true
+            }
             addHosts(hosts, for: vm, transaction, to: &report)
             if let doubt = vm.holds.reason { add(.doubt, "it is not started without the operator: \(doubt)") }
             if let text = transaction.comingBinding(of: vm) { add(.obstacle, text) }
