@@ -147,11 +147,13 @@ struct ToleranceBruteForceTests {
         var witness = HostSet()
         for host in breach.witness { witness.insert(host) }
         let spared = BruteForce(load, mayFail: witness)
-        #expect(
-            !spared.holds(load, failures: failures),
-            "pool \(number): \(witness) does not break it: \(load)"
-        )
-        guard witness.count <= failures, !breach.vms.isEmpty else { return }
+        // A group that is split already can survive the losses in turn, but not at once. That is checked below.
+        guard witness.count <= failures, !breach.vms.isEmpty else {
+            return #expect(
+                !spared.holds(load, failures: failures),
+                "pool \(number): \(witness) does not break it: \(load)"
+            )
+        }
         var after = load
         for host in witness { after.fail(host) }
         #expect(

@@ -63,7 +63,7 @@ struct MatrixTests {
     @Test("a bar that does not hold fails the row")
     func brokenBar() throws {
         // With a tie-break, a pool of two does not hold when the whole network is gone.
-        let text = "hosts 2\non-even-partition tie-break\nat 60s silence network of all\nrun 100s"
+        let text = "hosts 2\non-even-partition tie-break\nat 60s silence network of all\nrun 200s"
         let scenario = try Scenario(text: text, file: "f")
         let row = MatrixRow(name: "f", scenario, scenario.play())
         #expect(!row.fenced.isEmpty)

@@ -48,8 +48,8 @@ struct SwarmTests {
         (plan.faultTime, plan.hasManagers) = (.seconds(200), true)
         for fault in SwarmFault.allCases {
             plan.without = Set(SwarmFault.allCases).subtracting([fault])
-            // Keys are rotated in the worlds of some seeds only.
-            let struck = (UInt64(1)...8).contains { seed in
+            // Keys are rotated in the worlds of some seeds only, and gates have seeds of their own.
+            let struck = (Array(UInt64(1)...8) + Array(2_000_001...2_000_008)).contains { seed in
                 plan.seed = seed
                 let acts = Swarm.scenario(of: plan).acts.drop { $0.time == .zero }
                 return acts.first.map { $0.act != .mendEverything } ?? false
