@@ -5,7 +5,7 @@ server_suites='StatefileISCSITests|StatefileNFSTests'
 libvirt_suites='HypervisorLibvirtTests'
 # These simulate or search for minutes.
 long_suites='XAPIPoolTests|ExplorerTests|SimulatorProofTests|SwarmScenarioTests|FailureTimelineTests|MoveSearchTests'
-long_suites+='|ToleranceBruteForceTests|SimulatorScenariosTests.(Change|DeadPeer|Player|Printer)Tests'
+long_suites+='|ToleranceBruteForceTests|SimulatorScenariosTests.(Change|Player|Printer)Tests'
 long_suites+='|\.(Claim|Shrink|Swarm|Matrix|SwarmSharedState|FlightRecorder|Checker)Tests'
 
 # The scripts choose by name, so no suite skips itself for being slow (Sources/Proof/SlowSuites).

@@ -16,7 +16,7 @@ extension World {
         // The loop sends a heartbeat to the lowest row first, over network 0 first.
         if network == 0, peer == all.without(host.index).first { noteSend(host, bytes) }
         guard !host.unknownAddresses.contains(peer) else { return .noAddress }
-        let room = settings.network.sendRoom
+        let room = SendRoom.ofSocket
         guard !fabric.buffers.isFull(network, of: host.index, room: room, at: time) else { return .full }
         if !hosts[peer.row].isUp || fabric.isCut(network, from: host.index, to: peer) {
             fabric.buffers.hold(bytes.count, network, from: host.index, to: peer, at: time)

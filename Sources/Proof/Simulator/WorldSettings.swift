@@ -55,12 +55,6 @@ package struct NetworkManners: Sendable {
     package var forgesOneIn = 0
     /// One in this many datagrams is accompanied by a replayed one; 0 means never.
     package var replaysOneIn = 0
-    /// Whether heartbeat sockets have room for datagrams queued for unresponsive peers (`SendRoom`).
-    ///
-    /// Otherwise they have the kernel's default size, and dead peers can block heartbeats to live ones.
-    package var hasSendRoom = true
-
-    var sendRoom: Int { hasSendRoom ? SendRoom.ofSocket : SendRoom.ofOrdinarySocket }
 
     package init() {}
 }

@@ -47,7 +47,7 @@ struct XAPIPoolTests {
     /// The table in docs/how-to/xcp-ng.md.
     private static let reportTimes: [(timeout: Double, isMultipath: Bool, seconds: ClosedRange<Double>)] = [
         (10, false, 11...14), (30, false, 17...20), (60, false, 30...36), (120, false, 59...69),
-        (10, true, 14...16), (30, true, 21...23), (60, true, 39...42), (120, true, 77...83),
+        (10, true, 16...18), (30, true, 23...26), (60, true, 44...47), (120, true, 87...93),
     ]
 
     @Test(arguments: reportTimes, UInt64(1)...3)

@@ -129,7 +129,6 @@ package struct Setting: Equatable, Sendable {
         changing("network-corrupts {chance}") { $0.network.corruptsOneIn = $1.number(0) },
         changing("network-forges {chance}") { $0.network.forgesOneIn = $1.number(0) },
         changing("network-replays {chance}") { $0.network.replaysOneIn = $1.number(0) },
-        world("network-send-room {yesno}") { $0.network.hasSendRoom = $1.isYes(0) },
     ]
 
     private static let hosts: [Kind] = [
