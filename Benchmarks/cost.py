@@ -116,7 +116,9 @@ class FullHost(MixedBuilds, LibvirtPool):
         begun, calls = time.monotonic(), 0
         while len(self.vms()) < count and calls < 10:
             calls += 1
-            self.holdfast("vm", "protect", "--all", "--wait", 60, check=False, timeout=900)
+            result = self.holdfast("vm", "protect", "--all", "--wait", 60, check=False, timeout=900)
+            if result.returncode:
+                print(result.stdout[-400:], file=sys.stderr)
         return {"vm protect --all, s": time.monotonic() - begun, "its calls": calls, "VMs that it protected": len(self.vms())}
 
     def rest(self):
