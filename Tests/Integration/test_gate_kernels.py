@@ -9,7 +9,7 @@ import time
 
 import pytest
 
-from lab import Broken, expect, run, within
+from lab import Broken, expect, happens, run, within
 from lab.boards import ADDRESS
 from lab.linux import linux_kernel
 from lab.machines import Bench, Machine, pack
@@ -40,8 +40,9 @@ class Host(Machine):
         super().__init__(pool, name, number, pack(pool, "host", modules, programs, "netbase open-iscsi libopeniscsiusr libisns0", kernel))
 
     def prepare(self):
+        """NFS 4.2 would not work on Linux 6.12 (findings/ganesha-nfs42-reads-zeros.sh)."""
         self.shell(f"""PATH=$PATH:{self.programs}; mount -t cgroup2 none /sys/fs/cgroup; echo root:x:0:0::/:/bin/sh >/etc/passwd;
-            mount -t nfs -o vers=4.2,addr={ADDRESS},clientaddr={self.address} {ADDRESS}:/disks /mnt &&
+            mount -t nfs -o vers=4.1,addr={ADDRESS},clientaddr={self.address} {ADDRESS}:/disks /mnt &&
             iscsistart -i iqn.2026-01.invalid:{self.name} -t {TARGET} -g 1 -a {ADDRESS} -P node.conn[0].timeo.noop_out_interval=0""")
         within(60, "the LUN appears", lambda: self.shell("echo 300 >/sys/block/sda/device/timeout") == "")
         self.shell("""for program in holdfastd holdfast-manager; do (until [ -e /etc/holdfast/holdfast.toml ]; do sleep 1; done;
@@ -73,7 +74,9 @@ def test_writes_of_the_kernel_wait_behind_the_gate(pool, kernel):
 
     def both_are_written():
         before = blocks()
-        within(180, "the old guest writes both disks", lambda: all(now != then for now, then in zip(blocks(), before)))
+        if not happens(180, lambda: all(now != then for now, then in zip(blocks(), before))):
+            pytest.fail(f"the old guest does not write both disks: {blocks()}\n"
+                        + old.shell("dmesg | tail; ps | tail -20; holdfast vm list; tail -n 15 /tmp/*.log", check=False))
 
     def report(host):
         return json.loads(host.shell("holdfast status --json 2>/dev/null", check=False))

@@ -1187,7 +1187,7 @@ extension Condition.Kind {
             .warning,
             consequence: "The locks on the VM's disks delay its restart, or do not protect the disks.",
             remedy:
-                "Mount the export with vers=4.2 over TCP, and use unique host names."
+                "Mount the export with vers=4.1 over TCP, and use unique host names."
         ),
         Self(
             .vmNotChecked,

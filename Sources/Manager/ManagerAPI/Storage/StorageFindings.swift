@@ -48,7 +48,7 @@ package enum StorageFindings {
         if !mount.version.hasPrefix("4") {
             return
                 "\(mount.folder) is mounted with NFSv\(mount.version): Linux's server does not enforce QEMU's"
-                + " locks, and no server confirms that it has dropped a dead host's. Mount it with vers=4.2"
+                + " locks, and no server confirms that it has dropped a dead host's. Mount it with vers=4.1"
         }
         guard mount.client != nil else {
             return
