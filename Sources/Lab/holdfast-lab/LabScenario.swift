@@ -190,8 +190,10 @@ struct LabScenario {
         let orders = Set(plan.guests.filter { lost.contains($0.name) }.map(\.order)).count
         let starts = plan.driver == .libvirt ? max(1, orders) : 1
         let bound = (watch.certainlyDeadSeconds ?? 11) + Double(starts) * plan.guestSeconds
-        if plan.profile != "fast", kind == .storage || kind == .network {
-            return Timing.standardChannelLimit.inSeconds + bound
+        if kind == .storage || kind == .network {
+            let isFast = plan.profile == "fast"
+            return (isFast ? Double(LabSetup.fastLimitSeconds) : Timing.standardChannelLimit.inSeconds)
+                + bound
         }
         guard plan.statefile == .iscsi else { return bound }
         let removal = timeline.first([.decision]) { $0.text.contains("left out") } ?? 0
@@ -242,7 +244,7 @@ struct LabScenario {
     }
 
     /// Waits longer than the grace period plus the watchdog timeout, then checks that no host was reset.
-    private func outlast(_ bootCounts: [Int]) throws(LabError) {
+    private func outlast(_ bootCounts: [Int], among names: Set<String>? = nil) throws(LabError) {
         try drill.watch(seconds: plan.profile == "fast" ? 8 : plan.profile == "default" ? 15 : 50)
         timeline.flush()
         drill.expect(
@@ -250,7 +252,10 @@ struct LabScenario {
             "no host was reset",
             else: "boots before \(bootCounts), now \(self.bootCounts)"
         )
-        drill.expect(watch.hosts.allSatisfy { $0.status?.phase == .member }, "every host is still a member")
+        drill.expect(
+            watch.hosts.allSatisfy { names?.contains($0.name) == false || $0.status?.phase == .member },
+            "every host\(names == nil ? "" : " with VMs") is still a member"
+        )
     }
 
     private func liveOn(_ vms: [String], bootCounts: [Int]) throws(LabError) {
@@ -292,14 +297,16 @@ struct LabScenario {
     }
 
     private func waitBehindGates(bootCounts: [Int]) throws(LabError) {
+        // An empty host steps out of the pool instead ([LEAVE-5]).
+        let busy = Set(watch.running.values)
         let areIsolated = try drill.wait(seconds: LabDrill.timeoutSeconds) {
-            watch.hosts.allSatisfy { $0.status?.gate?.isolatedMilliseconds != nil }
+            busy.allSatisfy { watch.host($0)?.status?.gate?.isolatedMilliseconds != nil }
         }
         drill.expect(
-            areIsolated,
-            "every host has closed its gate, and waits: its VMs run, without disks and network"
+            areIsolated && !busy.isEmpty,
+            "every host with VMs has closed its gate, and waits: its VMs run, without disks and network"
         )
-        try outlast(bootCounts)
+        try outlast(bootCounts, among: busy)
     }
 
     /// Repairs the fault and waits until the pool is healthy.
