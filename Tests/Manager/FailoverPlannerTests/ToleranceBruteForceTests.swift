@@ -147,7 +147,7 @@ struct ToleranceBruteForceTests {
         var witness = HostSet()
         for host in breach.witness { witness.insert(host) }
         let spared = BruteForce(load, mayFail: witness)
-        // A group that is split already can survive the losses in turn, but not at once. That is checked below.
+        // A group that is split already can survive the losses in turn, but not at once; see below.
         guard witness.count <= failures, !breach.vms.isEmpty else {
             return #expect(
                 !spared.holds(load, failures: failures),

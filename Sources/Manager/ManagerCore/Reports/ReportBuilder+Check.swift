@@ -40,11 +40,6 @@ extension ReportBuilder {
             if record.settings.guestStateDirectory == nil, report.stateFolder == nil {
                 report.stateFolder = vm.needs?.suggestedStateFolder
             }
-            if record.settings.guestStateDirectory != nil,
-                hosts.contains(where: { transaction.fitness.firmwareObstacle(vm, on: $0) != nil })
-            {
-                report.awaitsCopies = true
-            }
             addHosts(hosts, for: vm, transaction, to: &report)
             if let doubt = vm.holds.reason { add(.doubt, "it is not started without the operator: \(doubt)") }
             if let text = transaction.comingBinding(of: vm) { add(.obstacle, text) }
@@ -86,6 +81,11 @@ extension ReportBuilder {
         _ transaction: RecordTransaction,
         to report: inout PoolCheckReport
     ) {
+        if transaction.record.settings.guestStateDirectory != nil,
+            hosts.contains(where: { transaction.fitness.firmwareObstacle(vm, on: $0) != nil })
+        {
+            report.awaitsCopies = true
+        }
         var obstacles = transaction.obstacles(to: vm, on: hosts)
         let most = hosts.compactMap { reports[$0]?.totalMiB }.max() ?? 0
         let isTooLarge = most > 0 && vm.spec.memoryMiB > most

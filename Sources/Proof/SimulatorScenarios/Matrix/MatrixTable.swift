@@ -19,7 +19,8 @@ package enum MatrixTable {
             "# The fault matrix",
             "",
             "Printed by `holdfast-sim matrix --markdown`; a test compares it. Each case is a file in",
-            "[`Tests/Scenarios/matrix`](../../Tests/Scenarios/matrix), played in the simulator with the times of `fast`",
+            "[`Tests/Scenarios/matrix`](../../Tests/Scenarios/matrix),"
+                + " played in the simulator with the times of `fast`",
             "([timing](timing.md)): D = \(Timing(.fast).certainlyDead). Times in parentheses count",
             "from the first fault. What xhad does was observed on 2 to 4 real daemons with a timeout of 6 s; its times",
             "are fence / eviction.",
