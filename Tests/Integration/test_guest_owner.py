@@ -18,8 +18,8 @@ def test_a_vm_that_left_the_pool_while_it_was_off_is_not_started(pool):
     pool.disable()
     guest = Guest(pool, "db").on_nbd().at_work("lab2")
     assert guest.migrate_by_hand("lab2", "lab3", "--persistent")
-    within(40, "the first host sends an alert", lambda: "may run anywhere" in pool.log("lab1", "holdfast-manager"))
-    assert pool.alerted("machine-down", "may run anywhere", on="lab2")
+    within(40, "the first host sends an alert, and the VM's host shows it",
+           lambda: "may run anywhere" in pool.log("lab1", "holdfast-manager") and pool.alerted("machine-down", "may run anywhere", on="lab2"))
     pool.enable()
     guest.stays_single(60)
 
