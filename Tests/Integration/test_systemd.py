@@ -25,8 +25,8 @@ def install(programs, host):
     run(TREE / "scripts/install.sh", "install", programs, host.root, "/usr", "/etc", cwd=TREE)
 
 
-def copy_libraries(programs, host):
-    for program in ("holdfastd", "holdfast-manager", "holdfast"):
+def copy_libraries(programs, host, names=("holdfastd", "holdfast-manager", "holdfast")):
+    for program in names:
         for library in re.findall(r"(/\S+) \(0x", run("ldd", programs / program).stdout):
             if not (copy := host.root / library[1:]).exists() and not copy.is_symlink():
                 copy.parent.mkdir(parents=True, exist_ok=True)
@@ -170,6 +170,23 @@ def test_thirty_upgrades_on_a_starved_host_with_a_stalled_disk(site, programs, r
     for host in site.hosts:
         assert host.status()["fencing"]["wasInherited"]
         expect_alive(host)
+
+
+@pytest.mark.slow
+def test_the_gate_works_in_the_units_sandbox(site, lab1):
+    def are_gated():
+        return expect(all(host.get("isGated") for host in lab1.status()["hosts"]), f"both use the gate: {lab1.status()['gate']}") or True
+
+    for number, host in enumerate(site.hosts, 1):
+        shutil.copy("/usr/sbin/nft", host.root / "usr/sbin")
+        copy_libraries(host.root / "usr/sbin", host, ["nft"])
+        lab1.run("holdfast", "vm", "stop", f"web{number}", "--force")
+    # A daemon that has missed nft looks again after 60 s.
+    within(90, "the gate is in use", are_gated)
+    assert "passed" in lab1.run("holdfast", "gate", "test", "--yes").stdout
+    lab1.run("systemctl", "restart", "holdfastd")
+    within(60, "the new daemon has taken the gate over", lambda: lab1.is_member() and are_gated())
+    expect_alive(lab1)
 
 
 def test_a_restart_waits_until_it_is_safe(lab1):

@@ -81,7 +81,8 @@ class Host:
             "systemd-nspawn", "-q", "-D", self.root, "--boot", "--register=no", "--keep-unit",
             f"--machine={self.site.name}-{self}", f"--hostname={self.hostname}",
             f"--network-namespace-path=/run/netns/{self.netns}",
-            "--console=pipe", "--capability=CAP_IPC_LOCK,CAP_SYS_NICE", f"--bind={self.site.shared}:/srv",
+            "--console=pipe", "--capability=CAP_IPC_LOCK,CAP_SYS_NICE,CAP_NET_ADMIN", "--system-call-filter=bpf",
+            f"--bind={self.site.shared}:/srv",
             f"--bind={self.folder}/dev/watchdog:/dev/watchdog", f"--bind={self.folder}/dev/sysrq:/dev/holdfast-sysrq",
             f"--bind={self.folder}/boot_id:/run/boot_id", log=self.folder / "log/console.log")
         # Units that fail in a container are not Holdfast's.
