@@ -147,13 +147,17 @@ struct ToleranceBruteForceTests {
         var witness = HostSet()
         for host in breach.witness { witness.insert(host) }
         let spared = BruteForce(load, mayFail: witness)
+        let isAtOnce = witness.count <= failures && !breach.vms.isEmpty
         // A group that is split already can survive the losses in turn, but not at once; see below.
-        guard witness.count <= failures, !breach.vms.isEmpty else {
-            return #expect(
-                !spared.holds(load, failures: failures),
-                "pool \(number): \(witness) does not break it: \(load)"
-            )
+        let hasSplitGroup = load.bonds.all.contains { bond in
+            bond.isRequired && bond.kind == .together
+                && Set(bond.members.compactMap { load.homes[$0] } + bond.anchors).count > 1
         }
+        #expect(
+            isAtOnce && hasSplitGroup || !spared.holds(load, failures: failures),
+            "pool \(number): \(witness) does not break it: \(load)"
+        )
+        guard isAtOnce else { return }
         var after = load
         for host in witness { after.fail(host) }
         #expect(
