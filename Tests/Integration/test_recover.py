@@ -75,6 +75,13 @@ def test_a_restored_statefile(pool, change):
     assert pool.vm("vm-web")["order"] == 7
 
 
+def test_a_slow_statefile_does_not_hang(pool):
+    pool.fault("slow-storage", "all", "--delay", 2500)
+    within(60, "no host has the statefile", lambda: not any(pool.status(host)["statefile"]["isLive"] for host in pool.hosts))
+    assert "nothing was changed" in pool.recover("--dry-run").stdout
+    pool.heal()
+
+
 def test_a_host_that_is_off(pool):
     """A silent host stops the command. Confirmed off, it finds the pool later, although the old statefile is back."""
     before = pool.guests()

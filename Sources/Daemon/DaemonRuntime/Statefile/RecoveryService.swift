@@ -78,7 +78,7 @@ final class RecoveryService: Sendable {
         next.recordBytes = shared.parts?.header.geometry.poolCopyBytes ?? next.recordBytes
         if let status { next.note(epoch: status.newestEpoch, status.view, rows: pool.rowsUsed) }
         let (order, trial) = state.withLock { state in
-            let hangs = state.hangsSince.map { BootClock().now() - $0 > .seconds(3) } == true
+            let hangs = state.hangsSince.map { BootClock().now() - $0 > ToolTimeouts.span } == true
             return (state.order, state.trial ?? (hangs ? RecoveryService.hang : nil))
         }
         if let order, order.step >= .abandon { next.order = order }
