@@ -15,6 +15,8 @@ public struct HostLoss: BitwiseCopyable, Sendable {
     public var removedAt = MonotonicInstant.distantPast
     /// When this host knew that it was dead; `distantFuture` until then.
     public var certifiedAt = MonotonicInstant.distantFuture
+    /// Its next life was heard in the same boot: it has withdrawn, and was never off ([LEAVE-5]).
+    public var hasStayedUp = false
 
     /// No loss.
     public init() {}
@@ -55,6 +57,8 @@ struct EngineWatch {
         var stale: Silence?
         /// Its number in the adopted view; `none` unless it is a member.
         var memberNumber = IncarnationNumber.none
+        /// Its newest life that another one has followed in the same boot.
+        var outlived = IncarnationNumber.none
     }
 
     private(set) var figures = EngineFigures()
@@ -67,7 +71,12 @@ struct EngineWatch {
     ///
     /// The pause between two runs of a daemon is not a delay.
     mutating func heard(_ host: HostIndex, as incarnation: Incarnation, now: MonotonicInstant) {
-        guard peers[host].heardAs != incarnation else { return }
+        let former = peers[host].heardAs
+        guard former != incarnation else { return }
+        if former.boot == incarnation.boot, former.number != .none, former.number != incarnation.number {
+            peers[host].outlived = former.number
+            if figures.losses[host].number == former.number { figures.losses[host].hasStayedUp = true }
+        }
         (peers[host].heardAs, peers[host].heardSince) = (incarnation, now)
     }
 
@@ -149,6 +158,7 @@ struct EngineWatch {
             var loss = HostLoss()
             (loss.number, loss.removedIn, loss.removedAt) = (former, epoch, now)
             (loss.lastSignAt, loss.noticedAt) = (silence.lastSignAt, silence.noticedAt)
+            loss.hasStayedUp = peers[host].outlived == former
             figures.losses[host] = loss
         }
         // A view that no longer carries the life proves its death as well ([SAFE-1]).

@@ -75,6 +75,19 @@ struct EngineWatchTests {
         #expect(loss.number == IncarnationNumber(4) && loss.removedIn == Epoch(2))
     }
 
+    @Test("a host was not off if its next life has the same boot", arguments: [true, false], [true, false])
+    func withdrawal(isSameBoot: Bool, isHeardFirst: Bool) {
+        var watch = EngineWatch()
+        var life = Incarnation(number: IncarnationNumber(4), boot: BootID(1), nonce: .none)
+        watch.heard(peer, as: life, now: at(1))
+        watch.take(view(1, .member), now: at(1))
+        (life.number, life.boot) = (IncarnationNumber(5), BootID(isSameBoot ? 1 : 2))
+        if isHeardFirst { watch.heard(peer, as: life, now: at(30)) }
+        watch.take(view(2, .absent, .knownDead), now: at(30))
+        watch.heard(peer, as: life, now: at(31))
+        #expect(watch.figures.losses[peer].hasStayedUp == isSameBoot)
+    }
+
     @Test("a clean leave is not a loss")
     func leave() {
         var watch = EngineWatch()

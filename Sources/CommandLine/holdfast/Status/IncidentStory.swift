@@ -12,6 +12,7 @@ struct IncidentStory {
         var silentAt: Int64?
         /// Nil while it is not certain that the host is off.
         var offAt: Int64?
+        var hasStayedUp = false
         var outages: [VMOutage] = []
 
         var began: Int64 { silentAt ?? offAt ?? 0 }
@@ -49,15 +50,7 @@ struct IncidentStory {
             let length = own.ended.map { _ in " for \(HistoryReport.length(own.seconds(now: 0)))" } ?? ""
             return "\(own.vm) was down\(length), beginning \(time(own.began.latest * 1000)): \(own.story)."
         }
-        if let cut = report.gate?.lastIsolation, let now = wall(report.takenAtNanoseconds),
-            now - Int64(cut.ageMilliseconds) > series.first?.began ?? 0,
-            pool.events.last(where: { $0.name == "storage-lost" })?.wallMilliseconds ?? 0 < now
-                - Int64(cut.ageMilliseconds)
-        {
-            let began = now - Int64(cut.ageMilliseconds + cut.lengthMilliseconds)
-            return "This host was cut off \(time(began)), for \(span(Int64(cut.lengthMilliseconds)))."
-                + " It was not reset, and its VMs went on."
-        }
+        if let text = isolation(after: series) { return text }
         if let lost = pool.events.last(where: { $0.name == "storage-lost" }),
             lost.wallMilliseconds > (series.first?.began ?? 0) + Self.quietMilliseconds
         {
@@ -83,6 +76,21 @@ struct IncidentStory {
         return sentences.isEmpty ? nil : sentences.joined(separator: " ")
     }
 
+    /// This host's last time behind its gate, unless something has failed since.
+    private func isolation(after series: [Loss]) -> String? {
+        guard let cut = report.gate?.lastIsolation, let now = wall(report.takenAtNanoseconds) else {
+            return nil
+        }
+        let ended = now - Int64(cut.ageMilliseconds)
+        // Empty hosts withdraw in the same outage, and are missed only when it is over.
+        guard series.allSatisfy({ $0.began < ended + ($0.hasStayedUp ? Self.quietMilliseconds : 0) }),
+            pool.events.last(where: { $0.name == "storage-lost" })?.wallMilliseconds ?? 0 < ended
+        else { return nil }
+        let length = Int64(cut.lengthMilliseconds)
+        return "This host was cut off \(time(ended - length)), for \(span(length))."
+            + " It was not reset, and its VMs went on."
+    }
+
     private var losses: [Loss] {
         var losses = recorded
         for seen in pool.losses {
@@ -92,6 +100,7 @@ struct IncidentStory {
                 ?? losses.count
             if index == losses.count { losses.append(Loss(row: seen.index)) }
             losses[index].offAt = offAt
+            losses[index].hasStayedUp = seen.hasStayedUp == true
             // A host that was fenced or rebooted quickly was never silent.
             if seen.lastSignAtNanoseconds < seen.noticedAtNanoseconds {
                 losses[index].silentAt = wall(seen.lastSignAtNanoseconds)
@@ -120,6 +129,9 @@ struct IncidentStory {
     }
 
     private func end(of loss: Loss) -> String {
+        if loss.hasStayedUp {
+            return "\(name(loss.row)) dropped out \(time(loss.began)), and came back without a reset."
+        }
         guard let silentAt = loss.silentAt else {
             return "\(name(loss.row)) failed, and was certainly off \(time(loss.began))."
         }

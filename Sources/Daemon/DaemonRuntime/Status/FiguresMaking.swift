@@ -49,6 +49,7 @@ extension LossReport {
             report.noticedAtNanoseconds = loss.noticedAt.nanoseconds
             report.removedAtNanoseconds = loss.removedAt.nanoseconds
             report.certifiedAtNanoseconds = loss.certifiedAt.nanoseconds
+            report.hasStayedUp = loss.hasStayedUp ? true : nil
             return report
         }
     }
