@@ -106,7 +106,9 @@ extension Connection {
                     + " \(host) may be off or without it; see 'holdfast why \(host)', or run the command there"
             )
         }
-        guard answer.isAccepted else { throw CommandFailure(.refused, "\(host): \(answer.text)") }
+        guard answer.isAccepted else {
+            throw CommandFailure(.refused, "\(host): \(answer.text)", code: answer.code)
+        }
         return answer
     }
 

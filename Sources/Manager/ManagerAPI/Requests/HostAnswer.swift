@@ -6,8 +6,8 @@ package struct HostAnswer: Codable, Hashable, Sendable {
     package var isAccepted: Bool
     /// What happens now, or why not.
     package var text: String
-    /// Refused because there is no VM of that name; nil for false.
-    package var isUnknownVM: Bool?
+    /// The `AdminErrorCode` of a refusal; nil if it has no more exact one than "refused".
+    package var code: String?
     /// What the host has measured for an audit.
     package var audit: HostAudit?
     /// How its stand-in has fared.

@@ -46,7 +46,7 @@ package enum RequestRules {
         guard let change = request.change else { return answer }
         if let name = change.subject, !(change is Registration), transaction.record.vm(name) == nil {
             answer.text = unknown(name)
-            answer.isUnknownVM = true
+            answer.code = AdminErrorCode.unknownVM.rawValue
             return answer
         }
         let refusal = change.refusal(transaction) ?? Admission.refusal(of: change, transaction)

@@ -204,7 +204,7 @@ package final class ServiceLoop {
                 do throws(DaemonFailure) {
                     tasks.ended(id, error: nil, text: try daemon.order(command))
                 } catch {
-                    tasks.ended(id, error: error.description)
+                    tasks.ended(id, error: error.description, code: error.code)
                 }
             case .agents(let event):
                 step(event)

@@ -111,9 +111,10 @@ struct TaskDecider {
     }
 
     /// Answers a request, unless it was withdrawn; `error` is nil after a success.
-    mutating func ended(_ id: String, error: String?, text: String = "done") {
+    mutating func ended(_ id: String, error: String?, code: AdminErrorCode? = nil, text: String = "done") {
         guard begun.contains(id) else { return }
         results[id] = HostAnswer(id: id, isAccepted: error == nil, text: error ?? text)
+        results[id]?.code = code?.rawValue
     }
 
     /// `audit` is nil if the host could not be measured.

@@ -55,7 +55,9 @@ package final class DaemonClient: DaemonPort, ServiceDaemonPort {
 
     private func call<Command: AdminCommand>(_ command: Command) throws(DaemonFailure) -> Command.Reply {
         do throws(AdminClientError) { return try client.call(command) } catch {
-            throw DaemonFailure(error.description)
+            var failure = DaemonFailure(error.description)
+            if case .refused(let refusal) = error { failure.code = refusal.code }
+            throw failure
         }
     }
 

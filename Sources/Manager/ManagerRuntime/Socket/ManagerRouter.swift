@@ -149,7 +149,7 @@ package enum ManagerRouter {
         switch shared.progress(of: id) {
         case .answered(let answer):
             guard answer.isAccepted else {
-                let code = answer.isUnknownVM == true ? AdminErrorCode.unknownVM : .refusedByMaster
+                let code = answer.code.map(AdminErrorCode.init) ?? .refusedByMaster
                 throw AdminFailure(code, answer.text)
             }
             var status = RequestStatus(id: id, state: .accepted, message: answer.text)
