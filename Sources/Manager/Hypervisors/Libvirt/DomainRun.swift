@@ -29,6 +29,8 @@ final class DomainRun {
     var changedAt: MonotonicInstant
     /// When its start was asked for last.
     var askedAt: MonotonicInstant
+    /// The newest list after which its emulator was seen alive.
+    var livedAtList: MonotonicInstant?
     var wasStopped = false
     var killAt: MonotonicInstant?
     /// When libvirt was last asked to shut it down or to end it.

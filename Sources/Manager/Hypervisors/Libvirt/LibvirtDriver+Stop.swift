@@ -55,6 +55,7 @@ extension LibvirtDriver {
         guard let snapshot, snapshot.begun > run.changedAt, !run.isAwaited else { return }
         let domain = snapshot.domain(run.record.uuid)
         take(domain, for: run, now)
+        if let domain, run.step == .running { followEmulator(of: run, domain, listedAt: snapshot.begun) }
         if run.step == .incoming, let domain {
             run.isMade = true
             // It was resumed manually or by an earlier run of the manager.
@@ -99,9 +100,13 @@ extension LibvirtDriver {
         run.hadDiskErrors = monitor.hadDiskErrors(domain.uuid)
         run.hasFailedIO = monitor.hasFailedIO(domain.uuid)
         run.record.memoryMiB = max(run.record.memoryMiB, domain.memoryMiB)
-        // Somebody has ended it and started it again. A fence must stop the new emulator too.
-        guard run.step == .running,
-            run.record.process.map({ !$0.isRunning || run.lateWrites != nil }) != false,
+    }
+
+    /// Somebody may have ended the domain and started it again. A fence must stop the new emulator too.
+    private func followEmulator(of run: DomainRun, _ domain: LibvirtDomain, listedAt: MonotonicInstant) {
+        // A new start makes a new list, so one look for each list is enough.
+        if run.livedAtList != listedAt, run.record.process?.isRunning == true { run.livedAtList = listedAt }
+        guard run.livedAtList != listedAt || run.lateWrites != nil,
             let process = emulator.process(of: domain.name),
             process != run.record.process, process.isRunning
         else { return }

@@ -30,14 +30,25 @@ extension LibvirtDriver: DefinitionStore {
 
     package var domains: [String: KnownDomain]? { error == nil ? known : nil }
 
+    package var revision: Int64? {
+        // Whether a paused source has left depends on more than the list.
+        guard error == nil, freshSnapshot?.domains.contains(where: \.isPausedByMigration) == false else {
+            return nil
+        }
+        return listedAt.nanoseconds
+    }
+
+    private var freshSnapshot: LibvirtSnapshot? {
+        snapshot.flatMap { clock.now() - $0.confirmed < LibvirtDriver.gap ? $0 : nil }
+    }
+
     package func hasListed(since instant: MonotonicInstant) -> Bool {
         if listedAt < instant { monitor.refresh() }
         return listedAt >= instant
     }
 
     package func definition(_ query: DefinitionQuery) -> LiveDefinition? {
-        guard let snapshot, clock.now() - snapshot.confirmed < LibvirtDriver.gap,
-            let live = lives[query.uuid],
+        guard let snapshot = freshSnapshot, let live = lives[query.uuid],
             snapshot.domain(query.uuid) == nil || snapshot.texts[query.uuid] != nil
         else { return nil }
         var definition = live.definition(query, stored: snapshot.stored[query.uuid])

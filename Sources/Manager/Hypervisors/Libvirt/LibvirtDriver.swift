@@ -224,10 +224,11 @@ package final class LibvirtDriver: HypervisorDriver {
 
     /// Every domain that runs or may run, including unmanaged ones.
     package func guests() -> [Guest] {
-        var guests = runs.values.filter { !$0.isCutOff && !isAbandoned($0) }.map(\.guest)
+        let listed = runs.values.filter { !$0.isCutOff && !isAbandoned($0) }
+        var guests = listed.sorted { $0.record.name < $1.record.name }.map(\.guest)
         let state = rbd.state.withLock { $0 }
         for index in guests.indices { state.describe(&guests[index]) }
-        return guests.sorted { $0.name < $1.name }
+        return guests
     }
 
     /// A start that was given up before libvirt got it opens no disk, so its order need not wait for libvirt.

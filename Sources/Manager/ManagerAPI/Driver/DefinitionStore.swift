@@ -8,6 +8,9 @@ package protocol DefinitionStore: AnyObject {
     /// Every VM that the hypervisor runs or has defined, by UUID; nil while it does not answer.
     var domains: [String: KnownDomain]? { get }
 
+    /// While this and `guests()` stay the same, so do `domains` and each `definition`; nil promises nothing.
+    var revision: Int64? { get }
+
     /// Whether `domains` and `guests()` show all that existed at `instant`. If not, the driver asks again.
     func hasListed(since instant: MonotonicInstant) -> Bool
 

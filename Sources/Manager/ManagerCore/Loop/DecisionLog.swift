@@ -25,7 +25,7 @@ extension LoopPart {
         case .found(let vm, let startOrder):
             let text =
                 "'\(vm)' runs on \(name(startOrder.host)) without a start order; the pool record is updated"
-            log.error(text, metadata: ["vm": vm])
+            log.notice(text, metadata: ["vm": vm])
         case .turnOn(let vm, let text):
             log.notice("'\(vm)': \(text)", metadata: ["vm": vm])
         case .leaveOff(let vm, let text):

@@ -35,7 +35,11 @@ final class DefinitionFollower: LoopPart {
         else { return }
         if digest.version != record.version { take(record, host: own) }
         hypervisor.hasRecalled = true
-        if definitions != nil { followChanges(from: record) }
+        if definitions != nil {
+            var drifts = hypervisor.drifts.filter { $0.ownersBeat == nil }
+            if !homes.isResting { (hypervisor.edits, drifts) = changes(from: record) }
+            hypervisor.drifts = drifts + (tracker.map { withInherited(standIn($0), record) } ?? [])
+        }
         guard let tracker else { return hypervisor.checked = digest.checkedFrom }
         core?.renewNeeds(driver.needs)
         if checking == nil, hypervisor.checked < digest.checkedFrom { checking = (digest.checkedFrom, now) }
@@ -50,8 +54,8 @@ final class DefinitionFollower: LoopPart {
         followProcessors(tracker)
     }
 
-    /// Notes how this host's VMs differ from `record`.
-    private func followChanges(from record: PoolRecord) {
+    /// How this host's VMs differ from `record`.
+    private func changes(from record: PoolRecord) -> ([NewDefinition], [HypervisorReport.Drift]) {
         var edits = homes.edits(in: record)
         var drifts = (digest.own + digest.unreported).compactMap { drift(of: $0, $1, in: record) }
         if homes.followed == nil {
@@ -66,8 +70,7 @@ final class DefinitionFollower: LoopPart {
                 drifts = drifts.filter { $0.orderID != former.orderID } + [former]
             }
         }
-        hypervisor.edits = edits
-        hypervisor.drifts = drifts + (tracker.map { withInherited(standIn($0), record) } ?? [])
+        return (edits, drifts)
     }
 
     /// How the VM of one of this host's orders differs from its entry.

@@ -56,9 +56,7 @@ final class GuestReporter: LoopPart {
         let expected = arrivals.sorted { $0.key < $1.key }.map { key, arrival in
             var needs = arrival.needs
             // A hook may mount a local file system from a disk that other hosts have too.
-            if record.vm(uuid: key)?.hookProvidesDisks == true {
-                needs.gateBypass = "disks that a hook provides"
-            }
+            if digest.hooked.contains(key) { needs.gateBypass = "disks that a hook provides" }
             return (needs.name ?? key, needs)
         }
         passage = GatePassage(

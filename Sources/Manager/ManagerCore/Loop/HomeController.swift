@@ -21,6 +21,19 @@ final class HomeController: LoopPart {
     /// The VMs that this host has yet to start after its boot.
     private var autostarts: Set<String> = []
     private(set) var unprotected = UnprotectedGuests()
+    /// What the last comparison of the hypervisor with the record was made from, if it left nothing to do.
+    private var compared: Sources?
+    /// This turn needs no such comparison, because nothing has changed since.
+    private(set) var isResting = false
+
+    private struct Sources: Equatable {
+        var revision: Int64
+        var guests: [RunningGuest]
+        var record: RecordVersion?
+        var news: Int?
+        var liveset: LivesetSnapshot?
+        var store: HomeStore
+    }
 
     init(_ shared: LoopState, reader: RecordReader) {
         self.shared = shared
@@ -55,16 +68,37 @@ final class HomeController: LoopPart {
         followRecord()
         definitions.takeNews().forEach(take)
         let guests = driver.guests().map { RunningGuest($0) }
+        let sources = definitions.revision.map {
+            Sources(
+                revision: $0,
+                guests: guests,
+                record: basis?.version,
+                news: basis?.news,
+                liveset: view.liveset,
+                store: decider.store
+            )
+        }
+        isResting = view.isIdle && sources != nil && sources == compared
+        guard !isResting else { return }
+        compared = compare(definitions, guests, now) ? sources : nil
+    }
+
+    /// Returns whether nothing is left to do, now or after some time.
+    private func compare(
+        _ definitions: any DefinitionStore,
+        _ guests: [RunningGuest],
+        _ now: MonotonicInstant
+    ) -> Bool {
         followClaims(guests, now)
         followRecord()
         let moves = Swift.exchange(&self.moves, with: [:])
         defer { reportClaims() }
-        guard let followed = self.followed, let own = core?.agent.host else { return }
+        guard let followed = self.followed, let own = core?.agent.host else { return false }
         let leaving = self.decider.store.tokens.filter {
             followed.vms[$0.key] == nil && $0.value != HomeStore.orphaned
         }
         definitions.guardStarts(of: Set(followed.vms.keys).union(leaving.keys), disks: followed.writtenDisks)
-        guard let domains = definitions.domains else { return }
+        guard let domains = definitions.domains else { return false }
         let scene = HomeDecider.Scene(
             own: own,
             record: followed.record,
@@ -99,6 +133,7 @@ final class HomeController: LoopPart {
         report.unsettled = followed.ownVMs.filter { followed.vms[$0].map(isSettled) == false }.sorted()
         autostart(followed, domains)
         followRecord()
+        return chores.isEmpty && report.missing.isEmpty
     }
 
     /// The other hosts that have not said since `instant` which domains they have.

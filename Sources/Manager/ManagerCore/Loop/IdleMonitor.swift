@@ -58,6 +58,8 @@ struct RecordDigest {
     var healthy: [Int: Guest] = [:]
     /// The VMs that are held until this host has reported about their last run.
     private(set) var unreported: [(vm: VMEntry, order: StartOrder)] = []
+    /// The UUIDs of the VMs whose disks a hook provides.
+    private(set) var hooked: Set<String> = []
     private(set) var checkedFrom = RecordVersion.zero
     /// The hosts that have an order.
     private(set) var busyHosts: Set<Int> = []
@@ -78,6 +80,7 @@ struct RecordDigest {
         unreported = record.vms.compactMap { vm in
             vm.unreportedOrder.flatMap { $0.host == host ? (vm, $0) : nil }
         }
+        hooked = Set(record.vms.filter(\.hookProvidesDisks).compactMap(\.uuid))
         checkedFrom = record.vms.compactMap(\.checkedFrom).max() ?? .zero
         busyHosts = Set(record.vms.compactMap(\.startOrders.first?.host))
         hasPendingStarts = record.vms.contains { !$0.startOrders.allSatisfy(\.isRunning) }

@@ -34,7 +34,7 @@ final class Protector: LoopPart {
 
     func work(_ now: MonotonicInstant) {
         guard let followed = homes.followed, core != nil, let domains = definitions?.domains else { return }
-        protectNewVMs(followed, domains, now)
+        if !homes.isResting || !refused.isEmpty { protectNewVMs(followed, domains, now) }
         workOnTasks(now)
         guard homes.decider.store.changes != homes.report.changes else { return }
         homes.followRecord()

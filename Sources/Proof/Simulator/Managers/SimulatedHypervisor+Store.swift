@@ -19,6 +19,13 @@ extension SimulatedHypervisor: DefinitionStore {
         return known
     }
 
+    /// Unlike libvirt's, it never changes without a cause, so no sweep can hide a change that was skipped.
+    var revision: Int64? {
+        guard !isDown else { return nil }
+        if revised.files != host.libvirt { revised = (host.libvirt, revised.count + 1) }
+        return revised.count
+    }
+
     func hasListed(since instant: MonotonicInstant) -> Bool { !isDown }
 
     func definition(_ query: DefinitionQuery) -> LiveDefinition? {

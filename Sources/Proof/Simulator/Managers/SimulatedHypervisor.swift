@@ -25,7 +25,9 @@ final class SimulatedHypervisor: HypervisorDriver {
 
     unowned let world: World
     unowned let host: SimulatedHost
-    var running: [Domain] = [] { didSet { list = nil } }
+    var running: [Domain] = [] { didSet { (list, revised.files) = (nil, nil) } }
+    /// What `revision` was last counted for.
+    var revised: (files: LibvirtFiles?, count: Int64) = (nil, 0)
     /// Caches; the manager asks for both in every turn.
     var list: (files: LibvirtFiles, domains: [String: KnownDomain])?
     var descriptions: [SimulatedDefinition: LiveDefinition] = [:]
