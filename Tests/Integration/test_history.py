@@ -89,3 +89,4 @@ def test_wrong_input(pool):
     pool.refuses("this host has no folder /none", *pool.set_words("guest-state-directory=/none"))
     said = pool.set("alerts.receivers.ops.type=webhook", "alerts.receivers.ops.url=http://127.0.0.1:9/hook").stdout
     assert "127.0.0.1 does not answer on port 9" in said
+    assert "no program /none" in pool.holdfast("vm", "set", "vm-web", "ready=program:/none").stdout

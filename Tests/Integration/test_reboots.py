@@ -78,3 +78,13 @@ def test_remove_says_what_it_breaks(pool):
     assert "with this rule" in pool.holdfast("rule", "add", "split", "vm-web", "vm-db", "--apart", "--required").stdout
     pool.set("ha-host-failures-to-tolerate=1")
     pool.refuses("instead of 1, and ha-host-failures-to-tolerate is 1", "pool", "remove", "lab3")
+
+
+def test_start_says_what_it_costs(pool):
+    spread(pool)
+    pool.holdfast("vm", "stop", "vm-db", "--force")
+    within(30, "it is off", lambda: pool.vm("vm-db")["state"] == "off")
+    pool.holdfast("vm", "set", "vm-db", "memory=4090MiB")
+    said = pool.holdfast("vm", "start", "vm-db").stdout
+    expect("once it runs, the pool tolerates" in said, said)
+    assert "tolerates" not in pool.holdfast("vm", "start", "vm-db").stdout

@@ -9,6 +9,7 @@ extension Connection {
         guard let report = try? ask(.manager, PoolPlanCommand(isFresh: true)) else { return nil }
         var changed = report.pool
         change(&changed)
+        guard changed != report.pool else { return nil }
         return PoolQuestion.fall(from: report.pool, to: changed, promised: report.failuresToTolerate)
     }
 
@@ -19,6 +20,45 @@ extension Connection {
                 pool.hosts[index].enabled = false
             }
         }
+    }
+}
+
+extension SavedPool {
+    /// Starts a VM that is off: on `host`, or else on the emptiest host that may run it.
+    mutating func start(_ name: String, on host: String?) {
+        guard let index = vms.firstIndex(where: { $0.id == name && !$0.isResident }) else { return }
+        let fitness = HostFilter(self)
+        let free = hosts.enumerated().filter { row, host in
+            host.enabled && host.live && fitness.obstacle(vms[index], on: row) == nil
+        }.map { _, host in
+            let used = vms.reduce(0) { $0 + ($1.isResident && $1.residentOn == host.id ? $1.sizeBytes : 0) }
+            return (name: host.id, bytes: host.memoryTotalBytes - host.memoryOverheadBytes - used)
+        }
+        guard let place = host ?? free.max(by: { $0.bytes < $1.bytes })?.name else { return }
+        (vms[index].residentOn, vms[index].powerState, vms[index].haAlwaysRun) = (place, "Running", true)
+    }
+
+    /// Protects a guest that runs outside the pool, and whose memory has counted as its host's own.
+    mutating func protect(_ guest: VMReport) {
+        guard let row = hosts.firstIndex(where: { $0.id == guest.host }) else { return }
+        let bytes = min(guest.memoryMiB << 20, hosts[row].memoryOverheadBytes)
+        hosts[row].memoryOverheadBytes -= bytes
+        vms.append(
+            VM(
+                id: guest.name,
+                memoryBytes: bytes,
+                overheadBytes: 0,
+                residentOn: guest.host,
+                haRestartPriority: "restart",
+                haAlwaysRun: true,
+                agile: true,
+                order: 0,
+                startDelay: 0,
+                powerState: "Running",
+                storages: [],
+                networks: []
+            )
+        )
     }
 }
 

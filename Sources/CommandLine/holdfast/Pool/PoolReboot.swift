@@ -40,7 +40,7 @@ struct PoolReboot: RequestCommand {
 
     func validate() throws {
         guard Set(hosts).count == hosts.count else { throw ValidationError("a host is named twice") }
-        guard !cancel && !status || cancel != status && hosts.isEmpty && !dryRun else {
+        guard [cancel, status, !hosts.isEmpty || dryRun].count(where: \.self) <= 1 else {
             throw ValidationError("--cancel and --status each stand alone")
         }
     }
@@ -51,7 +51,12 @@ struct PoolReboot: RequestCommand {
         }
         let present = last?.progress.state == .done || last?.progress.state == .failed ? nil : last
         if status {
-            guard let last else { throw CommandFailure(.refused, "the pool knows of no reboots") }
+            guard let last else {
+                throw CommandFailure(
+                    .refused,
+                    "the pool knows of no reboots; 'holdfast history' has earlier ones"
+                )
+            }
             return try finish(last.request)
         }
         if cancel {

@@ -1,5 +1,6 @@
 import Foundation
 import LinuxPlatform
+import ManagerAPI
 import Mounts
 
 /// Tries, from this host, the folders and addresses that new settings name.
@@ -12,7 +13,13 @@ enum SettingChecks {
     static func check(_ texts: [String: String], _ output: Output) throws(CommandFailure) {
         for (key, text) in texts.sorted(by: { $0.key < $1.key }) where !text.isEmpty {
             if key == "guest-state-directory" { try check(folder: text, of: key, output) }
-            guard key.hasPrefix("alerts.receivers."), key.hasSuffix(".url"), let url = URL(string: text),
+            if key == "ready", case .program(let path) = ReadinessCheck(text),
+                !FileManager.default.isExecutableFile(atPath: path)
+            {
+                output.note("warning: ready: this host has no program \(path), which every host needs")
+            }
+            guard key.hasPrefix("alerts.receivers."), key.hasSuffix(".url") || key.hasSuffix(".proxy"),
+                let url = URL(string: text),
                 let host = url.host(),
                 let port = url.port.flatMap(UInt16.init(exactly:)) ?? ports[url.scheme ?? ""],
                 !TCPPort.accepts(host, port)

@@ -146,23 +146,16 @@ struct VMProtect: RequestCommand {
     func run() throws {
         let (before, spec) = (try choice.list(connection), try VMSpec(settings))
         var outcome = ProtectionOutcome()
-        var new: [VMReport] = []
-        for copies in Dictionary(grouping: (before.outside ?? []).filter(choice.includes), by: \.uuid).values
-        {
-            let running = copies.filter { $0.host != nil }
-            guard let vm = (running.isEmpty ? copies : running).first,
-                (running.isEmpty ? copies : running).count == 1
-            else {
-                let hosts = copies.compactMap(\.home).joined(separator: " and ")
-                outcome.refusals.append(
-                    "'\(copies[0].name)' is not protected: \(hosts) have it;"
-                        + " name the one with its newest definition with --host"
-                )
-                continue
-            }
-            new.append(vm)
+        var (new, seen) = ([VMReport](), Set<String?>())
+        var found = (before.outside ?? []).filter(choice.includes)
+        while !found.isEmpty {
+            new += try protect(found, spec, &outcome)
+            guard choice.all, waiting.wait > 0 else { break }
+            // A busy host may not have listed all of its VMs before. It has now, for the request.
+            seen.formUnion(found.map(\.uuid))
+            let outside = try choice.list(connection).outside ?? []
+            found = outside.filter { choice.includes($0) && !seen.contains($0.uuid) }
         }
-        outcome.refusals += try ask(homesOf: new, spec: spec, isChosen: choice.host != nil)
         let old = before.vms.filter(choice.includes)
         for vm in old where vm.haRestartPriority.isEmpty || !set.isEmpty && !choice.all {
             let texts = (vm.haRestartPriority.isEmpty ? settings : set).byKey
@@ -177,6 +170,32 @@ struct VMProtect: RequestCommand {
             outcome,
             restartsAtShutdown: spec.onGuestShutdown != .stayOff && !new.isEmpty
         )
+    }
+
+    /// Returns the copy of each VM whose host was asked.
+    private func protect(_ found: [VMReport], _ spec: VMSpec, _ outcome: inout ProtectionOutcome)
+        throws(CommandFailure) -> [VMReport]
+    {
+        var new: [VMReport] = []
+        for copies in Dictionary(grouping: found, by: \.uuid).values {
+            let running = copies.filter { $0.host != nil }
+            let best = running.isEmpty ? copies : running
+            guard best.count == 1 else {
+                let hosts = copies.compactMap(\.home).joined(separator: " and ")
+                outcome.refusals.append(
+                    "'\(copies[0].name)' is not protected: \(hosts) have it;"
+                        + " name the one with its newest definition with --host"
+                )
+                continue
+            }
+            new += best
+        }
+        let fall = connection.forecast { pool in
+            for vm in new where spec.priority == .restart { pool.protect(vm) }
+        }
+        if let fall { output.note("with these VMs, \(fall)") }
+        outcome.refusals += try ask(homesOf: new, spec: spec, isChosen: choice.host != nil)
+        return new
     }
 
     /// Returns whether the pool has got the folder.

@@ -33,6 +33,7 @@ struct VMSet: RequestCommand {
 
     func run() throws {
         let (texts, spec) = (settings.byKey, try VMSpec(settings))
+        try SettingChecks.check(texts, output)
         if texts["memory"] != nil || spec.priority == .restart,
             let fall = connection.forecast({ pool in
                 for index in pool.vms.indices where pool.vms[index].id == name {

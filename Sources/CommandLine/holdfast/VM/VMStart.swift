@@ -42,6 +42,9 @@ struct VMStart: RequestCommand {
             start.overrides = StartOverrides(trustsRecord: force, acceptsStaleFirmware: acceptStaleFirmware)
             if !acceptOldDisk.isEmpty { start.overrides?.oldDisks = acceptOldDisk }
         }
+        if let fall = connection.forecast({ $0.start(name, on: host) }) {
+            output.note("once it runs, \(fall)")
+        }
         try request(start)
         guard !noWait, waiting.wait > 0 else { return }
         let advice = "'\(name)' does not run yet, and the pool keeps trying"
