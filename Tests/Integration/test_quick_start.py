@@ -8,11 +8,12 @@ import os
 import re
 import shlex
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from lab import TREE, expect, run, within
-from lab.sites import REPOSITORY, CephSite, ContainerSite, MachineSite
+from lab.sites import REPOSITORY, CephSite, ContainerSite, MachineSite, make_vm
 
 pytestmark = [pytest.mark.packages, pytest.mark.slow]
 in_containers = pytest.mark.needs("ganesha.nfsd", "rpcbind", "bindfs")
@@ -51,6 +52,10 @@ def type_in(site, steps, check=True):
         print(f"host{number}# {command}\n{text}")
         token, *_ = *re.findall(r"--token (\w{32,})", text), token
     return text
+
+
+def ask(host, *words):
+    return json.loads(host.run("holdfast", *words, "--json").stdout)
 
 
 def counters(host):
@@ -144,6 +149,9 @@ def upgrade(site, boots, profile="default"):
     wait_until_whole(site)
     print(site.hosts[0].run("holdfast", "pool", "versions").stdout)
     assert expect_writes(site.hosts, boots) is site.hosts[0]
+    # The FUSE disk of a container's VM bypasses the gate, so its host does without.
+    gated = 3 if isinstance(site, MachineSite) else 2
+    within(PATIENCE, "the gate is in use", lambda: sum(bool(host.get("isGated")) for host in ask(site.hosts[0], "status")["hosts"]) == gated)
 
 
 @in_containers
@@ -172,6 +180,49 @@ def test_an_upgrade_in_containers(pytestconfig, new_containers):
     site = new_containers(3, kind=ContainerSite).start(*folders)
     upgrade(site, 1)
     purge(site.hosts, 1)
+
+
+@in_containers
+def test_pool_reboot_with_guests(containers):
+    """Six guests on three hosts: once plainly, and once with a power loss in the middle."""
+    def boots():
+        script = "for disk in /srv/*.img; do dd if=$disk iflag=direct bs=4096 count=1 status=none | od -An -tu4 -j516 -N4; done"
+        return dict(zip(sorted(homes), map(int, second.run("sh", "-c", script).stdout.split()), strict=True))
+
+    def places():
+        return {vm["name"]: vm.get("host") for vm in ask(second, "vm", "list")["vms"]}
+
+    def see_reboot(host):
+        within(PATIENCE, f"{host} goes down", lambda: not host.is_on())
+        expect(host.container.returncode == 133 and not host.was_reset(), f"{host} ends by its reboot")
+
+    first, second, third = containers.hosts
+    type_in(containers, quick_start()[:-1])
+    homes = {"web": first} | {f"vm{number}": containers.hosts[number % 3] for number in range(1, 6)}
+    for name, host in list(homes.items())[1:]:
+        make_vm(host, name)
+        first.run("holdfast", "vm", "protect", name)
+    wait_until_whole(containers)
+    within(60, "each guest has booted", lambda: set(boots().values()) == {1})
+    first.run("holdfast", "pool", "reboot", "--yes", "--no-wait")
+    for host in second, third, first:
+        see_reboot(host)
+        host.boot()
+    assert "their VMs are back" in first.run("holdfast", "pool", "reboot", "--status", timeout=PATIENCE).stdout
+    assert places() == {name: host.hostname for name, host in homes.items()}
+    assert set(boots().values()) == {1} and not ask(second, "history")["outages"]
+
+    first.run("holdfast", "pool", "reboot", "--yes", "--no-wait")
+    see_reboot(second)
+    second.boot()
+    see_reboot(third)
+    lost = {name for name, host in places().items() if host == first.hostname}
+    first.power_off()
+    third.boot()
+    within(PATIENCE, "the pool stops", lambda: "host1 is not rebooted" in second.run("holdfast", "history").stdout)
+    within(PATIENCE, "only the lost guests boot again", lambda: boots() == {name: 1 + (name in lost) for name in homes})
+    first.power_on()
+    wait_until_whole(containers)
 
 
 @in_containers
@@ -231,12 +282,12 @@ def test_ansible_lint_finds_nothing():
 @in_containers
 @pytest.mark.needs("ansible-playbook", "ssh")
 def test_the_ansible_role(containers):
-    """It makes a pool of two, adds a host that stands first in the inventory, and then changes nothing."""
-    def changes(hosts, *words):
+    """It makes a pool of two, adds a host that stands first in the inventory, and then changes nothing. An update follows."""
+    def changes(hosts, *words, playbook="pool.yml"):
         inventory = {"holdfast": {"hosts": {host.hostname: {"ansible_host": host.address} for host in hosts}, "vars": settings}}
         (work / "hosts.json").write_text(json.dumps(inventory))
         text = run("ip", "netns", "exec", containers.switch, "ansible-playbook", "-v", "-i", work / "hosts.json", "--private-key",
-                   work / "key", ANSIBLE / "pool.yml", *words, timeout=1200, env={**os.environ, "LC_ALL": "C.UTF-8"}).stdout
+                   work / "key", ANSIBLE / playbook, *words, timeout=1200, env={**os.environ, "LC_ALL": "C.UTF-8"}).stdout
         assert "joinCommand" not in text, "no token is logged"
         return {name for name, count in re.findall(r"(host\d) +: ok=\d+ +changed=(\d+)", text) if int(count)}
 
@@ -251,6 +302,18 @@ def test_the_ansible_role(containers):
     assert changes([first, second]) == {"host1", "host2"}
     assert changes([third, first, second]) == {"host1", "host3"}, "host1 makes the token"
     assert not changes(containers.hosts) and not changes(containers.hosts, "--check")
+    wait_until_whole(containers)
+    with ThreadPoolExecutor() as threads:
+        for host in containers.hosts:
+            # The hosts reach no mirror.
+            (host.root / "etc/apt/sources.list").write_text("")
+        update = threads.submit(changes, containers.hosts, "-e", '{"holdfast_always_reboot": true}', playbook="update.yml")
+        for host in containers.hosts:
+            within(PATIENCE, f"{host} goes down", lambda: not host.is_on() or update.done())
+            if not host.is_on():
+                host.boot()
+        assert update.result() == {"host1", "host2", "host3"}
+    assert expect_writes(containers.hosts, 1) is first
     wait_until_whole(containers)
     first.power_off()
     expect_writes([second, third], 2)

@@ -45,17 +45,22 @@ def make_template(system, root, packages, former=None):
         timer.unlink()
 
 
-def finish_hosts(hosts, disk="/srv/web.img", prepare=lambda: None):
+def finish_hosts(hosts, disk=None, prepare=lambda: None):
     """Gives each host its SSH key, and makes the VM `web` on the first. `prepare` makes `disk` from /srv/web.img."""
     for host in hosts:
         host.run("sh", "-c", "ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key && systemctl reset-failed"
                              " && systemctl restart ssh && sync -f /")
-    hosts[0].run("sh", "-c", f"echo {base64.b64encode(BOOT_SECTOR).decode()} | base64 -d >/srv/web.img"
-                             " && truncate -s 1M /srv/web.img && chown libvirt-qemu: /srv/web.img")
+    make_vm(hosts[0], "web", disk, prepare)
+
+
+def make_vm(host, name, disk=None, prepare=lambda: None):
+    image = f"/srv/{name}.img"
+    host.run("sh", "-c", f"echo {base64.b64encode(BOOT_SECTOR).decode()} | base64 -d >{image}"
+                         f" && truncate -s 1M {image} && chown libvirt-qemu: {image}")
     prepare()
-    hosts[0].run("virt-install", "--name", "web", "--memory", 32, "--virt-type", "qemu", "--osinfo", "generic", "--import",
-                 "--graphics", "none", "--network", "none", "--noautoconsole", "--autostart",
-                 "--disk", f"{disk},format=raw,bus=virtio,cache=none", timeout=1800)
+    host.run("virt-install", "--name", name, "--memory", 32, "--virt-type", "qemu", "--osinfo", "generic", "--import",
+             "--graphics", "none", "--network", "none", "--noautoconsole", "--autostart",
+             "--disk", f"{disk or image},format=raw,bus=virtio,cache=none", timeout=1800)
 
 
 class ContainerSite(Containers):
