@@ -31,6 +31,11 @@ def run(*words, check=True, timeout=400, **options):
     return result
 
 
+def shared_mount(source, target):
+    """The command that shows a folder as a file system that libvirt takes for shared. bindfs 1.18 uses its own name as the type."""
+    return "bash", "-c", 'exec -a glusterfs bindfs -f -o subtype=glusterfs "$@"', "bash", source, target
+
+
 def expect(condition, sentence):
     """An `assert` that may also stand in the condition of a wait."""
     __tracebackhide__ = True

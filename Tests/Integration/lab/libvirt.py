@@ -9,6 +9,7 @@ import shutil
 import time
 
 from lab import TREE, Pool, expect, run, within
+from lab.commands import shared_mount
 
 
 class LibvirtPool(Pool):
@@ -24,7 +25,7 @@ class LibvirtPool(Pool):
     def before_boot(self):
         for folder in self.work / "disks", self.shared:
             folder.mkdir()
-        self.spawn("bindfs", "-f", "-o", "subtype=glusterfs", self.work / "disks", self.shared)
+        self.spawn(*shared_mount(self.work / "disks", self.shared))
         within(10, "bindfs is mounted", self.shared.is_mount)
 
     def after_boot(self):

@@ -12,6 +12,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 from lab import run, within
+from lab.commands import shared_mount
 from lab.containers import Containers
 from lab.debian import ceph_system, inside, libvirt_system, machine_system, reach_mirror, remove
 from lab.machines import SHELL, Bench, Machine
@@ -76,7 +77,7 @@ class ContainerSite(Containers):
         for name in "export", "disks":
             (self.work / name).mkdir()
         # A guest migrates only if its disk is on a file system that is known as shared.
-        self.spawn("bindfs", "-f", "-o", "subtype=glusterfs", self.work / "disks", self.shared)
+        self.spawn(*shared_mount(self.work / "disks", self.shared))
         within(30, "bindfs is mounted", self.shared.is_mount)
         ganesha(self, self.work / "export", version=3, path="/export/holdfast", privileged=not former)
         for host in self.hosts:
