@@ -8,11 +8,18 @@ import Mounts
 /// Making one may block.
 struct DiskFile: Hashable, Sendable {
     /// Equal for all names of one file or device.
-    enum Key: Hashable, Sendable {
+    enum Key: Hashable, Sendable, CustomStringConvertible {
         /// Valid on one host only; a block device can have several nodes, so its `inode` is 0.
         case node(device: UInt64, inode: UInt64)
         /// As `DeviceIdentity` gives it.
         case device(id: String)
+
+        var description: String {
+            switch self {
+            case .node(let device, let inode): "\(device):\(inode)"
+            case .device(let id): id
+            }
+        }
 
         init(_ status: FileStatus) {
             let isDevice = status.kind == .block

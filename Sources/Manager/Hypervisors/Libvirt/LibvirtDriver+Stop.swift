@@ -55,7 +55,7 @@ extension LibvirtDriver {
         guard let snapshot, snapshot.begun > run.changedAt, !run.isAwaited else { return }
         let domain = snapshot.domain(run.record.uuid)
         take(domain, for: run, now)
-        if let domain, run.step == .running { followEmulator(of: run, domain, listedAt: snapshot.begun) }
+        if let domain, run.step == .running { followEmulator(of: run, domain) }
         if run.step == .incoming, let domain {
             run.isMade = true
             // It was resumed manually or by an earlier run of the manager.
@@ -103,10 +103,12 @@ extension LibvirtDriver {
     }
 
     /// Somebody may have ended the domain and started it again. A fence must stop the new emulator too.
-    private func followEmulator(of run: DomainRun, _ domain: LibvirtDomain, listedAt: MonotonicInstant) {
-        // A new start makes a new list, so one look for each list is enough.
-        if run.livedAtList != listedAt, run.record.process?.isRunning == true { run.livedAtList = listedAt }
-        guard run.livedAtList != listedAt || run.lateWrites != nil,
+    private func followEmulator(of run: DomainRun, _ domain: LibvirtDomain) {
+        // While libvirt is watched, a new start makes a new list, so one look for each list is enough.
+        let list = freshSnapshot?.begun
+        let isAlive = list != nil && run.livedAtList == list || run.record.process?.isRunning == true
+        run.livedAtList = isAlive ? list : nil
+        guard !isAlive || run.lateWrites != nil,
             let process = emulator.process(of: domain.name),
             process != run.record.process, process.isRunning
         else { return }

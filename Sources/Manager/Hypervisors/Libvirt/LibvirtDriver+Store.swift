@@ -38,7 +38,7 @@ extension LibvirtDriver: DefinitionStore {
         return listedAt.nanoseconds
     }
 
-    private var freshSnapshot: LibvirtSnapshot? {
+    var freshSnapshot: LibvirtSnapshot? {
         snapshot.flatMap { clock.now() - $0.confirmed < LibvirtDriver.gap ? $0 : nil }
     }
 

@@ -151,13 +151,11 @@ extension LibvirtDriver: GuestTracker {
     /// Notes the definitions in `snapshot`, and tells the carrier which firmware files are in use.
     func followDefinitions(_ snapshot: LibvirtSnapshot?, _ now: MonotonicInstant) {
         var jobs: [FirmwareCarrier.Job: Int] = [:]
-        lives = lives.filter { known?[$0.key] != nil || runs[$0.key] != nil }
-        for uuid in Set(runs.keys).union(known?.keys.map(\.self) ?? []) {
-            let (live, run) = (lives[uuid] ?? LiveDomain(), runs[uuid])
+        for (uuid, run) in runs {
+            let live = lives[uuid] ?? LiveDomain()
             lives[uuid] = live
-            let texts = run?.record.phase == .running ? snapshot?.texts[uuid] : nil
-            let isNew = live.take(texts)
-            guard let run, run.record.phase == .running else { continue }
+            let isNew = live.take(run.record.phase == .running ? snapshot?.texts[uuid] : nil)
+            guard run.record.phase == .running else { continue }
             if let plan = inspector.plan(of: uuid) {
                 // A guest that somebody has started by hand changes its firmware state too.
                 let name = run.isUnmanaged ? "\(run.record.startedAt.nanoseconds)" : run.record.orderID
@@ -179,7 +177,7 @@ extension LibvirtDriver: GuestTracker {
         }
         carrier.set(jobs)
         // A migration must find the drives as it has described them.
-        media.follow(owed: Set(lives.filter { $0.value.owesMedia && runs[$0.key]?.step == .running }.keys))
+        media.follow(owed: Set(runs.filter { $1.step == .running && lives[$0]?.owesMedia == true }.keys))
         if carrier.beginsToHang(now: now) { sideQueue.add { [carrier] in carrier.outdateCopies() } }
 
     }

@@ -242,16 +242,21 @@ package final class LibvirtDriver: HypervisorDriver {
         takeAnswers()
         let now = clock.now()
         let snapshot = monitor.snapshot
-        if snapshot?.begun != listedAt {
+        let isNewList = snapshot?.begun != listedAt
+        if isNewList {
             findUnmanaged(snapshot, now)
             noteUnmanagedDisks(snapshot)
             known = snapshot?.known
+            lives = lives.filter { known?[$0.key] != nil || runs[$0.key] != nil }
+            for uuid in (known ?? [:]).keys where lives[uuid] == nil { lives[uuid] = LiveDomain() }
         }
         self.snapshot = snapshot
         followDefinitions(snapshot, now)
         listedAt = snapshot?.begun ?? listedAt
         if let snapshot { checkCheckpoints(snapshot) }
         var ends: [GuestEnd] = []
+        let runCount = runs.count
+        visitors.formUnion(runs.keys)
         for (id, run) in runs {
             follow(run, snapshot, now)
             guard isGone(run, snapshot) else {
@@ -262,6 +267,7 @@ package final class LibvirtDriver: HypervisorDriver {
             }
             guard isReportedOrLate(run, now), !mayStillWrite(run, now) else { continue }
             runs[id] = nil
+            _ = lives[id]?.take(nil)
             if !run.isUnmanaged { files.remove(id) }
             inspector.checkAgain(id)
             // libvirt has deleted the TPM of an adopted transient domain.
@@ -274,7 +280,7 @@ package final class LibvirtDriver: HypervisorDriver {
             if let end = ending(of: run, now) { ends.append(end) }
         }
         rbd.follow(rbdRun)
-        deactivateLeftDisks()
+        if isNewList || runs.count != runCount { deactivateLeftDisks() }
         return ends
     }
 }

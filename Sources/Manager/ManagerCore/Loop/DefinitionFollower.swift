@@ -38,6 +38,8 @@ final class DefinitionFollower: LoopPart {
         if definitions != nil {
             var drifts = hypervisor.drifts.filter { $0.ownersBeat == nil }
             if !homes.isResting { (hypervisor.edits, drifts) = changes(from: record) }
+            // The list may have grown too old for an answer within this turn.
+            if definitions?.revision == nil { homes.endRest() }
             hypervisor.drifts = drifts + (tracker.map { withInherited(standIn($0), record) } ?? [])
         }
         guard let tracker else { return hypervisor.checked = digest.checkedFrom }

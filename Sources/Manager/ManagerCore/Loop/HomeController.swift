@@ -79,9 +79,12 @@ final class HomeController: LoopPart {
             )
         }
         isResting = view.isIdle && sources != nil && sources == compared
-        guard !isResting else { return }
+        guard !isResting else { return reportClaims() }
         compared = compare(definitions, guests, now) ? sources : nil
     }
+
+    /// The next turn compares again, whatever has changed.
+    func endRest() { compared = nil }
 
     /// Returns whether nothing is left to do, now or after some time.
     private func compare(

@@ -34,7 +34,7 @@ final class Protector: LoopPart {
 
     func work(_ now: MonotonicInstant) {
         guard let followed = homes.followed, core != nil, let domains = definitions?.domains else { return }
-        if !homes.isResting || !refused.isEmpty { protectNewVMs(followed, domains, now) }
+        if !homes.isResting { protectNewVMs(followed, domains, now) }
         workOnTasks(now)
         guard homes.decider.store.changes != homes.report.changes else { return }
         homes.followRecord()
@@ -83,6 +83,7 @@ final class Protector: LoopPart {
         refused = refused.filter { new.contains($0.key) }
         // Its predecessor may still be leaving the pool, so a refusal is not final.
         settled.subtract(new)
+        if !new.isEmpty { homes.endRest() }
         let due = new.filter { now - (refused[$0]?.at ?? .distantPast) >= Self.retryInterval }.sorted()
         guard !due.isEmpty, mayProtect(due) else { return }
         var spec = VMSpec()
