@@ -46,9 +46,7 @@ struct PoolReboot: RequestCommand {
     }
 
     func run() throws {
-        let last = try connection.ask(.manager, SequenceCommand()).last.flatMap {
-            $0.request.title == Self.title ? $0 : nil
-        }
+        let last = try lastSequence().flatMap { $0.request.title == Self.title ? $0 : nil }
         let present = last?.progress.state == .done || last?.progress.state == .failed ? nil : last
         if status {
             guard let last else {
@@ -102,6 +100,16 @@ struct PoolReboot: RequestCommand {
         guard !noWait, answer.state == .accepted else { return try conclude(answer) }
         output.note(answer.message)
         try finish(sequence)
+    }
+
+    /// A host that has just rebooted needs some seconds to read the pool record.
+    private func lastSequence() throws(CommandFailure) -> SequenceCommand.Report? {
+        for _ in Polling(for: .seconds(30)) {
+            do { return try connection.ask(.manager, SequenceCommand()).last } catch {
+                guard error.code == AdminErrorCode.notReady.rawValue else { throw error }
+            }
+        }
+        return try connection.ask(.manager, SequenceCommand()).last
     }
 
     private func finish(_ sequence: SequenceRequest) throws(CommandFailure) {

@@ -66,7 +66,11 @@ package enum ManagerRouter {
         router.on(LedgerCommand.self) { command, _ throws(AdminFailure) in
             try reports(shared).ledger(command)
         }
-        router.on(SequenceCommand.self) { _, _ throws(AdminFailure) in .init(try reports(shared).sequence) }
+        router.on(SequenceCommand.self) { _, _ throws(AdminFailure) in
+            // The local copy of a host that has just booted is from before its reboot.
+            guard shared.view.readAt != nil else { throw notOpen(shared.view) }
+            return .init(try reports(shared).sequence)
+        }
         router.on(ConditionsCommand.self) { _, _ in
             let (view, builder) = (shared.view, ReportBuilder(shared.view))
             return ConditionsCommand.Reply(
