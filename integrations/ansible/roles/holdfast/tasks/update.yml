@@ -16,7 +16,8 @@
     upgrade: "{{ holdfast_upgrade }}"
   register: holdfast_upgraded
 
-- name: Reboot this host
+# It is no handler, because holdfast_always_reboot runs it without a change.
+- name: Reboot this host  # noqa: no-handler
   when: holdfast_upgraded is changed or holdfast_always_reboot
   delegate_to: "{{ groups['holdfast'] | reject('equalto', inventory_hostname) | first }}"
   block:
