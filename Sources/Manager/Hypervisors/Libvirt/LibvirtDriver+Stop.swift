@@ -102,7 +102,7 @@ extension LibvirtDriver {
         run.record.memoryMiB = max(run.record.memoryMiB, domain.memoryMiB)
     }
 
-    /// Somebody may have ended the domain and started it again. A fence must stop the new emulator too.
+    /// Finds the new emulator if somebody has restarted the domain, because a fence must stop that one too.
     private func followEmulator(of run: DomainRun, _ domain: LibvirtDomain) {
         // While libvirt is watched, a new start makes a new list, so one look for each list is enough.
         let list = freshSnapshot?.begun
