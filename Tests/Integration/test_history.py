@@ -74,7 +74,9 @@ def test_history_agrees_with_the_writes(pool, pytestconfig, faults, migrations):
     pool.set("parallel-moves=3")
     for number in range(migrations // 3):
         jobs = [pool.begin(pool.command("lab1", "vm", "migrate", vm["name"], "--host", f"lab{int(vm['host'][-1]) % 3 + 1}")) for vm in pool.vms()]
-        assert not any(job.wait() for job in jobs)
+        for job in jobs:
+            text = job.communicate()[0]
+            assert not job.returncode, text
     assert outages(pool) == before, "a migration is no outage, and pushes none out"
     black_out(pool, 1)
     report = pool.ask("history")

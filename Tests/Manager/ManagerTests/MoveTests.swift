@@ -74,6 +74,16 @@ struct MoveTests {
         #expect(pool.record.vm("db")?.failures == 0)
     }
 
+    @Test("just after a new view, a move waits for the destination's report", arguments: [true, false])
+    func moveInANewView(reports: Bool) {
+        var (pool, _) = running()
+        var decider = RestartDecider()
+        pool.reports[2]?.epoch -= 1
+        #expect(pool.ask(.move(name: "db", host: 2), with: &decider) == nil)
+        if reports { pool.reports[2]?.epoch += 1 } else { pool.seconds += 3 }
+        #expect(pool.ask(.move(name: "db", host: 2), with: &decider)?.isAccepted == reports)
+    }
+
     @Test("a handover that fails leaves the VM where it is, and the other host clears away")
     func failedMove() {
         var (pool, decider) = running()

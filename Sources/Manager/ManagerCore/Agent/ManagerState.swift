@@ -287,7 +287,9 @@ package struct ManagerState: Sendable {
         input.budget = budget
         input.mutation = agent.mutation
         let decision = decider.decide(input)
-        hasDecided = decision.changes.isEmpty && !decider.failback.isWaiting && part.sequence?.step == nil
+        hasDecided =
+            decision.changes.isEmpty && !decider.failback.isWaiting && !decider.defersRequests
+            && part.sequence?.step == nil
         guard !decision.changes.isEmpty else { return }
         self.part = decision.record
         journal += decision.changes

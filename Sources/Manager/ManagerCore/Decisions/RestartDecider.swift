@@ -55,6 +55,8 @@ package struct RestartDecider: Sendable {
     var failback = FailbackSchedule()
     /// When this master first decided in its view.
     private(set) var begunAt: MonotonicInstant?
+    /// A request waits for the members' first reports in this view.
+    private(set) var defersRequests = false
 
     /// When it last decided, in seconds since 1970.
     var decidedAt: Int64?
@@ -115,11 +117,19 @@ package struct RestartDecider: Sendable {
         let seen = transaction.record.answers.map(\.id).filter { !asked.contains($0) }
         if !seen.isEmpty { transaction.add(.forgetAnswers(seen)) }
         let answered = Set(transaction.record.answers.map(\.id))
+        let now = transaction.input.now
+        let isEarly = now - (begunAt ?? now) < .seconds(3) && !transaction.hasHeardAllMembers
+        defersRequests = false
         for (host, report) in reports {
             let isMember = transaction.evidence.report(of: host) != nil
             for request in report.requests where !answered.contains(request.id) {
                 guard isMember || request.endsMaintenance(of: host) else { continue }
                 guard transaction.record.answers.count < PoolRecord.answerLimit else { return }
+                // After a new view, every host is ruled out for a moment.
+                if isEarly, !RequestRules.answer(request, transaction).isAccepted {
+                    defersRequests = true
+                    break
+                }
                 _ = answer(request, &transaction)
             }
         }
