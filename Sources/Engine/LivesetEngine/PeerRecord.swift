@@ -146,6 +146,11 @@ struct PeerRecord: BitwiseCopyable {
         (unguarded, unguardedSeenAt) = (number, now)
     }
 
+    /// Whether a life with an outdated number has been seen or heard since the row last changed.
+    ///
+    /// The newest life may then have been a clone that is gone, and the pool may have admitted the other.
+    var showsOlderLife: Bool { olderLifeAt != .distantPast && olderLifeAt >= seenAt }
+
     /// Whether a life before the newest one was unguarded, and nothing has proved it dead.
     private var mayEarlierLifeRunUnguarded: Bool {
         unguarded != .none && unguarded < newest.number && unguarded >= onlyLife && !isCertified(unguarded)
