@@ -88,7 +88,7 @@ struct CertificateRule {
         {
             return .tombstone
         }
-        if record.onlyLife > number, !record.showsOlderLife { return .newBoot }
+        if record.onlyLife > number { return .newBoot }
         if record.confirmed == number && number != .none { return record.confirmedBy }
         return nil
     }

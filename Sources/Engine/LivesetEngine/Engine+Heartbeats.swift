@@ -13,7 +13,7 @@ extension Engine {
         markLife(heartbeat.incarnation, of: host)
         guard peers[host.row].meet(heartbeat.incarnation) else {
             mark(.inc1OldLife)
-            peers[host.row].olderLifeAt = now
+            peers[host.row].noteOlder(heartbeat.incarnation, at: now, mutation)
             return takeOldLife(heartbeat.incarnation, of: host)
         }
         if heartbeat.incarnation.nonce == peers[host.row].newest.nonce

@@ -200,6 +200,7 @@ extension Engine {
         for host in others {
             let hadTombstone = peers[host.row].tombstone
             markRow(result.slots[host.row], of: host)
+            forgetClone(of: host, whoseRowShows: result.slots[host.row], now: now)
             let isNewer = peers[host.row].observe(result.slots[host.row], at: now, timing, mutation)
             judgeEarlierLives(of: host, now: now)
             let slot = peers[host.row].slot
@@ -225,6 +226,20 @@ extension Engine {
         }
         if round.sawFlag && !result.ballotsRead { round.isWanted = true }
         judgeCopies(now: now)
+    }
+
+    /// Lets a host outside the pool hear a member again, after a clone that only this host saw ([INC-1]).
+    private mutating func forgetClone(
+        of host: HostIndex,
+        whoseRowShows reading: SlotReading,
+        now: MonotonicInstant
+    ) {
+        let number = reading.slot.incarnation.number
+        guard life == .surveying || life == .joining, number < peers[host.row].newest.number,
+            reading.verdict == .valid, reading.fingerprint != peers[host.row].fingerprint,
+            known.includes(host, number), !mutation.cloneRemembered
+        else { return }
+        peers[host.row].forgetNewest(ifSilentFor: largestD(of: host), at: now)
     }
 
     /// Checks whether the newest life of `host` proves that its earlier ones are over ([DEAD-3]).

@@ -32,11 +32,24 @@ extension Engine {
         guard view.epoch > known.epoch else { return }
         majority.remember(view.epoch, members: view.members)
         forgetMajorityEnds(for: view)
+        noteOlderLives(admittedIn: view, now: now)
         (known, knownAt) = (view, now)
         learnUnguarded(now: now)
         wantsHeartbeat = true
         round.isWanted = true
         followKnown(now: now, into: &orders)
+    }
+
+    /// A life that `view` names for the first time may have begun after one with a higher number ([DEAD-3]).
+    private mutating func noteOlderLives(admittedIn view: View, now: MonotonicInstant) {
+        for host in others where known.epoch != .zero && view.entries[host].standing != .absent {
+            var life = Incarnation.none
+            life.number = view.entries[host].number
+            guard life.number != known.entries[host].number, life.number < peers[host.row].onlyLife else {
+                continue
+            }
+            peers[host.row].noteOlder(life, at: now, mutation)
+        }
     }
 
     /// Brings this host in line with the newest decided view.

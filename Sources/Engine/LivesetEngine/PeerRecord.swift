@@ -146,10 +146,20 @@ struct PeerRecord: BitwiseCopyable {
         (unguarded, unguardedSeenAt) = (number, now)
     }
 
-    /// Whether a life with an outdated number has been seen or heard since the row last changed.
+    /// Records a sign of `life`, whose number is outdated, and takes back the proof that it is over ([DEAD-3]).
     ///
-    /// The newest life may then have been a clone that is gone, and the pool may have admitted the other.
-    var showsOlderLife: Bool { olderLifeAt != .distantPast && olderLifeAt >= seenAt }
+    /// The newest life may have been a clone that is gone, and `life` may have begun after it.
+    mutating func noteOlder(_ life: Incarnation, at now: MonotonicInstant, _ mutation: Mutation = Mutation())
+    {
+        olderLifeAt = now
+        if life.boot != newest.boot, !mutation.olderLifeStaysOver { onlyLife = min(onlyLife, life.number) }
+    }
+
+    /// Forgets the newest life, as a restart of the daemon would, if it has been silent for `span` ([INC-1]).
+    mutating func forgetNewest(ifSilentFor span: TimeSpan, at now: MonotonicInstant) {
+        guard now - max(freshAt, heardAt) >= span else { return }
+        (newest, slot.incarnation, onlyLife) = (.none, .none, .none)
+    }
 
     /// Whether a life before the newest one was unguarded, and nothing has proved it dead.
     private var mayEarlierLifeRunUnguarded: Bool {
@@ -201,7 +211,7 @@ struct PeerRecord: BitwiseCopyable {
         let isNewer =
             (new.incarnation.number, new.sequence) > (slot.incarnation.number, slot.sequence)
             || (isFirstRead && new.incarnation.number >= newest.number)
-        if new.incarnation.number < newest.number { olderLifeAt = now }
+        if new.incarnation.number < newest.number { noteOlder(new.incarnation, at: now, mutation) }
         guard isNewer else { return false }
         let isNewRun =
             new.incarnation.nonce != slot.incarnation.nonce
@@ -225,12 +235,14 @@ struct PeerRecord: BitwiseCopyable {
     /// Checks whether the newest life proves that the earlier ones are over ([DEAD-3]).
     ///
     /// It does if it watched for them before it took its number ([INC-2]) and this host has heard none of
-    /// them since. If its slot does not say so, the earlier lives count as over at `unprovedEnd`.
+    /// them since. If its slot does not say so, the earlier lives count as over at `unprovedEnd`. In both cases
+    /// it must have written its slot after the last sign of an earlier life.
     mutating func judgeEarlierLives(at now: MonotonicInstant, _ timing: Timing, unprovedEnd: MonotonicInstant)
     {
         guard onlyLife < newest.number, verdict == .valid, slot.incarnation.number == newest.number else {
             return
         }
+        guard olderLifeAt == .distantPast || olderLifeAt <= freshAt else { return }
         // No silence proves that a life without a watchdog is over.
         if !slot.isOnlyLife, mayEarlierLifeRunUnguarded { return }
         let end = slot.isOnlyLife ? olderLifeAt + timing.networkTimeout : unprovedEnd

@@ -74,6 +74,10 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case unarmedExpires
         /// [DEAD-3] A new boot id is enough to certify, although a higher number is required (hole H6).
         case newBootByBootID
+        /// [DEAD-3] A life counts as over, although it has shown itself since.
+        case olderLifeStaysOver
+        /// [INC-1] A host outside the pool ignores a member for ever, because it once saw a clone of it.
+        case cloneRemembered
         /// [DEAD-2] The tombstone of an earlier life certifies the current one.
         case tombstoneOfAnotherLife
         /// [WRITE-1] The end of every emulator proves that its writes are over.

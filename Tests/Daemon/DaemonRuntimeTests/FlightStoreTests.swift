@@ -46,7 +46,7 @@ private final class FlightStoreBench: Sendable {
     }
 
     func start() throws {
-        try store.start { [self] in isFencing.load(ordering: .acquiring) }
+        try store.start(delay: { .zero }) { [self] in isFencing.load(ordering: .acquiring) }
     }
 
     func fence() {

@@ -231,8 +231,15 @@ struct CertificateRuleTests {
         record.slot.isOnlyLife = true
         record.judgeEarlierLives(at: at(100), Timing(.fast), unprovedEnd: .distantFuture)
         #expect(CertificateRule.immediate(record, number: IncarnationNumber(5)) == .newBoot)
-        (record.seenAt, record.olderLifeAt) = (at(101), at(101))
-        #expect(CertificateRule.immediate(record, number: IncarnationNumber(5)) == nil, "it writes again")
+        record.noteOlder(life(5, boot: 1), at: at(101))
+        record.judgeEarlierLives(at: at(200), Timing(.fast), unprovedEnd: .distantFuture)
+        #expect(
+            CertificateRule.immediate(record, number: IncarnationNumber(5)) == nil,
+            "it showed itself last"
+        )
+        record.freshAt = at(200)
+        record.judgeEarlierLives(at: at(200), Timing(.fast), unprovedEnd: .distantFuture)
+        #expect(CertificateRule.immediate(record, number: IncarnationNumber(5)) == .newBoot)
     }
 
     @Test(
@@ -243,7 +250,7 @@ struct CertificateRuleTests {
         #expect(met(&record, life(5, boot: 1)))
         record.heardAt = at(100)
         #expect(met(&record, life(6, boot: 2)))
-        record.seenAt = at(101)
+        record.freshAt = at(101)
         (record.slot.incarnation, record.verdict) = (life(6, boot: 2), .valid)
         record.judgeEarlierLives(at: at(111), Timing(.fast), unprovedEnd: record.olderLifeAt + .seconds(12))
         #expect(CertificateRule.immediate(record, number: IncarnationNumber(5)) == nil)

@@ -190,10 +190,11 @@ struct VMProtect: RequestCommand {
             }
             new += best
         }
-        let fall = connection.forecast { pool in
-            for vm in new where spec.priority == .restart { pool.protect(vm) }
+        if spec.priority == .restart, !new.isEmpty,
+            let fall = connection.forecast({ pool in for vm in new { pool.protect(vm) } })
+        {
+            output.note("with these VMs, \(fall)")
         }
-        if let fall { output.note("with these VMs, \(fall)") }
         outcome.refusals += try ask(homesOf: new, spec: spec, isChosen: choice.host != nil)
         return new
     }

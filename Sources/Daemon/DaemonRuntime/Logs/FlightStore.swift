@@ -52,16 +52,21 @@ final class FlightStore: Sendable {
 
     /// Starts the thread; `isFencing` says whether this host is fencing itself.
     ///
-    /// The thread also polls for a fence, because a hung engine cannot wake it.
+    /// The thread also polls for a fence, because a hung engine cannot wake it. It waits for `delay` before
+    /// it saves a fence.
     func start(
         pollingEvery interval: TimeSpan = .milliseconds(100),
+        delay: @escaping @Sendable () -> TimeSpan,
         isFencing: @escaping @Sendable () -> Bool
     ) throws(SystemError) {
         _ = try PlatformThread.start(name: "hf-flight") {
             var isSaved = false
             while true {
                 let fences = isFencing()
-                if fences && !isSaved { self.saveFence() }
+                if fences && !isSaved {
+                    BootClock().sleep(until: BootClock().now() + delay())
+                    self.saveFence()
+                }
                 isSaved = fences
                 self.answerRequest()
                 _ = self.waker.wait(until: BootClock().now() + interval)

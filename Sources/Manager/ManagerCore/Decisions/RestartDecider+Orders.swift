@@ -53,7 +53,7 @@ extension RestartDecider {
         // Nor should they get all VMs of a large host, if the others need only a moment.
         let isMany = ready.count > transaction.record.settings.parallelStarts && !transaction.input.isForecast
         if transaction.record.settings.failuresToTolerate ?? 0 > 0 || isAfterShutdown
-            || isMany && now - (begunAt ?? now) < .seconds(3),
+            || isMany && isViewNew(at: now),
             !transaction.hasHeardAllMembers
         {
             for vm in ready {

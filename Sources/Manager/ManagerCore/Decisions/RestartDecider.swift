@@ -108,6 +108,9 @@ package struct RestartDecider: Sendable {
         return transaction.changes.isEmpty ? ([], input.record) : (transaction.changes, transaction.record)
     }
 
+    /// Whether the view is so new that its members may not have reported in it yet.
+    func isViewNew(at now: MonotonicInstant) -> Bool { now - (begunAt ?? now) < .seconds(3) }
+
     // MARK: Requests
 
     private mutating func answerRequests(_ transaction: inout RecordTransaction) {
@@ -117,8 +120,7 @@ package struct RestartDecider: Sendable {
         let seen = transaction.record.answers.map(\.id).filter { !asked.contains($0) }
         if !seen.isEmpty { transaction.add(.forgetAnswers(seen)) }
         let answered = Set(transaction.record.answers.map(\.id))
-        let now = transaction.input.now
-        let isEarly = now - (begunAt ?? now) < .seconds(3) && !transaction.hasHeardAllMembers
+        let isEarly = isViewNew(at: transaction.input.now) && !transaction.hasHeardAllMembers
         defersRequests = false
         for (host, report) in reports {
             let isMember = transaction.evidence.report(of: host) != nil

@@ -42,7 +42,7 @@
             case .hungWritesKeepHost, .hungHostNotEmptied: "WRITE-2"
             case .tombstoneWithoutProof: "WRITE-3"
             case .unarmedExpires: "DEAD-1"
-            case .newBootByBootID: "DEAD-3"
+            case .newBootByBootID, .olderLifeStaysOver: "DEAD-3"
             case .tombstoneOfAnotherLife: "DEAD-2"
             case .agentBeforeView, .proofOfWrongLife, .agentBelievedAtOnce: "DEAD-4"
             case .grantDatedAtReceipt, .leaseDatedAtCompletion: "TIME-2"
@@ -63,7 +63,8 @@
                 "VIEW-6"
             case .copiesUncompared: "COPY-1"
             case .lossUnmended: "COPY-2"
-            case .neverAdoptedBySlot, .heldUnrecorded, .spentUnrecorded, .guestsForgotten: "INC-1"
+            case .neverAdoptedBySlot, .heldUnrecorded, .spentUnrecorded, .guestsForgotten, .cloneRemembered:
+                "INC-1"
             case .unsettledPartition: "FAULT-2"
             case .holdEndsByNetOK, .netOKAtOnce, .holdStopsRemovals: "FAULT-3"
             case .staleVouchCounts: "FAULT-1"
