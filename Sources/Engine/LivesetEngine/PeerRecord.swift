@@ -146,7 +146,7 @@ struct PeerRecord: BitwiseCopyable {
         (unguarded, unguardedSeenAt) = (number, now)
     }
 
-    /// Records a sign of `life`, whose number is outdated, and takes back the proof that it is over ([DEAD-3]).
+    /// Records a sign of `life`, an outdated one, and takes back the proof that it is over ([DEAD-3]).
     ///
     /// The newest life may have been a clone that is gone, and `life` may have begun after it.
     mutating func noteOlder(_ life: Incarnation, at now: MonotonicInstant, _ mutation: Mutation = Mutation())
@@ -235,8 +235,8 @@ struct PeerRecord: BitwiseCopyable {
     /// Checks whether the newest life proves that the earlier ones are over ([DEAD-3]).
     ///
     /// It does if it watched for them before it took its number ([INC-2]) and this host has heard none of
-    /// them since. If its slot does not say so, the earlier lives count as over at `unprovedEnd`. In both cases
-    /// it must have written its slot after the last sign of an earlier life.
+    /// them since. If its slot does not say so, the earlier lives count as over at `unprovedEnd`. In both
+    /// cases it must have written its slot after the last sign of an earlier life.
     mutating func judgeEarlierLives(at now: MonotonicInstant, _ timing: Timing, unprovedEnd: MonotonicInstant)
     {
         guard onlyLife < newest.number, verdict == .valid, slot.incarnation.number == newest.number else {
