@@ -1,5 +1,6 @@
 """Everyday set-ups in which a host lacks something that a VM takes from it."""
 
+import os
 import re
 import time
 
@@ -79,6 +80,17 @@ def test_promises(pool):
     within(90, "the promised VMs run", lambda: runs_on(pool, "lab2") >= {"till", "orders", "private", "dongle"})
     assert not runs_on(pool, "lab2") & (lost - {"shop"})
     assert "macvtap" not in run(*pool.on_network("lab2"), "ip", "-d", "link").stdout
+
+
+def test_protect_says_what_it_costs(pool):
+    """Each host has room for one of these guests only."""
+    memory = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") * 6 // 10 >> 20
+    guests = [Guest(pool, f"large-{host}", memory=memory).define(host) for host in pool.hosts]
+    for guest, host in zip(guests, pool.hosts):
+        pool.virsh(host, "start", guest.uuid)
+    within(30, "the pool sees them", lambda: all(guest.name in pool.holdfast("vm", "list").stdout for guest in guests))
+    said = pool.holdfast("vm", "protect", "--all", check=False).stdout
+    expect("with these VMs, the pool tolerates" in said, said)
 
 
 def test_mapped_device(pool):

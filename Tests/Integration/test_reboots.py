@@ -73,6 +73,22 @@ def test_the_reboots_stop_at_a_power_loss(pool):
     pool.heal()
 
 
+@pytest.mark.pool(profile="fast")
+def test_no_reboots_without_the_statefile_or_high_availability(pool):
+    pool.holdfast("pool", "ha-disable", "--yes")
+    within(30, "it is off", lambda: not pool.status("lab1")["fencing"]["isArmed"])
+    for word in "--dry-run", "--yes":
+        said = pool.refuses("high availability is off", "pool", "reboot", word).stdout
+        expect(said.count("\n") == 1, f"it says only that: {said}")
+    within(60, "it is on", lambda: pool.holdfast("pool", "ha-enable"))
+    pool.wait_until_whole()
+    pool.fault("cut-storage", "lab1")
+    within(20, "lab1 has lost the statefile", lambda: not pool.status("lab1")["statefile"]["isLive"])
+    pool.refuses("lab1 has lost the statefile", "pool", "reboot", "--yes", on="lab1")
+    assert "lab1 has lost the statefile" in pool.holdfast("history", on="lab1").stdout
+    pool.heal()
+
+
 def test_remove_says_what_it_breaks(pool):
     spread(pool)
     assert "with this rule" in pool.holdfast("rule", "add", "split", "vm-web", "vm-db", "--apart", "--required").stdout

@@ -41,6 +41,7 @@ extension OrderCommand {
             return try order(kind.command(by: name))
         }
         _ = try connection.row(host)
+        connection.noteBlindness(output)
         try output.say(connection.ask(host, HostOrderRequest(host: host, order: kind), by: name).text)
     }
 }

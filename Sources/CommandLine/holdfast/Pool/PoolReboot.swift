@@ -127,7 +127,12 @@ struct PoolReboot: RequestCommand {
         for name in hosts.isEmpty ? all : hosts {
             var question = HostEvacuationCommand(host: name)
             (question.restarts, question.reboots) = (restart, true)
-            plan.hosts.append(try connection.ask(.manager, question))
+            let answer = try connection.ask(.manager, question)
+            // That is no fault of one host or VM.
+            if status.poolState == .disabled, let refusal = answer.refusal {
+                throw CommandFailure(.refused, refusal)
+            }
+            plan.hosts.append(answer)
         }
         return plan
     }

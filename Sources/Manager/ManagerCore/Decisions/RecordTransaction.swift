@@ -108,7 +108,7 @@ struct RecordTransaction {
         guard !record.isInMaintenance(host) else { return "is in maintenance" }
         guard liveset.storageLive.contains(host) else { return "has lost its storage" }
         guard let report = evidence.hasShownEpoch(host) else {
-            return "its manager has not reported in epoch \(liveset.epoch)"
+            return "its manager has not reported since the pool last changed"
         }
         guard !input.silent.contains(host) else { return "its manager is silent" }
         guard report.hypervisor?.isDown != true else { return "its hypervisor does not answer" }
