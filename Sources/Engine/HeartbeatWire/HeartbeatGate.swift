@@ -72,6 +72,11 @@ public struct HeartbeatGate: ~Copyable, Sendable {
         }
     }
 
+    /// Lets the heartbeats of `host` under `number` pass again, after the engine has forgotten a higher one.
+    public mutating func forget(_ host: HostIndex, above number: IncarnationNumber) {
+        peers[host].forget(above: number)
+    }
+
     private mutating func reject(_ cause: RejectionCause) -> GateVerdict {
         counters.count(cause)
         return .rejected(cause)

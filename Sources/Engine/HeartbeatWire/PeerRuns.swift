@@ -70,6 +70,11 @@ struct PeerRuns: BitwiseCopyable, Sendable {
         return .fresh
     }
 
+    /// Forgets the runs of a number above `highest`.
+    mutating func forget(above highest: IncarnationNumber) {
+        if number > highest { (number, runs) = (highest, InlineArray(repeating: Run())) }
+    }
+
     private mutating func judgeKnown(_ index: Int, sequence: UInt64, echo: UInt64?) -> Judgement {
         if runs[index].standing == .retired { return .rejected(.formerRun) }
         let highest = runs[index].highest

@@ -32,7 +32,8 @@ struct DepartureBook: Sendable {
         let index = other.row * hostCount + removed.row
         guard terms[index] == DepartureBook.unseen else { return }
         guard record.slot.epoch >= removedIn || mutation.departureUnseen else { return }
-        guard record.verdict == .valid, record.slot.incarnation.number == record.newest.number else { return }
+        guard record.verdict == .valid, record.isSlotCurrent else { return }
+        guard record.slot.incarnation.number == record.newest.number else { return }
         terms[index] = record.slot.grantAges[removed].span.map { record.seenAt - $0 } ?? .distantPast
     }
 
@@ -50,7 +51,9 @@ struct DepartureBook: Sendable {
         guard record.wasRead else { return .distantFuture }
         // A joining run cannot promise anything before a view admits it. The host's former run ended before
         // this run was first seen (decision 0003).
-        if record.verdict == .valid && record.slot.phase == .joining { return record.joiningSince }
+        if record.verdict == .valid && record.slot.phase == .joining && record.isSlotCurrent {
+            return record.joiningSince
+        }
         if record.verdict == .valid && record.slot.phase == .empty { return .distantPast }
         let grace = record.largestG > .zero ? record.largestG : fallbackGrace
         return record.seenAt + grace * Timing.clockStretch

@@ -228,19 +228,22 @@ extension Engine {
         judgeCopies(now: now)
     }
 
-    /// Lets a host outside the pool hear a member again, after a clone that only this host saw ([INC-1]).
+    /// Hears a member again that the pool admitted without knowing of a clone with a higher number ([INC-1]).
     private mutating func forgetClone(
         of host: HostIndex,
         whoseRowShows reading: SlotReading,
         now: MonotonicInstant
     ) {
         let number = reading.slot.incarnation.number
-        guard life == .surveying || life == .joining, number < peers[host.row].newest.number,
+        guard number < peers[host.row].newest.number,
             reading.verdict == .valid, reading.fingerprint != peers[host.row].fingerprint,
             known.includes(host, number), !mutation.cloneRemembered
         else { return }
         peers[host.row].forgetNewest(ifSilentFor: largestD(of: host), at: now)
     }
+
+    /// The highest number of `host` that counts; it falls only when a clone is forgotten ([INC-1]).
+    public func newestNumber(of host: HostIndex) -> IncarnationNumber { peers[host.row].newest.number }
 
     /// Checks whether the newest life of `host` proves that its earlier ones are over ([DEAD-3]).
     private mutating func judgeEarlierLives(of host: HostIndex, now: MonotonicInstant) {

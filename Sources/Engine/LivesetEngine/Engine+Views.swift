@@ -45,7 +45,8 @@ extension Engine {
         for host in others where known.epoch != .zero && view.entries[host].standing != .absent {
             var life = Incarnation.none
             life.number = view.entries[host].number
-            guard life.number != known.entries[host].number, life.number < peers[host.row].onlyLife else {
+            guard life.number != known.entries[host].number, life.number < peers[host.row].newest.number
+            else {
                 continue
             }
             peers[host.row].noteOlder(life, at: now, mutation)

@@ -146,6 +146,9 @@ struct PeerRecord: BitwiseCopyable {
         (unguarded, unguardedSeenAt) = (number, now)
     }
 
+    /// Whether `slot` was written after the last sign of a life with an outdated number.
+    var isSlotCurrent: Bool { olderLifeAt <= freshAt }
+
     /// Records a sign of `life`, an outdated one, and takes back the proof that it is over ([DEAD-3]).
     ///
     /// The newest life may have been a clone that is gone, and `life` may have begun after it.
@@ -170,9 +173,11 @@ struct PeerRecord: BitwiseCopyable {
     mutating func meet(_ life: Incarnation) -> Bool {
         if life.number < newest.number { return false }
         if life.number > newest.number {
-            olderLifeAt = max(olderLifeAt, heardAt)
+            olderLifeAt = max(olderLifeAt, heardAt, freshAt)
             // In one boot a higher number is taken only when the lower one is over ([INC-1]).
-            if life.boot == newest.boot, !mayEarlierLifeRunUnguarded { onlyLife = life.number }
+            if life.boot == newest.boot, onlyLife == newest.number, !mayEarlierLifeRunUnguarded {
+                onlyLife = life.number
+            }
             largestD = .zero
             heardAt = .distantPast
             (heartbeatEpoch, heartbeatPhase) = (.zero, .empty)
@@ -242,7 +247,7 @@ struct PeerRecord: BitwiseCopyable {
         guard onlyLife < newest.number, verdict == .valid, slot.incarnation.number == newest.number else {
             return
         }
-        guard olderLifeAt == .distantPast || olderLifeAt <= freshAt else { return }
+        guard isSlotCurrent else { return }
         // No silence proves that a life without a watchdog is over.
         if !slot.isOnlyLife, mayEarlierLifeRunUnguarded { return }
         let end = slot.isOnlyLife ? olderLifeAt + timing.networkTimeout : unprovedEnd

@@ -275,6 +275,9 @@ public struct EngineLoop<
         recorder?.take(result, at: now, before: &engine)
         engine.roundCompleted(result, now: now, into: &orders)
         recorder?.close(orders)
+        for row in 0..<engine.settings.hostCount {
+            gate.forget(HostIndex(row), above: engine.newestNumber(of: HostIndex(row)))
+        }
         // Release the result first, because the orders may start the next round.
         rounds.release()
     }

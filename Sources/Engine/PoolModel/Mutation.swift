@@ -76,7 +76,7 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case newBootByBootID
         /// [DEAD-3] A life counts as over, although it has shown itself since.
         case olderLifeStaysOver
-        /// [INC-1] A host outside the pool ignores a member for ever, because it once saw a clone of it.
+        /// [INC-1] A host ignores a member for ever, because it once saw a clone of it.
         case cloneRemembered
         /// [DEAD-2] The tombstone of an earlier life certifies the current one.
         case tombstoneOfAnotherLife
