@@ -30,7 +30,7 @@
             case .tombstoneWithoutProof: .template("shutdown-with-hung-write", seed: 1)
             case .unarmedExpires: .template("enabled-and-gone", seed: 1)
             case .newBootByBootID: .template("late-writes", seed: 8)
-            case .olderLifeStaysOver, .cloneRemembered: .swarm(hosts: 4, seed: 1_798_640_481_154)
+            case .olderLifeStaysOver, .cloneRemembered: .template("forgotten-clone", seed: 1)
             case .tombstoneOfAnotherLife: .template("fenced-and-back", seed: 1)
             case .agentBeforeView: .template("agents-in-a-hold", seed: 1)
             case .proofOfWrongLife: .template("late-power-proof", seed: 1)

@@ -32,6 +32,34 @@ extension Template {
             stage.expect(!isOffline || world.fenceCount == 0, "the original is not fenced", in: world)
             stage.mend(world)
         },
+        Template("forgotten-clone", "a host returns under a lower number than its clone, which one peer saw")
+        {
+            stage in
+            guard let world = stage.pool(hosts: 3) else { return }
+            world.powerOff(1)
+            world.run(for: .seconds(20))
+            world.startClone(of: 1, reachesOnlyStorage: true)
+            world.run(for: .seconds(40))
+            world.removeClones()
+            world.run(for: .seconds(2))
+            world.spoilSlot(of: 1)
+            world.run(for: .seconds(3))
+            world.restartDaemon(0)
+            world.run(for: .seconds(15))
+            world.cutStorage(of: 2)
+            world.cutOff(world.rows(2), from: world.rows(1))
+            world.powerOn(1)
+            world.run(for: .seconds(15))
+            world.cutStorage(of: 1)
+            world.run(for: .seconds(1))
+            world.spoilSlot(of: 1)
+            world.healStorage(of: 2)
+            world.run(for: .seconds(1))
+            world.healEverything()
+            world.run(for: .seconds(200))
+            stage.expect(world.fenceCount == 0, "nobody fences", in: world)
+            stage.mend(world)
+        },
         Template("old-sequences", "a daemon restarts after an hour, and cannot read its own slot") {
             stage in
             let pool = stage.pool(hosts: 3) { $0.hosts.keepsDescriptor = true }
