@@ -47,7 +47,7 @@ extension Template {
             world.restartDaemon(0)
             world.run(for: .seconds(15))
             world.cutStorage(of: 2)
-            world.cutOff(world.rows(2), from: world.rows(1))
+            world.cutLinks(between: 2, and: 1)
             world.powerOn(1)
             world.run(for: .seconds(15))
             world.cutStorage(of: 1)
