@@ -1,6 +1,8 @@
 """Lost and restored statefiles, dead portals, and restarts that must wait (docs/how-to/lost-statefile.md)."""
 import json
+import re
 import time
+from pathlib import Path
 
 import pytest
 
@@ -8,6 +10,22 @@ from lab import expect, run, within
 from lab.recovering import RecoveringPool
 
 pytestmark = pytest.mark.pool(kind=RecoveringPool)
+
+
+def test_a_wiped_statefile_is_not_read_without_pause(pool):
+    """The storage thread has real-time priority, so it could starve the host."""
+    thread, = (task for task in Path(f"/proc/{pool.pid('lab1', 'holdfastd')}/task").iterdir()
+               if (task / "comm").read_text() == "hf-storage\n")
+
+    def reads():
+        return int(re.search(r"syscr: (\d+)", (thread / "io").read_text())[1])
+    pool.overwrite()
+    time.sleep(15)
+    before = reads()
+    time.sleep(3)
+    assert 0 < reads() - before < 400
+    pool.recover()
+    pool.expect_recovered()
 
 
 @pytest.mark.ci
