@@ -61,11 +61,14 @@ def test_an_upgrade_restarts_no_vm(programs, former_programs, lab_id):
     with CrowdedPool(programs, lab_id, former_programs) as pool:
         fill(pool)
         before = pool.guests()
-        pool.install(programs, "holdfast", "holdfastd", "holdfast-manager")
+        pool.install(programs, "holdfastd", "holdfast-manager")
         for step, (program, host) in enumerate(itertools.product(("holdfastd", "holdfast-manager"), pool.hosts)):
             pid = pool.pid(host, program)
             os.kill(pid, signal.SIGHUP if program == "holdfastd" else signal.SIGTERM)
             within(60, "the new program runs", lambda: pool.pid(host, program) != pid and pool.finds_hosts_well(host))
+            # A package brings a host's command and its manager together.
+            if (program, host) == ("holdfast-manager", "lab3"):
+                pool.install(programs, "holdfast")
             pool.holdfast("vm", "set", "vm7", f"order={step}", "--wait", 60, on="lab3")
         pool.expect_untouched(before)
         assert not any("damaged" in pool.log(host, "holdfast-manager") for host in pool.hosts)

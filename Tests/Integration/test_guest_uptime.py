@@ -60,11 +60,12 @@ def test_dead_hosts_lock(pool):
     """A dead host's disk lock is waited out. qemu-io holds it here, in place of an NFS server."""
     guest = Guest(pool, "locked").start("lab3")
     guest.counts_on()
+    before = guest.history().count("is to start it")
     pool.power_off("lab3")
     holder = pool.spawn("qemu-io", "-f", "raw", guest.disk, stdin=subprocess.PIPE)
     is_told = happens(60, lambda: "still locked for lab3, which is certified dead; an NFSv4 server lets go by" in guest.entry["note"])
     time.sleep(15)
-    tries = guest.history().count("is to start it") - 1
+    tries = guest.history().count("is to start it") - before
     expect(tries == 1 and guest.entry["failures"] == 0, f"one order waits for the lock, not {tries}, and no failure is counted")
     expect(is_told, "the VM says whose lock it is, and until when")
     expect("its disk is still locked for lab3" in " ".join(pool.holdfast("status", check=False).stdout.split()), "status says so too")
