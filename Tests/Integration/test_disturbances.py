@@ -52,6 +52,8 @@ def test_a_host_without_protected_vms_outlives_a_flap_with_stp(pool):
 @pytest.mark.pool(kind=StorageApart)
 def test_a_heartbeat_cable_is_moved_and_then_stays_out(pool):
     """Rows 2 and 14."""
+    # An empty host would withdraw in the end.
+    pool.move(pool.vms()[0]["name"], "lab3")
     pool.unplug(10, "mgmt3")
     expect_no_reset(pool, 15)
     with pool.dropping("oifname mgmt3"):
