@@ -34,7 +34,7 @@ package struct CertificateReport: Codable, Hashable, Sendable {
             "its last sign of life was \(seconds(issuedAtNanoseconds - evidenceFromNanoseconds)) s old,"
                 + " longer than it can live without one (\(seconds(Int64(boundMilliseconds) * 1_000_000)) s)"
         case .tombstone: "its own last record says that it had stopped every guest"
-        case .newBoot: "it has rebooted"
+        case .newBoot: "it has rebooted or joined again"
         case .confirmedOff: "a fence agent or the storage target confirmed that it is off"
         case .operatorConfirmed: "an operator confirmed it"
         case .carriedByView: "the liveset no longer carries it, an earlier view's proposer had certified it"

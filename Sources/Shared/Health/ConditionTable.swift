@@ -378,7 +378,9 @@ extension Condition.Kind {
             .pending,
             "{host} is in maintenance",
             consequence: "The host takes no VMs, and counts as a failure.",
-            remedy: "When the work on {host} is done, run 'holdfast host maintenance off {host}'.",
+            remedy:
+                "When the work on {host} is done, run 'holdfast host maintenance off {host}'. A rolling"
+                + " reboot does that by itself.",
             headline: Headline("Protected, with a host in maintenance", .info)
         ),
         Self(

@@ -219,6 +219,8 @@ struct RestartDeciderTests {
         pool.obey()
         pool.decide(&decider)
         #expect(pool.record.vm("second")?.note == "waits for the start-delay of first (order 0), 30 s")
+        // A host's first VM can change the view, if the host stops using the gate for it.
+        decider = decider.inNextView
         pool.seconds += 29
         pool.decide(&decider)
         #expect(pool.place("second") == nil)

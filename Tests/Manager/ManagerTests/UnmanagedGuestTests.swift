@@ -70,6 +70,27 @@ struct UnmanagedGuestTests {
         #expect(pool.record.vm("db")?.isWantedOn == true)
     }
 
+    @Test("the paused emulator of a VM that is off is shown, and only a new forced stop ends it")
+    func pausedEmulator() throws {
+        var (pool, decider) = running()
+        pool.ask(.stop(name: "db", isForced: true), with: &decider)
+        pool.end("db", outcome: .stopped)
+        pool.decide(&decider)
+        pool.run("db", on: 1, by: nil)
+        pool.reports[1]?.running[0].state = .paused
+        pool.decide(&decider)
+        #expect(pool.startOrder("db") == nil)
+        #expect(pool.record.vm("db")?.note == "is off, but libvirt on lab2 has a paused emulator for it")
+        let gentle = pool.ask(.stop(name: "db", isForced: false), with: &decider)
+        #expect(gentle?.isAccepted == false)
+        pool.ask(.stop(name: "db", isForced: true), with: &decider)
+        #expect(pool.record.vm("db")?.isWantedOn == false)
+        let order = try #require(pool.startOrder("db"))
+        var agent = agent(of: 1, pool)
+        let actions = agent.actions(listed(by: order.orderID))
+        #expect(actions == [.kill(vm: "db", why: "the operator stops it by force")])
+    }
+
     @Test("one that is off and is started by hand is not stopped, gets an order, and can be stopped by it")
     func restored() throws {
         var (pool, decider) = running()

@@ -10,7 +10,7 @@ enum CertificateText {
                 "its lease must have run out [DEAD-1]: no sign of life for \(TimeText.span(nanoseconds: waited)),"
                 + " \(TimeText.span(certificate.boundMilliseconds)) had to pass."
         case .tombstone: return "its own last record says that it stopped every guest [DEAD-2]."
-        case .newBoot, .newerIncarnation: return "it was seen to have rebooted [DEAD-3]."
+        case .newBoot, .newerIncarnation: return "it has rebooted or joined again [DEAD-3]."
         case .confirmedOff: return "a fence agent or the storage target confirmed it [DEAD-4]."
         case .operatorConfirmed: return "an operator confirmed it [DEAD-5]."
         case .carriedByView:

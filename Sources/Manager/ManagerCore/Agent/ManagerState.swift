@@ -384,12 +384,12 @@ package struct ManagerState: Sendable {
             // longer than a boot, so the boot clock is ahead of any count.
             taken.version.sequence = max(taken.version.sequence, UInt64(max(now.nanoseconds, 0) / 1000))
         }
+        decider = taken.master == agent.host ? decider.inNextView : RestartDecider()
         taken.master = agent.host
         taken.masterNumber = liveset.masterNumber
         taken.recoveries = liveset.recoveries > 0 ? liveset.recoveries : nil
         takenOver = taken.version
         part = taken
-        decider = RestartDecider()
         role = .takingOver(epoch: epoch)
     }
 }

@@ -63,6 +63,14 @@ package struct RestartDecider: Sendable {
 
     package init() {}
 
+    /// The decider of the same master in its next view; start delays and the waits after failures go on.
+    var inNextView: RestartDecider {
+        var next = RestartDecider()
+        next.pacing = pacing
+        next.pacing.keep(orderIDs: [])
+        return next
+    }
+
     /// Returns the changes to make, and a copy of the record with them applied.
     ///
     /// Nothing is decided unless this host acts as master in the epoch of the record.
@@ -104,7 +112,8 @@ package struct RestartDecider: Sendable {
         takeNotes(&transaction, ordering)
         noteOutages(&transaction)
         let orderIDs = transaction.record.vms.flatMap(\.startOrders).map(\.orderID)
-        pacing.keep(vms: Set(transaction.record.vms.map(\.name)), orderIDs: Set(orderIDs))
+        pacing.keep(vms: Set(transaction.record.vms.map(\.name)))
+        pacing.keep(orderIDs: Set(orderIDs))
         return transaction.changes.isEmpty ? ([], input.record) : (transaction.changes, transaction.record)
     }
 
@@ -164,8 +173,9 @@ package struct RestartDecider: Sendable {
                 if vm.outdates(report) || report.homes?.entries(for: vm.id).contains(.arrival) == true {
                     continue
                 }
-                // libvirt also starts an emulator, paused, to work on the disks of a VM that is off.
-                if guest.orderID == nil, guest.state == .paused, !vm.isWantedOn { continue }
+                // Only a forced stop that is asked for now may end such an emulator.
+                let isForced = vm.isStopForced && vm.wantedSince == transaction.record.version
+                if guest.mayOnlyServeDisks(of: vm), !isForced { continue }
                 transaction.adoptDefinition(of: vm, guest, on: host)
                 let orderID = guest.orderID ?? transaction.record.takeOrderID()
                 let startOrder = transaction.startOrder(
@@ -176,8 +186,7 @@ package struct RestartDecider: Sendable {
                     proofs: []
                 )
                 transaction.add(.found(vm: vm.name, startOrder))
-                followRequest(vm, guest, on: host, &transaction)
-
+                if !isForced { followRequest(vm, guest, on: host, &transaction) }
             }
         }
     }
@@ -194,6 +203,9 @@ package struct RestartDecider: Sendable {
     private func note(for vm: VMEntry, _ transaction: RecordTransaction, _ ordering: Ordering) -> String {
         guard let startOrder = vm.startOrders.first else {
             guard vm.isWantedOn else {
+                if let host = transaction.evidence.hostOfPausedEmulator(vm) {
+                    return "is off, but libvirt on \(host) has a paused emulator for it"
+                }
                 guard let host = vm.home?.host,
                     let error = transaction.input.reports[host]?.homes?.errors[vm.id]
                 else { return "is off" }

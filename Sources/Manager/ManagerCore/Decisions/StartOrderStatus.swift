@@ -33,6 +33,7 @@ extension RunningGuest {
 /// Finds guests in the reports of one moment  quickly; each report is indexed at its first use.
 final class GuestIndex {
     private var places: [Int: [String: Int]] = [:]
+    private var paused: [(host: Int, guest: RunningGuest)]?
 
     func guest(of vm: VMEntry, in report: AgentReport) -> RunningGuest? {
         if places[report.host] == nil {
@@ -45,6 +46,15 @@ final class GuestIndex {
             return report.guest(of: vm)
         }
         return report.running[place]
+    }
+
+    func pausedGuests(in reports: [Int: AgentReport]) -> [(host: Int, guest: RunningGuest)] {
+        paused =
+            paused
+            ?? reports.sorted { $0.key < $1.key }.flatMap { host, report in
+                report.running.filter { $0.state == .paused }.map { (host, $0) }
+            }
+        return paused ?? []
     }
 }
 
@@ -109,6 +119,14 @@ struct Evidence {
         vm.startOrders.first.flatMap { report(of: $0.host) }.flatMap { index.guest(of: vm, in: $0) }
     }
 
+    /// The name of a member that has a paused emulator for a VM that is off; nil if none reports one.
+    func hostOfPausedEmulator(_ vm: VMEntry) -> String? {
+        guard vm.startOrders.isEmpty else { return nil }
+        return index.pausedGuests(in: reports).first {
+            report(of: $0.host) != nil && $0.guest.isRun(of: vm) && $0.guest.mayOnlyServeDisks(of: vm)
+        }.map { liveset.name($0.host) }
+    }
+
     /// The members that report a VM as running, whoever started it there.
     func hosts(running vm: VMEntry) -> [Int] {
         liveset.members.keys.sorted().filter { host in
@@ -165,4 +183,9 @@ struct Evidence {
         }
         return proof(.newerIncarnation)
     }
+}
+
+extension RunningGuest {
+    /// Paused without an order while `vm` is off: libvirt starts such an emulator to work on the disks.
+    func mayOnlyServeDisks(of vm: VMEntry) -> Bool { orderID == nil && state == .paused && !vm.isWantedOn }
 }

@@ -127,14 +127,18 @@ struct StartPacing: Sendable {
         return now - since < ManagerState.silence
     }
 
-    /// Drops the state of VMs and orders that no longer exist.
-    mutating func keep(vms: Set<String>, orderIDs: Set<StartOrderID>) {
+    /// Drops the state of all other VMs.
+    mutating func keep(vms: Set<String>) {
         notBefore = notBefore.filter { vms.contains($0.key) }
         bars = bars.filter { vms.contains($0.key) }
         obstructed = obstructed.filter { bars[$0.key] != nil }
         failedMoves = failedMoves.filter { vms.contains($0.key) }
         stayUntil = stayUntil.filter { vms.contains($0.key) }
         settledAt = settledAt.filter { vms.contains($0.key) }
+    }
+
+    /// Drops the times of all other orders.
+    mutating func keep(orderIDs: Set<StartOrderID>) {
         orderedAt = orderedAt.filter { orderIDs.contains($0.key) }
         awaitedSince = awaitedSince.filter { orderIDs.contains($0.key) }
     }

@@ -202,8 +202,18 @@ extension StopRequest: MasterRequest {
     var subject: String? { name }
     var words: String { isForced ? "stop it by force" : "stop it" }
 
+    func refusal(_ transaction: RecordTransaction) -> String? {
+        guard !isForced, let vm = transaction.record.vm(name),
+            let host = transaction.evidence.hostOfPausedEmulator(vm)
+        else { return nil }
+        return "'\(name)' is off, but libvirt on \(host) has a paused emulator for it, which may work on its"
+            + " disks; wait for that, or end it with 'holdfast vm stop \(name) --force'"
+    }
+
     func acceptance(_ transaction: RecordTransaction) -> String {
-        if let entry = transaction.record.vm(name), entry.startOrders.isEmpty {
+        if let entry = transaction.record.vm(name), entry.startOrders.isEmpty,
+            transaction.evidence.hostOfPausedEmulator(entry) == nil
+        {
             return entry.isWantedOn ? "it does not run, and is not started any more" : "it is off already"
         }
         if isForced { return "it is being stopped by force and stays off" }

@@ -120,7 +120,7 @@ extension EventRecord {
             let waited = certificate.issuedAt - certificate.evidenceFrom
             why = "no sign of life, no grant and no vouch for \(waited), D = \(certificate.bound) [DEAD-1]"
         case .tombstone: why = "its own last record says so [DEAD-2]"
-        case .newBoot: why = "it rebooted [DEAD-3]"
+        case .newBoot: why = "it has rebooted or joined again [DEAD-3]"
         case .confirmedOff: why = "a fence agent or the storage target confirmed that it is off [DEAD-4]"
         case .operatorConfirmed: why = "the operator confirmed it [DEAD-5]"
         case .carriedByView: why = "the host that proposed a later view had certified it (section 4)"
