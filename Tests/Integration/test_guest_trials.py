@@ -172,7 +172,11 @@ def test_mixed_versions(pool):
         return pool.holdfast("pool", "check", "--vms", check=False).stdout
     within(90, "the versions are named", lambda: re.search("mixed-hypervisors.*libvirt 9.0.*libvirt 11.3", check(), re.S))
 
-    alias = Guest(pool, "alias", "<watchdog model='itco' action='reset'/>", machine="q35").start("lab2")
+    alias = Guest(pool, "alias", "<watchdog model='itco' action='reset'/>", machine="q35")
+    # libvirt would choose its own newest machine type for the alias, if the VM were defined there first.
+    alias.register("--host", "lab2")
+    alias.wait_until_running()
+    assert alias.host == "lab2"
     expect("pc-q35-7.2" in alias.virsh("dumpxml") and trial(pool, "alias", "lab1")["result"] == "proved", "it still fits lab1")
 
     for number, words in enumerate(("--osinfo debian11", "--osinfo win11", "--osinfo win11 --virt-type qemu --cpu qemu64")):
