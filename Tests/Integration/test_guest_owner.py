@@ -172,6 +172,18 @@ def test_a_start_after_a_failed_migration_does_not_pass_as_one(pool, home, answe
     assert guest.host == "lab2"
 
 
+def test_an_emulator_that_fails_before_the_transfer_is_no_arrival(pool):
+    """libvirt lists the destination's domain from the start of its emulator, and says only later that it migrates."""
+    emulator = pool.work / "emulator"
+    emulator.write_text('#!/bin/sh\ncase "$*" in *-incoming*) sleep 4; exit 1 ;; esac\nexec qemu-system-x86_64 "$@"\n')
+    emulator.chmod(0o755)
+    guest = Guest(pool, "db", f"<emulator>{emulator}</emulator>").on_nbd().at_work("lab2")
+    assert not guest.migrate_by_hand("lab2", "lab3")
+    guest.stays_single(10)
+    assert "on lab3" not in guest.history() and "has received" not in pool.log(pool.master(), "holdfast-manager")
+    assert guest.host == guest.settles() == "lab2"
+
+
 def test_a_start_after_an_offline_migration_is_no_arrival(pool):
     """The site has a hook of its own, which delays Holdfast's call after a start by 4 s."""
     guest = Guest(pool, "db").on_nbd().at_work("lab2")

@@ -164,8 +164,12 @@ def test_mixed_versions(pool):
     root, script = Path(os.environ["HOLDFAST_DEBIAN_13"]), pool.root / "lab2/run/libvirt/start.sh"
     cache = root / "var/cache/holdfast-lab/libvirt"
     cache.mkdir(parents=True, exist_ok=True)
-    script.write_text(script.read_text().replace(
-        "exec /usr/sbin/libvirtd", f"mount --bind {cache} /var/cache/libvirt; mount --bind {root}/usr /usr; exec /usr/sbin/libvirtd"))
+    # libvirtd calls the hook, which needs libraries of this machine.
+    for library in re.findall(r"=> (/\S+)", run("ldd", pool.programs / "holdfast").stdout):
+        if not (root / library[1:]).exists():
+            run("install", "-D", library, pool.work / "usr" / library.removeprefix("/usr")[1:])
+    script.write_text(script.read_text().replace("exec /usr/sbin/libvirtd", f"mount --bind {cache} /var/cache/libvirt;"
+                      f" mount -t overlay -o lowerdir={root}/usr:{pool.work}/usr overlay /usr; exec /usr/sbin/libvirtd"))
     restart(pool, "lab2", "libvirtd")
 
     def check():

@@ -33,6 +33,8 @@ FAULTS = [
     (["power-off lab2"], "lab2", None),
     (["power-off lab1"], "lab1", None),
 ]
+# policy.path-loss-limit: a host whose links stay up may be outside the best clique for so long.
+PATH_LOSS_SECONDS = 90
 # The events by which an armed host shows that it was kept.
 KEPT = {"living-on-vouches": "vouched", "living-on-all-lost": "all-lost", "living-on-majority": "majority",
         "hold-changed": "hold"}
@@ -114,6 +116,8 @@ def rehearsed_outcome(pool, faults, seconds):
 
 def difference(armed, rehearsing, faults, host, way):
     seconds = armed.status()["timing"]["certainlyDeadMilliseconds"] / 1000 + 4
+    if faults[0].endswith("--silent") or faults[0].startswith("one-way"):
+        seconds += PATH_LOSS_SECONDS
     armed.forbid_resets()
     armed.may_reset(*filter(None, [host]))
     with ThreadPoolExecutor() as threads:

@@ -72,6 +72,8 @@ def test_a_death_on_a_real_glusterfs(pool):
     """The master loses power with its GlusterFS brick, and nobody else is reset. As a pool of two, it was warned."""
     token = pool.create()
     joined, of_two = pool.join("lab2", token), pool.check_statefile()
+    expect("run 'holdfast pool check'; it has" in joined, f"the join points to the warnings: {joined}")
+    warnings = pool.holdfast("pool", "check", check=False).stdout
     pool.join("lab3", token)
     pool.start_vms()
     of_three, audit = pool.check_statefile(), pool.holdfast("pool", "check", check=False).stdout
@@ -95,5 +97,5 @@ def test_a_death_on_a_real_glusterfs(pool):
     print(f"the storage stalled for {stall:.0f} s, and the VMs of {victim} ran {took:.0f} s after that")
     expect(not pool.resets(), f"no host is reset: {pool.resets()}")
     pool.expect_untouched(before, besides=[victim])
-    expect("storage-stall" in joined and of_two.returncode == 3 and "GlusterFS" in of_two.stdout, "a pool of two is warned")
+    expect("storage-stall" in warnings and of_two.returncode == 3 and "GlusterFS" in of_two.stdout, "a pool of two is warned")
     expect("storage-stall" not in audit and of_three.returncode == 0 and "GlusterFS" in of_three.stdout, "a pool of three is not")

@@ -65,6 +65,13 @@ final class DomainRun {
             process: process
         )
         self.init(record, .running, now: now, isUnmanaged: true)
+        notePause(of: domain)
+    }
+
+    /// Somebody else's emulator may only be starting or ending, so it runs only if libvirt says so.
+    func notePause(of domain: LibvirtDomain?) {
+        isPaused = isUnmanaged ? domain?.state != .running : domain?.state == .paused
+        pause = domain?.pause
     }
 
     /// It runs by `order` from now on, as if that had started it.

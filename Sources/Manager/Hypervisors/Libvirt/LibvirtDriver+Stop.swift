@@ -91,10 +91,10 @@ extension LibvirtDriver {
     }
 
     private func take(_ domain: LibvirtDomain?, for run: DomainRun, _ now: MonotonicInstant) {
-        run.isPaused = domain?.state == .paused
+        run.notePause(of: domain)
         if domain?.pause == .diskError { run.diskErrorAt = now }
         // A guest that was resumed too early pauses again at once. That is still the same trouble.
-        run.pause = domain?.pause ?? (!run.isPaused && now - run.diskErrorAt < .seconds(3) ? .diskError : nil)
+        if !run.isPaused, now - run.diskErrorAt < .seconds(3) { run.pause = run.pause ?? .diskError }
         guard let domain else { return }
         run.record.name = domain.name
         run.hadDiskErrors = monitor.hadDiskErrors(domain.uuid)
