@@ -45,6 +45,8 @@ def type_in(site, steps, check=True):
     """Types each command at a terminal, and answers its question with yes. Returns what the last one prints."""
     token = "TOKEN"
     for number, command in steps:
+        if isinstance(site, MachineSite) and command.startswith("holdfast vm"):
+            site.calm_down()
         command = shlex.quote(command.replace("TOKEN", token))
         # apt discards what is typed before its question.
         script = f"cd /root; while sleep 2 && echo y 2>/dev/null; do :; done | NO_COLOR=1 TERM=dumb script -qec {command} /dev/null"

@@ -5,13 +5,14 @@ apt's cache is filled beforehand.
 """
 
 import base64
+import re
 import shlex
 import shutil
 import subprocess
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
-from lab import run, within
+from lab import happens, run, within
 from lab.commands import shared_mount
 from lab.containers import Containers
 from lab.debian import ceph_system, inside, libvirt_system, machine_system, reach_mirror, remove
@@ -195,6 +196,12 @@ class MachineSite(Bench):
             within(300, "the disks are mounted", lambda: host.run("mount", "/srv"))
         finish_hosts(self.hosts)
         return self
+
+    def calm_down(self):
+        """The first logins and checks after a join take a real host a second, and an emulated one minutes."""
+        def is_calm(host):
+            return float(re.search(r"avg10=(\S+)", host.shell("cat /proc/pressure/cpu"))[1]) < 40
+        print("calm:", happens(300, lambda: time.sleep(10) or all(map(is_calm, self.hosts))))
 
     def __exit__(self, kind, *_):
         try:
