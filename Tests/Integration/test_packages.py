@@ -190,13 +190,17 @@ def audit(site):
 
 
 def upgrade_host_after_host(site, disk):
-    epoch = site.hosts[0].status()["epoch"]
+    def lives():
+        return [(status["incarnation"]["number"], status["master"]) for status in (host.status() for host in site.hosts)]
+
+    # The view changes, because a daemon announces its restart in it ([RESTART-1]).
+    before = lives()
     for host in site.hosts:
         assert "the daemon has restarted" in apt(host, "install", "/opt/upgrade.deb").stdout
         assert runs_installed(host, "holdfastd")
         within(5, f"{host} runs the new manager", lambda: runs_installed(host, "holdfast-manager"))
         site.wait_until_whole(30)
-    expect(site.hosts[0].status()["epoch"] == epoch, "the view is the same")
+    expect(lives() == before, "no host has left the pool, and the master is the same")
     disk.expect_untouched()
 
 
