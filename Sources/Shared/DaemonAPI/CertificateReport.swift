@@ -29,17 +29,9 @@ package struct CertificateReport: Codable, Hashable, Sendable {
     }
 
     private var reason: String {
-        switch clause {
-        case .leaseExpiry:
-            "its last sign of life was \(seconds(issuedAtNanoseconds - evidenceFromNanoseconds)) s old,"
-                + " longer than it can live without one (\(seconds(Int64(boundMilliseconds) * 1_000_000)) s)"
-        case .tombstone: "its own last record says that it had stopped every guest"
-        case .newBoot: "it has rebooted or joined again"
-        case .confirmedOff: "a fence agent or the storage target confirmed that it is off"
-        case .operatorConfirmed: "an operator confirmed it"
-        case .carriedByView: "the liveset no longer carries it, an earlier view's proposer had certified it"
-        case .newerIncarnation: "a newer life of it was admitted and does not run this VM"
-        }
+        guard clause == .leaseExpiry else { return clause.reason }
+        return "its last sign of life was \(seconds(issuedAtNanoseconds - evidenceFromNanoseconds)) s old,"
+            + " longer than it can live without one (\(seconds(Int64(boundMilliseconds) * 1_000_000)) s)"
     }
 
     private func seconds(_ nanoseconds: Int64) -> String {

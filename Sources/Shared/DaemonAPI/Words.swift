@@ -154,6 +154,31 @@ package enum CertificateWord: String, Codable, Sendable, CaseIterable {
     /// A newer incarnation was admitted, and its manager reports that it does not run the VM.
     case newerIncarnation = "newer-incarnation"
 
+    /// Why a host with this certificate is dead, for the middle of a sentence.
+    package var reason: String {
+        switch self {
+        case .leaseExpiry: "its lease must have run out"
+        case .tombstone: "its own last record says that it had stopped every guest"
+        case .newBoot: "it has rebooted or joined again"
+        case .confirmedOff: "a fence agent or the storage target confirmed that it is off"
+        case .operatorConfirmed: "an operator confirmed it"
+        case .carriedByView: "a later view no longer lists it, and that view's proposer had certified it"
+        case .newerIncarnation: "a newer life of it was admitted and does not run this VM"
+        }
+    }
+
+    /// `reason`, with the rule of docs/internals/protocol.md.
+    package var reasonAndRule: String {
+        switch self {
+        case .leaseExpiry: reason + " [DEAD-1]"
+        case .tombstone: reason + " [DEAD-2]"
+        case .newBoot, .newerIncarnation: reason + " [DEAD-3]"
+        case .confirmedOff: reason + " [DEAD-4]"
+        case .operatorConfirmed: reason + " [DEAD-5]"
+        case .carriedByView: reason + " (section 4)"
+        }
+    }
+
     /// The wire name of `clause`.
     package init(_ clause: CertificateClause) {
         switch clause {

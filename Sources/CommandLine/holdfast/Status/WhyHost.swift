@@ -168,9 +168,14 @@ struct WhyHost {
             return isLost ? ["  It is certified dead, so its VMs may restart elsewhere."] : []
         }
         var text =
-            "  Incarnation \(certificate.number) is certified dead: " + CertificateText.sentence(certificate)
+            "  Incarnation \(certificate.number) is certified dead: " + certificate.clause.reasonAndRule
+        if certificate.clause == .leaseExpiry {
+            let waited = certificate.issuedAtNanoseconds - certificate.evidenceFromNanoseconds
+            text += ": no sign of life for \(TimeText.span(nanoseconds: waited)),"
+            text += " \(TimeText.span(certificate.boundMilliseconds)) had to pass"
+        }
         let age = report.takenAtNanoseconds - certificate.issuedAtNanoseconds
-        text += " Certified \(TimeText.span(nanoseconds: age)) ago by \(report.host)."
+        text += ". Certified \(TimeText.span(nanoseconds: age)) ago by \(report.host)."
         return [text]
     }
 

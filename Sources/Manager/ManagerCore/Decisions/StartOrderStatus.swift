@@ -30,24 +30,28 @@ extension RunningGuest {
     }
 }
 
-/// Finds guests in the reports of one moment  quickly; each report is indexed at its first use.
+/// Finds guests in the reports of one moment quickly; each report is indexed at its first use.
 final class GuestIndex {
-    private var places: [Int: [String: Int]] = [:]
+    /// By host, then by UUID and by name: the places in its report.
+    private var places: [Int: [String: [Int]]] = [:]
     private var paused: [(host: Int, guest: RunningGuest)]?
 
     func guest(of vm: VMEntry, in report: AgentReport) -> RunningGuest? {
         if places[report.host] == nil {
-            places[report.host] = Dictionary(report.running.indices.map { (report.running[$0].id, $0) }) {
-                first,
-                _ in first
+            var found: [String: [Int]] = [:]
+            for (place, guest) in report.running.enumerated() {
+                found[guest.name, default: []].append(place)
+                if let uuid = guest.uuid { found[uuid, default: []].append(place) }
             }
+            places[report.host] = found
         }
-        guard let place = places[report.host]?[vm.id], report.running[place].isRun(of: vm) else {
-            return report.guest(of: vm)
+        func place(_ key: String) -> Int? {
+            places[report.host]?[key]?.first { report.running[$0].isRun(of: vm) }
         }
-        return report.running[place]
+        return (place(vm.id) ?? place(vm.name)).map { report.running[$0] }
     }
 
+    /// There are few, so a VM that is off need not be looked for on every host.
     func pausedGuests(in reports: [Int: AgentReport]) -> [(host: Int, guest: RunningGuest)] {
         paused =
             paused

@@ -114,16 +114,10 @@ extension EventRecord {
         -> EventRecord
     {
         let host = "\(context.name(certificate.host)) incarnation \(certificate.number)"
-        let why: String
-        switch certificate.clause {
-        case .leaseExpiry:
+        var why = CertificateWord(certificate.clause).reasonAndRule
+        if certificate.clause == .leaseExpiry {
             let waited = certificate.issuedAt - certificate.evidenceFrom
             why = "no sign of life, no grant and no vouch for \(waited), D = \(certificate.bound) [DEAD-1]"
-        case .tombstone: why = "its own last record says so [DEAD-2]"
-        case .newBoot: why = "it has rebooted or joined again [DEAD-3]"
-        case .confirmedOff: why = "a fence agent or the storage target confirmed that it is off [DEAD-4]"
-        case .operatorConfirmed: why = "the operator confirmed it [DEAD-5]"
-        case .carriedByView: why = "the host that proposed a later view had certified it (section 4)"
         }
         let removal =
             certificate.removedIn == .zero ? "" : ", left out by view \(certificate.removedIn),"
