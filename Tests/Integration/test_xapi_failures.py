@@ -61,6 +61,22 @@ def test_lost_storage(pool):
     pool.expect_messages("HOST_FENCED", "Host lab3 is fenced.*without storage", "Host lab2 is fenced")
 
 
+@pytest.mark.pool(hosts=2)
+def test_pulled_cable_in_a_pool_of_two(pool):
+    """No setting names a port. The host without a carrier gives way, also if it is the coordinator."""
+    pool.enable()
+    for _ in pool.hosts:
+        pool.wait_until_whole()
+        cut, boots = pool.coordinator, pool.boots()
+        expect(cut in pool.homes().values(), f"{cut} has a VM")
+        pool.may_reset(cut)
+        pool.fault("cut-network", cut)
+        within(120, "the VMs move", lambda: not {cut, None} & {*pool.homes().values()})
+        pool.wait_for_vms(besides=cut)
+        expect([host for host, boot in pool.boots().items() if boot != boots[host]] == [cut], f"only {cut} was reset")
+        pool.fault("heal")
+
+
 def test_coordinator_without_storage(pool):
     """The coordinator loses its storage, and later two hosts of three do."""
     pool.enable()

@@ -76,6 +76,9 @@ def mount():
         for library_folder in sorted({Path(word).parent for word in words if word.startswith("/")}):
             bind(library_folder, library_folder, "bind,ro")
     bind("/proc", "/proc", "rbind")
+    # The daemon finds its ports there. Each entry of the first is a link into the second.
+    for path in "/sys/class/net", "/sys/devices":
+        bind(path, path, "bind,ro")
     bind("/dev/null", "/dev/null")
     statefile = "statefile-device" if (folder / "statefile-device").exists() else "shared/statefile"
     for name, path in {"dev/watchdog": "/dev/watchdog", "dev/sysrq": "/lab/sysrq", "boot_id": "/lab/boot_id",
