@@ -94,6 +94,47 @@ def test_paused_guests(pool):
     expect(full.emulators() == emulator and held.entry["state"] == "paused", "neither was restarted")
 
 
+@pytest.mark.parametrize("state", ["armed", "ha-off", "no-statefile"])
+def test_paused_emulator_of_a_stopped_vm(pool, state):
+    """Nobody is told that it has ended while it is there, and no second emulator starts beside it."""
+    guest = Guest(pool, "db").without_locks().at_work("lab3")
+    guest.stop()
+    guest.virsh("start", "--paused")
+    guest.says("has a paused emulator")
+    if state == "ha-off":
+        pool.disable()
+    if state == "no-statefile":
+        pool.lose_statefile("lab3")
+    pool.try_virsh("lab2", "create", "/dev/stdin", input=guest.xml)
+    guest.stays_single(3)
+    stop = pool.holdfast("vm", "stop", "db", "--force", check=False)
+    print(stop.stdout)
+    expect(stop.returncode or not guest.emulators(), "a forced stop that succeeds has ended the emulator")
+    expect(state != "armed" or not stop.returncode, "an armed pool ends it")
+    pool.heal()
+    if state == "ha-off":
+        pool.enable()
+    pool.wait_until_whole()
+    guest.stop()
+    guest.is_off()
+
+
+def test_a_host_dies_while_a_start_waits(pool):
+    """The wait after a failed start outlasts the new view. It holds back no other VM, and it ends."""
+    bad, good = Guest(pool, "bad"), Guest(pool, "good").start("lab3")
+    bad.start("lab2").counts_on()
+    hidden = bad.disk.rename(bad.disk.with_name("hidden"))
+    bad.disk.mkdir()
+    run("kill", "-KILL", *bad.emulators())
+    within(60, "its starts fail", lambda: bad.entry["failures"] >= 3)
+    pool.power_off("lab3")
+    print(f"  restarted after {good.wait_until_running(besides='lab3', seconds=30):.0f} s")
+    bad.disk.rmdir()
+    hidden.rename(bad.disk)
+    print(f"  mended after {bad.wait_until_running(besides='lab3', seconds=120):.0f} s")
+    bad.counts_on()
+
+
 def test_lost_disks(pool):
     """A host that alone has lost a guest's disk gives the guest up. Without the statefile it fences itself."""
     pool.set("on-guest-storage-loss=5s")

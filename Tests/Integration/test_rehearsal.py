@@ -9,17 +9,19 @@ from lab import Broken, expect, within
 
 # The weights decide a partition, whichever host is master.
 pytestmark = pytest.mark.pool(weights="300,200,100")
+PATH_LOSS = 90
 # The lab's faults, the host that an armed pool loses, and how it keeps its hosts otherwise.
+# PATH_LOSS marks those that leave the links up, so that a host may stay for policy.path-loss-limit.
 # Losses of power come last, because nothing restarts the VMs of a pool that rehearses.
 FAULTS = [
     (["cut-network lab1"], "lab1", None),
     (["cut-storage lab2"], None, "vouched"),
     (["kill-daemon lab3"], None, "resumed"),
-    (["cut-network lab3 --silent"], "lab3", None),
+    (["cut-network lab3 --silent"], "lab3", None, PATH_LOSS),
     (["cut-storage all"], None, "all-lost"),
     (["freeze lab3"], "lab3", None),
     (["cut-network all"], None, "hold"),
-    (["one-way lab1 lab2"], "lab2", None),
+    (["one-way lab1 lab2"], "lab2", None, PATH_LOSS),
     (["cut-storage lab1 --error"], None, "vouched"),
     (["stop-daemon lab2 --seconds 0.5"], None, None),
     (["stop-daemon lab1 --seconds 12"], "lab1", None),
@@ -33,8 +35,6 @@ FAULTS = [
     (["power-off lab2"], "lab2", None),
     (["power-off lab1"], "lab1", None),
 ]
-# policy.path-loss-limit: a host whose links stay up may be outside the best clique for so long.
-PATH_LOSS_SECONDS = 90
 # The events by which an armed host shows that it was kept.
 KEPT = {"living-on-vouches": "vouched", "living-on-all-lost": "all-lost", "living-on-majority": "majority",
         "hold-changed": "hold"}
@@ -114,10 +114,8 @@ def rehearsed_outcome(pool, faults, seconds):
     return lost, resets, {one["kind"] for one in said} & {*KEPT.values(), "resumed"}
 
 
-def difference(armed, rehearsing, faults, host, way):
-    seconds = armed.status()["timing"]["certainlyDeadMilliseconds"] / 1000 + 4
-    if faults[0].endswith("--silent") or faults[0].startswith("one-way"):
-        seconds += PATH_LOSS_SECONDS
+def difference(armed, rehearsing, faults, host, way, more_seconds=0):
+    seconds = armed.status()["timing"]["certainlyDeadMilliseconds"] / 1000 + 4 + more_seconds
     armed.forbid_resets()
     armed.may_reset(*filter(None, [host]))
     with ThreadPoolExecutor() as threads:

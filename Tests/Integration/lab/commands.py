@@ -65,10 +65,10 @@ def within(seconds, sentence, condition, **options):
     return time.monotonic() - begun
 
 
-def happens(seconds, condition):
+def happens(seconds, condition, **options):
     """Whether the condition comes to hold. A case notes its messages in this way, and judges behaviour first."""
     try:
-        wait_for(seconds, "", condition)
+        wait_for(seconds, "", condition, **options)
     except Failed:
         return False
     return True

@@ -199,10 +199,11 @@ class MachineSite(Bench):
         return self
 
     def calm_down(self):
-        """The first logins and checks after a join take a real host a second, and an emulated one minutes."""
+        """The first logins and checks after a join keep an emulated machine busy for minutes."""
         def is_calm(host):
             return float(re.search(r"avg10=(\S+)", host.shell("cat /proc/pressure/cpu"))[1]) < 40
-        print("calm:", happens(300, lambda: time.sleep(10) or all(map(is_calm, self.hosts))))
+        time.sleep(10)  # The average lags by so much.
+        print("calm:", happens(300, lambda: all(map(is_calm, self.hosts)), every=10))
 
     def __exit__(self, kind, *_):
         try:
