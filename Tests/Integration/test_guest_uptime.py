@@ -107,20 +107,19 @@ def test_paused_emulator_of_a_stopped_vm(pool, state):
         pool.lose_statefile("lab3")
     pool.try_virsh("lab2", "create", "/dev/stdin", input=guest.xml)
     guest.stays_single(3)
-    stop = pool.holdfast("vm", "stop", "db", "--force", check=False)
-    print(stop.stdout)
-    expect(stop.returncode or not guest.emulators(), "a forced stop that succeeds has ended the emulator")
-    expect(state != "armed" or not stop.returncode, "an armed pool ends it")
-    pool.heal()
     if state == "ha-off":
+        pool.refuses("high availability is off", "vm", "stop", "db", "--force")
+        expect(guest.entry["state"] == "paused", f"it is shown as paused: {guest.entry}")
         pool.enable()
-    pool.wait_until_whole()
-    guest.stop()
+    guest.ask("stop", "--force")
+    if state == "no-statefile":
+        expect(not happens(5, lambda: guest.entry["state"] == "off" and guest.emulators()), "it is not shown as off")
+        pool.heal()
     guest.is_off()
 
 
 def test_a_host_dies_while_a_start_waits(pool):
-    """The wait after a failed start outlasts the new view. It holds back no other VM, and it ends."""
+    """The wait after a failed start holds back no other VM, and it ends in the new view too."""
     bad, good = Guest(pool, "bad"), Guest(pool, "good").start("lab3")
     bad.start("lab2").counts_on()
     hidden = bad.disk.rename(bad.disk.with_name("hidden"))
@@ -128,7 +127,7 @@ def test_a_host_dies_while_a_start_waits(pool):
     run("kill", "-KILL", *bad.emulators())
     within(60, "its starts fail", lambda: bad.entry["failures"] >= 3)
     pool.power_off("lab3")
-    print(f"  restarted after {good.wait_until_running(besides='lab3', seconds=30):.0f} s")
+    print(f"  restarted after {good.wait_until_running(besides='lab3'):.0f} s")
     bad.disk.rmdir()
     hidden.rename(bad.disk)
     print(f"  mended after {bad.wait_until_running(besides='lab3', seconds=120):.0f} s")
