@@ -8,7 +8,7 @@ import pytest
 
 from lab import expect, run, within
 from lab import resources
-from lab.guest import Guest
+from lab.guest import Guest, disk_xml
 from lab.libvirt import LibvirtPool
 from lab.resources import CARD, guest_with, ip, lost_with, run_all
 
@@ -80,6 +80,24 @@ def test_promises(pool):
     within(90, "the promised VMs run", lambda: runs_on(pool, "lab2") >= {"till", "orders", "private", "dongle"})
     assert not runs_on(pool, "lab2") & (lost - {"shop"})
     assert "macvtap" not in run(*pool.on_network("lab2"), "ip", "-d", "link").stdout
+
+
+def test_transient_disks(pool):
+    """The overlay needs a writable folder. An image that domains do not share must be writable too."""
+    guests, flaws = [], []
+    for share in "no", "yes":
+        for part in "image", "folder":
+            image, _ = resources.new_image(pool)
+            guests.append(Guest(pool, f"{part}-{share}", disk_xml(image, "vdc", extra=f"<transient shareBacking='{share}'/>")))
+            flaws.append(image if part == "image" else image.parent)
+    run_all(pool, "lab1", guests)
+    within(60, "all are promised", lambda: not lost_with(pool, "lab1"))
+    for path in flaws:
+        pool.inside("lab2", "mount", "--bind", "-o", "ro", path, path)
+    lost = {"image-no", "folder-no", "folder-yes"}
+    within(30, f"what-if loses {lost}", lambda: lost_with(pool, "lab1") == lost)
+    pool.power_off("lab1")
+    within(90, "only the promised VM runs", lambda: runs_on(pool, "lab2") == {"image-yes"})
 
 
 def test_protect_says_what_it_costs(pool):

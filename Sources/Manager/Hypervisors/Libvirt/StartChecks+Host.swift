@@ -6,7 +6,12 @@ extension StartChecks {
         for disk in domain.disks where !disk.isOptional && disk.tree.attributes["type"] != "dir" {
             guard let path = try? path(of: disk) else { continue }
             let isRelabeled = disk.tree["source"]?.forbidsRelabeling != true && !domain.tree.forbidsRelabeling
-            needs += [.path(path), .disk(path, isWritten: disk.isWritable, isRelabeled: isRelabeled)]
+            // A transient disk gets an overlay beside its image. Unless domains share the image, the emulator
+            // opens it for writing first (findings/transient-disk-is-opened-for-writing.sh).
+            let transient = disk.tree["transient"]?.attributes
+            let isWritten = transient.map { $0["shareBacking"] != "yes" } ?? disk.isWritable
+            needs += [.path(path), .disk(path, isWritten: isWritten, isRelabeled: isRelabeled)]
+            if transient != nil { needs.append(.folder(DiskImages.folder(of: path))) }
             let bases =
                 disk.format == "qcow2" && !StartChecks.isVolume(path) ? disk.images(at: path).map(\.path) : []
             needs += bases.dropFirst().flatMap {
