@@ -1,11 +1,12 @@
 """Cases with disks that are not plain files: NBD, volumes of storage pools, NFS and LVM."""
 
+import os
 import subprocess
 import time
 
 import pytest
 
-from lab import expect, run, within
+from lab import TREE, expect, run, within
 from lab.guest import Guest
 from lab.libvirt import LibvirtPool
 from lab.linux import Linux, make_initrd
@@ -107,8 +108,9 @@ def test_nfs_lock(pool):
 @pytest.mark.kernel
 def test_lvm_overlays(pool):
     """The search for overlays works in a real volume group. VolumeGroupTests runs it in a Linux VM, without a pool."""
-    tests = next(pool.programs.glob("*.xctest"), None)
-    expect(tests, f"the tests are in {pool.programs}: run 'scripts/quick.sh build --build-tests'")
+    quick = TREE / f"{os.environ.get('SCRATCH', '.build')}-quick/release"
+    tests = next(quick.resolve().glob("*.xctest"), None)
+    expect(tests, f"the tests are in {quick}: run 'scripts/quick.sh build --build-tests'")
     script = f"""set -e; export DM_DISABLE_UDEV=1
         echo 'activation {{ monitoring = 0 }}' >/etc/lvm/lvm.conf
         lvm vgcreate my-vg /dev/vda

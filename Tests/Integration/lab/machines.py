@@ -1,12 +1,13 @@
 """Small emulated machines with Debian's kernel: NFS clients, and a server with nfsd."""
 
 import itertools
+import os
 import re
 import shutil
 import subprocess
 import time
 
-from lab import Failed, Pool, run, within
+from lab import Failed, Pool, expect, run, within
 from lab.linux import linux_kernel, make_initrd
 
 NETWORK = "10.77.0."
@@ -36,8 +37,10 @@ class Machine:
         self.log, self.numbers = pool.work / f"{name}.shell", itertools.count()
         run("ip", "-n", pool.switch, "tuntap", "add", self.tap, "mode", "tap")
         run("ip", "-n", pool.switch, "link", "set", self.tap, "master", "br-mgmt", "up")
+        # The kernel holds the archive while it unpacks it, and gives its root file system half of the rest.
+        megabytes = self.megabytes + 3 * os.path.getsize(initrd) // 2**20
         self.command = [
-            "ip", "netns", "exec", pool.switch, "qemu-system-x86_64", "-accel", "tcg", "-cpu", "max", "-m", self.megabytes,
+            "ip", "netns", "exec", pool.switch, "qemu-system-x86_64", "-accel", "tcg", "-cpu", "max", "-m", megabytes,
             "-nodefaults", "-display", "none", "-no-reboot", "-kernel", self.kernel or linux_kernel(), "-initrd", initrd,
             "-append", f"console=ttyS0 quiet panic=-1 cryptomgr.notests {self.arguments}",
             "-serial", f"file:{pool.work}/{name}.console",
@@ -62,7 +65,8 @@ class Machine:
     def shell(self, command, check=True, seconds=240):
         """Runs a command and returns its output; `status` is then its exit status."""
         if not self.is_ready:
-            within(self.boot_seconds, f"{self.name} boots", lambda: "@ready" in self.text())
+            within(self.boot_seconds, f"{self.name} boots", lambda: "@ready" in self.text() or not self.is_on())
+            expect(self.is_on(), f"{self.name} stays on: {(self.pool.work / f'{self.name}.console').read_text(errors='replace')}")
             self.is_ready = True
             self.shell(f"hostname {self.name}; ip address add {self.address}/24 dev eth0; mkdir -p /etc /var/run /var/lock")
         number, start, deadline = next(self.numbers), len(self.text()), time.monotonic() + seconds
