@@ -47,6 +47,8 @@ class Host(Machine):
         within(60, "the LUN appears", lambda: self.shell("echo 300 >/sys/block/sda/device/timeout") == "")
         self.shell("""for program in holdfastd holdfast-manager; do (until [ -e /etc/holdfast/holdfast.toml ]; do sleep 1; done;
             while :; do $program --config /etc/holdfast/holdfast.toml; sleep 1; done) >>/tmp/$program.log 2>&1 & done""")
+        # The console keeps the reason of a reset.
+        self.shell("tail -F /tmp/holdfastd.log >/dev/console 2>&1 & true")
 
     def cable(self, state):
         run("ip", "-n", self.pool.switch, "link", "set", self.tap, state)

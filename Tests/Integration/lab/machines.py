@@ -73,7 +73,8 @@ class Machine:
         self.process.stdin.write(f"{number} {' '.join(command.split())}\n".encode())
         while not (end := re.search(f"@{number}=(\\d+)@\n", self.text()[start:])):
             if time.monotonic() > deadline or not self.is_on():
-                raise Failed(f"{self.name} does not finish '{command}': {self.text()[start:]}")
+                why = f"within {seconds} s" if self.is_on() else "because it is off"
+                raise Failed(f"{self.name} does not finish '{command}' {why}: {self.text()[start:]}")
             time.sleep(0.05)
         output, self.status = end.string[:end.start()].strip(), int(end[1])
         if check and self.status:
@@ -145,6 +146,12 @@ class Bench(Pool):
             address add {NETWORK}254/24 dev br-mgmt\n""")
         return self
 
-    def __exit__(self, *_):
-        self.take_down()
-        run("ip", "netns", "delete", self.switch, check=False)
+    def __exit__(self, kind=None, *_):
+        try:
+            if kind or self.has_failed:
+                # The console also has the last lines of a machine that was reset.
+                for console in sorted(self.work.glob("*.console")):
+                    print(console.name, *console.read_text(errors="replace").splitlines()[-150:], sep="\n")
+        finally:
+            self.take_down()
+            run("ip", "netns", "delete", self.switch, check=False)

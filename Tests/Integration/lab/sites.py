@@ -204,12 +204,3 @@ class MachineSite(Bench):
             return float(re.search(r"avg10=(\S+)", host.shell("cat /proc/pressure/cpu"))[1]) < 40
         time.sleep(10)  # The average lags by so much.
         print("calm:", happens(300, lambda: all(map(is_calm, self.hosts)), every=10))
-
-    def __exit__(self, kind, *_):
-        try:
-            if kind or self.has_failed:
-                # The console also has the last lines of a machine that was reset.
-                for console in sorted(self.work.glob("*.console")):
-                    print(console.name, *console.read_text(errors="replace").splitlines()[-150:], sep="\n")
-        finally:
-            super().__exit__()
