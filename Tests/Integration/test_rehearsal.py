@@ -9,9 +9,10 @@ from lab import Broken, expect, within
 
 # The weights decide a partition, whichever host is master.
 pytestmark = pytest.mark.pool(weights="300,200,100")
+# policy.path-loss-limit, in seconds: a host whose links stay up may be outside the best clique for so long.
 PATH_LOSS = 90
 # The lab's faults, the host that an armed pool loses, and how it keeps its hosts otherwise.
-# PATH_LOSS marks those that leave the links up, so that a host may stay for policy.path-loss-limit.
+# A fourth value makes the fault last that many seconds longer.
 # Losses of power come last, because nothing restarts the VMs of a pool that rehearses.
 FAULTS = [
     (["cut-network lab1"], "lab1", None),

@@ -66,7 +66,7 @@ class Machine:
         """Runs a command and returns its output; `status` is then its exit status."""
         if not self.is_ready:
             within(self.boot_seconds, f"{self.name} boots", lambda: "@ready" in self.text() or not self.is_on())
-            expect(self.is_on(), f"{self.name} stays on: {(self.pool.work / f'{self.name}.console').read_text(errors='replace')}")
+            expect(self.is_on(), f"{self.name} stays on while it boots")
             self.is_ready = True
             self.shell(f"hostname {self.name}; ip address add {self.address}/24 dev eth0; mkdir -p /etc /var/run /var/lock")
         number, start, deadline = next(self.numbers), len(self.text()), time.monotonic() + seconds
