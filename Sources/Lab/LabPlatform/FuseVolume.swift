@@ -31,7 +31,9 @@ package final class FuseVolume {
         var operations = FuseCallbacks.operations
         // SAFETY: the texts live until fuse_session_new returned, which copies them; the operations are
         // copied as well.
-        let words: [String] = ["holdfast-lab", "-o", "fsname=\(name),subtype=\(kind)"]
+        // Emulators have a user of their own, and only root may let other users in.
+        let access = Processes.isRoot ? ",allow_other" : ""
+        let words: [String] = ["holdfast-lab", "-o", "fsname=\(name),subtype=\(kind)\(access)"]
         let texts = unsafe words.map { unsafe strdup($0) }
         defer { unsafe texts.forEach { unsafe free($0) } }
         var list = unsafe texts

@@ -32,8 +32,11 @@ def run(*words, check=True, timeout=400, **options):
 
 
 def shared_mount(source, target):
-    """The command that shows a folder as a file system that libvirt takes for shared. bindfs 1.18 uses its own name as the type."""
-    return "bash", "-c", 'exec -a glusterfs bindfs -f -o subtype=glusterfs "$@"', "bash", source, target
+    """The command that shows a folder as a file system that libvirt takes for shared. bindfs 1.18 uses its own name as the type.
+
+    Like NFS, it has no place for the attributes in which libvirt would remember a file's owner.
+    """
+    return "bash", "-c", 'exec -a glusterfs bindfs -f --xattr-none -o subtype=glusterfs "$@"', "bash", source, target
 
 
 def expect(condition, sentence):

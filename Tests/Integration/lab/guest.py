@@ -60,13 +60,13 @@ class Guest:
 
     def without_locks(self):
         """No file lock stops a second emulator. A case about double runs needs this, or `on_nbd`."""
-        self.xml = self.xml.replace("<devices>", f"<devices><emulator>{Path(__file__).with_name('qemu-without-locks')}</emulator>")
+        self.xml = self.xml.replace("<devices>", f"<devices><emulator>{self.pool.emulator_without_locks}</emulator>")
         return self
 
     def on_nbd(self):
         """Its disk is a network disk, which has no lock and no folder that the pool could search."""
         socket = self.pool.work / f"{self.disk.name}.sock"
-        self.pool.spawn("qemu-nbd", "-f", "raw", "--persistent", "--shared=0", "-k", socket, self.disk)
+        self.pool.spawn("qemu-nbd", "-f", "raw", "--persistent", "--shared=0", "-k", socket, self.disk, umask=0)
         within(20, "qemu-nbd listens", socket.exists)
         self.set_source("network", f"<source protocol='nbd'><host transport='unix' socket='{socket}'/></source>")
         return self

@@ -22,6 +22,12 @@ class LibvirtPool(Pool):
     def shared(self):
         return self.work / "shared"
 
+    @property
+    def emulator_without_locks(self):
+        """The emulators' user may not reach the source tree."""
+        copy = self.work / "qemu-without-locks"
+        return copy if copy.exists() else shutil.copy(TREE / "Tests/Integration/lab/qemu-without-locks", copy)
+
     def before_boot(self):
         for folder in self.work / "disks", self.shared:
             folder.mkdir()

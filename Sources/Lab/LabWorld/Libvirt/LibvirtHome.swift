@@ -95,15 +95,14 @@ package struct LibvirtHome: Sendable {
             """
     }
 
+    /// Debian's file sets nothing, so emulators run as `libvirt-qemu`, and libvirt changes the disks' owners.
+    ///
+    /// A lab host lacks virtlogd, systemd's cgroups and AppArmor's profiles.
     private var emulatorConfiguration: String {
         """
-        user = "root"
-        group = "root"
         stdio_handler = "file"
         cgroup_controllers = []
-        namespaces = []
         security_driver = "none"
-        remember_owner = 0
         \(neighbours.isEmpty ? "migration_address = \"\(address)\"\nmigration_host = \"\(address)\"" : "")
         migration_port_min = \(port + 1)
         migration_port_max = \(port + 50)
