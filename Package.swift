@@ -250,12 +250,15 @@ let package = Package(
             [
                 "ByteFormat", "ClusterStack", "Config", "Control", "DaemonAPI", "Dom0", "FailoverPlanner",
                 "Health", "LinuxPlatform", "ManagerAPI", "MessageAuthentication", "Mounts", "NodeRuntime",
-                "PoolChange", "PoolModel", "Statefile", "StatefileLayout", argumentParser,
+                "PoolChange", "PoolModel", "Statefile", "StatefileLayout", "StorageAccess", argumentParser,
             ]
         ),
 
         cLibrary("Proof/CAllocationCount"),
-        library("Proof/Explorer", ["LivesetEngine", "ManagerCore", "NodeRuntime", "PoolModel"]),
+        library(
+            "Proof/Explorer",
+            ["LivesetEngine", "ManagerAPI", "ManagerCore", "NodeRuntime", "PoolModel"]
+        ),
         library(
             "Proof/FlightReplay",
             ["Control", "DaemonAPI", "FlightFormat", "LivesetEngine", "PoolModel"]
@@ -462,7 +465,7 @@ let package = Package(
             [
                 "Config", "Control", "DaemonAPI", "FailoverPlanner", "Health", "ManagerAPI",
                 "MessageAuthentication", "PoolChange", "PoolModel", "Statefile", "StatefileLayout",
-                "holdfast", argumentParser,
+                "StorageAccess", "holdfast", argumentParser,
             ]
         ),
         tests("Proof/ExplorerTests", ["Explorer", "LivesetEngine", "PoolModel", "SlowSuites"]),

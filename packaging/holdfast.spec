@@ -41,6 +41,7 @@ BuildRequires:  pkgconfig(tomlplusplus)
 Requires:       systemd
 Requires(post): systemd
 Requires:       curl
+Requires:       iproute
 Requires:       nftables
 
 %description

@@ -28,7 +28,7 @@ packages=(
 )
 if [ "${1:-}" = --servers ]; then
     packages+=(openvswitch-switch tgt nfs-ganesha nfs-ganesha-vfs rpcbind libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86)
-    packages+=(e2fsprogs bindfs qemu-utils qemu-block-extra swtpm swtpm-tools ovmf lvm2 virtinst python3-hypothesis)
+    packages+=(e2fsprogs bindfs strace qemu-utils qemu-block-extra swtpm swtpm-tools ovmf lvm2 virtinst python3-hypothesis)
     # Since Debian 13, libvirt's storage pools, secrets and networks have packages of their own.
     if grep -qsx ID=debian /etc/os-release && ! grep -q bookworm /etc/os-release; then
         packages+=(libvirt-daemon-driver-{storage,secret,network})

@@ -359,6 +359,14 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case staleCopyKept
         /// [OWN-2] The hook admits a start on any host.
         case hookAdmitsAll
+        /// [OWN-2] Without an answer, the hook admits a domain with a pool disk under another name.
+        case silenceAdmits
+        /// [OWN-4] A start passes over a copy of the definition that has other disks.
+        case otherDisksIgnored
+        /// [OWN-4] A start does not wait for a home that lives and cannot report.
+        case silentHomePassedOver
+        /// [OWN-5] The hypervisor's description counts, and not the files that the emulator has open.
+        case openFilesIgnored
         /// [REC-2] The first master of a recovered pool does not wait for the other hosts' copies.
         case copiesNotAwaited
         /// [REC-1] A manager writes to a place of its area that a late write may still reach.

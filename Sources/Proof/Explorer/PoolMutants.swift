@@ -13,6 +13,7 @@
 
         private static let ownership: [Mutant] = [
             .claimNotWritten, .rivalAdmitted, .departureForgotten, .unknownCopyRemoved, .arrivalTakesRecorded,
+            .silenceAdmits, .otherDisksIgnored, .silentHomePassedOver, .openFilesIgnored,
         ]
 
         /// The first of the quick searches in which a promise breaks; nil when none does.

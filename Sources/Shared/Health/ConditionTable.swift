@@ -149,6 +149,7 @@ extension Condition {
         case duplicateMAC = "duplicate-mac"
         case nfsMount = "nfs-mount"
         case diskOnDRBD = "disk-on-drbd"
+        case untriedStorage = "untried-storage"
         case vmNotChecked = "vm-not-checked"
         case vmUnprotected = "vm-unprotected"
     }
@@ -1133,7 +1134,7 @@ extension Condition.Kind {
         Self(
             .vmInDoubt,
             .warning,
-            consequence: "The VM stays down after a host failure.",
+            consequence: "The VM is not started, also not after a host failure.",
             remedy: "See 'holdfast why VM'."
         ),
         Self(
@@ -1183,6 +1184,14 @@ extension Condition.Kind {
                 "With DRBD's defaults, a secondary that was cut off calls itself up to date. A restart there"
                 + " boots from old data.",
             remedy: "Move the disk to storage that all hosts share, or run 'holdfast vm release {vm}'."
+        ),
+        Self(
+            .untriedStorage,
+            .critical,
+            "{vm} has its disk {disk} on a shared file system that Holdfast has never been tried with",
+            consequence:
+                "No other host opens the disk, so the VM is neither restarted elsewhere nor migrated.",
+            remedy: "Move the disk to NFS, GlusterFS, a LUN or Ceph RBD, or run 'holdfast vm release {vm}'."
         ),
         Self(
             .nfsMount,

@@ -161,6 +161,12 @@ int hf_status_of_path(const char *path, struct hf_file_status *status) {
     return store_status(stat(path, &found), &found, status);
 }
 
+int64_t hf_birth_time(const char *path) {
+    struct statx found;
+    if (statx(AT_FDCWD, path, 0, STATX_BTIME, &found) != 0 || !(found.stx_mask & STATX_BTIME)) return 0;
+    return (int64_t)((uint64_t)found.stx_btime.tv_sec * 1000000000 + found.stx_btime.tv_nsec);
+}
+
 long hf_read_link(const char *path, char *text, size_t size) {
     ssize_t result = readlink(path, text, size);
     return result < 0 ? -errno : result;

@@ -174,6 +174,11 @@ package struct FileStatus: BitwiseCopyable, Sendable, Equatable {
         return FileStatus(found)
     }
 
+    /// When the file at `path` was made, in nanoseconds since 1970; 0 if that is not known.
+    ///
+    /// The corresponding C function is `statx`.
+    package static func birthTime(of path: String) -> Int64 { unsafe hf_birth_time(path) }
+
     package static func == (left: FileStatus, right: FileStatus) -> Bool {
         left.kind == right.kind && left.permissions == right.permissions && left.owner == right.owner
             && left.byteCount == right.byteCount && left.device == right.device && left.inode == right.inode

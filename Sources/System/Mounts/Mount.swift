@@ -12,9 +12,16 @@ package struct Mount: Sendable {
     /// The file systems that only one host can mount.
     private static let localTypes: Set = [
         "ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs", "bcachefs", "vfat", "tmpfs", "rootfs",
-        "overlay",
+        "overlay", "jfs", "reiserfs", "nilfs2", "exfat", "ntfs3", "ramfs", "devtmpfs",
     ]
+    /// The shared file systems on which guests have been failed over (docs/start/evidence.md).
+    private static let triedTypes: Set = ["nfs", "nfs4", "fuse.glusterfs"]
 
     /// Whether no other host can have this file system; any other one may be shared.
     package var isLocal: Bool { Mount.localTypes.contains(type) }
+
+    /// Whether it may be shared, and nobody knows what a second host does to a guest's image on it.
+    ///
+    /// On SMB, one read from another host makes the guest's writes fail.
+    package var isUntried: Bool { !isLocal && !Mount.triedTypes.contains(type) }
 }

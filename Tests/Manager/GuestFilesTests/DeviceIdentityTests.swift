@@ -3,6 +3,7 @@ import ManagerAPI
 import Testing
 
 @testable import Hypervisors
+@testable import StorageAccess
 
 @Suite("A disk is known by its identity")
 struct DeviceIdentityTests {

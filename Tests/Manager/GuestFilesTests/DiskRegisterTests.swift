@@ -12,6 +12,7 @@ final class DiskRegisterTests {
     private let monitor: LibvirtMonitor
     private let inspector: Inspector
     private var pool = PoolDisks()
+    private var change: (inout TrackedVM) -> Void = { _ in }
 
     init() throws {
         try FileManager.default.createDirectory(atPath: root + "/vms", withIntermediateDirectories: true)
@@ -55,6 +56,7 @@ final class DiskRegisterTests {
                 let text = definition(uuid, disk: disk)
                 var vm = TrackedVM(uuid: uuid, definition: text, isWantedOn: true, firmware: FirmwarePlan())
                 vm.name = uuid == db ? "db" : "web"
+                if uuid == db { change(&vm) }
                 return vm
             }
         }
@@ -65,9 +67,7 @@ final class DiskRegisterTests {
     }
 
     private func loseHost() {
-        var history = DiskHistory()
-        history.unwatched = 1000...1030
-        pool.histories[db] = history
+        pool.unwatched[db] = 1000...1030
     }
 
     @Test("another VM's disk is not taken for a block copy, under any name", arguments: ["web", "link"])
@@ -90,12 +90,30 @@ final class DiskRegisterTests {
 
     @Test("another VM's raw disk is not taken for an overlay, whatever its guest has written")
     func rawDisk() throws {
-        // A qcow2 header whose backing file has a name of 2 bytes at offset 32.
-        var header: [UInt8] = [0x51, 0x46, 0x49, 0xFB] + Array(repeating: 0, count: 28)
-        (header[15], header[19]) = (32, 2)
-        try make("web", at: 1015, content: Data(header + Array("db".utf8)))
+        try make("web", at: 1015, content: overlayHeader(base: "db"))
         #expect(try obstacle(webDisk: "web") == nil)
         #expect(try obstacle(webDisk: nil)?.contains("is an overlay") == true)
+    }
+
+    @Test("the overlays of a hundred backups hold nothing, until one of them is written again")
+    func backups() throws {
+        var trail = DiskTrail(nil)
+        for night in 0..<100 {
+            try make("night\(night)", at: Double(2000 + night), content: overlayHeader(base: "db"))
+            for disk in ["db", "night\(night)", "db"] { trail.follow(open: [path(disk)]) }
+            trail.date(at: Int64(2000 + night))
+        }
+        change = { $0.trail = trail }
+        #expect(try obstacle(webDisk: nil) == nil)
+        try make("night50", at: 3000, content: overlayHeader(base: "db"))
+        #expect(try obstacle(webDisk: nil)?.contains("night50 is an overlay") == true)
+    }
+
+    @Test("an overlay from before the VM's last run holds nothing", arguments: [1015, 1016])
+    func oldOverlay(since: Int64) throws {
+        try make("top", at: 1015, content: overlayHeader(base: "db"))
+        change = { $0.runningSince = since }
+        #expect(try (obstacle(webDisk: nil) == nil) == (since == 1016))
     }
 
     @Test("a disk that another VM writes under another name is refused, also after that VM was changed")

@@ -42,20 +42,4 @@ struct DomainLogTests {
         #expect(log([Self.begun, "initiating migration"]) == .migrating)
         #expect(log([Self.begun, "initiating migration", "shutting down, reason=crashed"]) == .ended)
     }
-
-    @Test(
-        "the hook finds each kind of disk in domain XML",
-        arguments: [
-            "<source file='/srv/a.img'/>", "<source pool='lvm' volume='a'/>",
-            "<source protocol='rbd' name='rbd/a'><host name='mon' port='6789'/></source>",
-            "<source protocol='iscsi' name='iqn.2026-01.org.example:array/1'><host name='san'/></source>",
-            "<source protocol='nbd'><host transport='unix' socket='/run/a.sock'/></source>",
-            "<source protocol='nbd'><host name='nas' port='10900'/></source>",
-            "<source file='/srv/R&amp;D &apos;&lt;a&gt;&quot;.img'/>",
-        ]
-    )
-    func patterns(source: String) throws {
-        let disk = try #require(DomainDisk(try XMLTree(parsing: "<disk>\(source)</disk>")).identity)
-        #expect(source.contains(LibvirtFolders.pattern(of: disk)))
-    }
 }

@@ -5,6 +5,7 @@ import Mounts
 import Testing
 
 @testable import Hypervisors
+@testable import StorageAccess
 
 @Suite("The search for a file that took a disk's place")
 final class SuccessorSearchTests {
@@ -63,9 +64,10 @@ final class SuccessorSearchTests {
         try make("vms/larger", at: 1015, bytes: 8192)
         for name in ["web", "unmanaged", "left"] { try make("vms/" + name, at: 1015) }
         search.known = [try #require(DiskFile(root + "/vms/web", use: .write))]
-        (search.foreign, search.left) = ([root + "/vms/unmanaged"], [root + "/vms/left": 1015])
+        search.foreign = [root + "/vms/unmanaged"]
+        search.isLeft = { path, status in path.hasSuffix("/left") && status.modifiedSeconds <= 1015 }
         #expect(!isDoubted)
-        search.left = [root + "/vms/left": 1014]
+        search.isLeft = { path, status in path.hasSuffix("/left") && status.modifiedSeconds <= 1014 }
         #expect(isDoubted)
     }
 

@@ -3,6 +3,7 @@ import ManagerAPI
 import Testing
 
 @testable import Hypervisors
+@testable import StorageAccess
 
 /// The case `lvm_overlays` in test_guest_storage.py makes the volumes, and runs this in its VM.
 @Suite(
@@ -14,22 +15,19 @@ struct VolumeGroupTests {
 
     @Test(arguments: prefixes, ["db", "web"])
     func anOverlayIsFoundUnderEitherNameOfItsBase(prefix: String, base: String) {
-        #expect(DiskImages.overlay(of: prefix + base, left: [:]) { _ in false } == prefix + base + "_top")
-        #expect(DiskImages.overlay(of: prefix + base + "_top", left: [:]) { _ in false } == nil)
+        #expect(DiskImages.overlays(of: prefix + base).map(\.path) == ["\(prefix)\(base)_top"])
+        #expect(DiskImages.overlays(of: "\(prefix)\(base)_top").isEmpty)
     }
 
     @Test(arguments: prefixes, prefixes)
-    func aRawDiskIsSkippedUnderEitherName(prefix: String, other: String) {
-        #expect(
-            DiskImages.overlay(of: prefix + "db", left: [:]) {
-                DiskFile($0, use: .read)?.key == DiskFile(other + "db_top", use: .read)?.key
-            } == nil
-        )
+    func anOverlayHasOneKeyUnderEitherName(prefix: String, other: String) {
+        let keys = DiskImages.overlays(of: prefix + "db").map { DiskFile($0.path, use: .read)?.key }
+        #expect(keys == [DiskFile(other + "db_top", use: .read)?.key])
     }
 
     @Test(arguments: prefixes)
     func anInactiveOverlayIsNotFound(prefix: String) {
         #expect(!DiskImages.isMissing(prefix + "idle"))
-        #expect(DiskImages.overlay(of: prefix + "idle", left: [:]) { _ in false } == nil)
+        #expect(DiskImages.overlays(of: prefix + "idle").isEmpty)
     }
 }

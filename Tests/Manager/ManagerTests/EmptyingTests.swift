@@ -1,3 +1,4 @@
+import DaemonAPI
 import ManagerAPI
 import Testing
 
@@ -56,6 +57,57 @@ struct EmptyingTests {
         lab.wait(3)
         #expect(lab.pool.record.sequence?.outcome?.message.contains("maintenance off lab1") == true)
         #expect(lab.pool.record.isInMaintenance(0) && lab.pool.record.maintenance(of: 0)?.rebootsFrom == nil)
+    }
+
+    @Test("a reboot is called off if another host fails before its host may go")
+    func lateFailure() {
+        var lab = RunningPool(["a": (0, 100)])
+        reboot(1, &lab)
+        lab.lose(2)
+        #expect(
+            lab.pool.record.sequence?.outcome?.message == "lab2 is not rebooted: lab3 is not in the liveset"
+        )
+        #expect(!lab.pool.record.isInMaintenance(1))
+    }
+
+    @Test("a host may reboot only after it has left, and only while the other hosts are well")
+    func wordForReboot() {
+        var lab = RunningPool(["a": (0, 100)])
+        reboot(1, &lab)
+        #expect(lab.pool.record.maintenance(of: 1)?.mayReboot == nil)
+        lab.lose(1)
+        #expect(lab.pool.record.maintenance(of: 1)?.mayReboot == true)
+        lab.pool.silent = [2]
+        lab.wait(1)
+        #expect(lab.pool.record.maintenance(of: 1)?.mayReboot == false)
+    }
+
+    @Test("a second operator cannot take over the maintenance of a reboot")
+    func secondOperator() {
+        var lab = RunningPool(["a": (0, 100)])
+        reboot(1, &lab)
+        #expect(lab.ask(MaintenanceRequest(host: 1, isOn: true))?.contains("'pool reboot' of test") == true)
+        #expect(lab.pool.record.maintenance(of: 1)?.rebootsFrom != nil)
+    }
+
+    @Test("the reboots end once any host has seen high availability off, also after that host's boot")
+    func switchedOff() {
+        var lab = RunningPool(["a": (0, 100)])
+        reboot(1, &lab)
+        var (agent, off) = (HostAgent(host: 2, boot: "former", previous: nil), lab.pool.liveset)
+        off.poolState = .disabled
+        agent.learn(lab.pool.record)
+        agent.learn(off)
+        agent = HostAgent(
+            host: 2,
+            boot: "next",
+            previous: agent.report([], totalMiB: 0, requests: [], beat: 0)
+        )
+        lab.pool.reports[2]?.interruptedSequence =
+            agent.report([], totalMiB: 0, requests: [], beat: 1).interruptedSequence
+        lab.wait(1)
+        #expect(lab.pool.record.sequence?.outcome?.message.contains("switched off") == true)
+        #expect(!lab.pool.record.isInMaintenance(1))
     }
 
     @Test("the reboots stop if a VM does not return")
@@ -146,7 +198,7 @@ struct EmptyingTests {
     @Test("maintenance waits for a backup")
     func backup() {
         var lab = RunningPool(hosts: 2, ["a": (0, 100)])
-        lab.inspect(0) { $0.jobs = ["a": "a backup job"] }
+        lab.inspect(0) { $0.jobs = ["a": .backup] }
         #expect(lab.reports.evacuation(of: 0)?.steps.first?.waitsFor == "a backup job")
         #expect(lab.ask(MaintenanceRequest(host: 0, isOn: true)) == nil)
         #expect(lab.target("a") == nil && lab.note("a").contains("a backup job has to end"))

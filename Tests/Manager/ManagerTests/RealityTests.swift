@@ -57,7 +57,11 @@ struct RealityTests {
         pool.reports[1]?.hypervisor?.drifts[0].definition?.diskTrail = trail
         pool.reports[1]?.hypervisor?.drifts[0].definition?.needs?.disks = ["/third": .write]
         pool.decide(&decider)
-        #expect(pool.record.vm("db")?.diskHistory?.left?.keys.sorted() == ["/disk", "/second"])
+        #expect(
+            pool.record.vm("db")?.diskTrail?.left.compactMap { $0.at == nil ? nil : $0.disk } == [
+                "/disk", "/second",
+            ]
+        )
     }
 
     @Test("a first start waits for a silent host in maintenance, until it is confirmed off")
@@ -173,7 +177,9 @@ struct RealityTests {
         loseHost()
         #expect(pool.record.vm("db")?.diskHistory?.unwatched?.lowerBound == -5)
         run()
-        #expect(pool.startOrder("db")?.isRunning == true && pool.record.vm("db")?.diskHistory == nil)
+        #expect(
+            pool.startOrder("db")?.isRunning == true && pool.record.vm("db")?.diskHistory?.unwatched == nil
+        )
     }
 
     @Test(

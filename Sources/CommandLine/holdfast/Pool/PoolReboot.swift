@@ -10,7 +10,8 @@ struct PoolReboot: RequestCommand {
         abstract: "Reboot the hosts one at a time, while their VMs keep running.",
         discussion: """
             The pool empties a host, reboots it, waits until it and its storage are healthy, and brings its VMs \
-            back. Then it takes the next one, and this host last. It stops at the first problem.
+            back. Then it takes the next one, and this host last. It stops at the first problem, \
+            and when high availability is switched off.
 
             The pool goes on if this command is interrupted. --status shows the progress, on any host.
 
@@ -58,6 +59,9 @@ struct PoolReboot: RequestCommand {
             return try finish(last.request)
         }
         if cancel {
+            if let ended = last?.progress, ended.state == .failed {
+                return try output.say("no further host is rebooted: \(ended.message)")
+            }
             guard let present else { throw CommandFailure(.refused, "the pool does not reboot its hosts") }
             return try request(CancelSequenceRequest(token: present.request.token))
         }

@@ -17,7 +17,7 @@ struct VM: ParsableCommand {
                 name: "Occasional",
                 subcommands: [
                     VMTestFailover.self, VMRegister.self, VMEdit.self, VMRename.self,
-                    VMRemove.self, VMAllowStart.self, VMAdmit.self,
+                    VMRemove.self, VMAllowStart.self, VMAdmit.self, VMSharedFiles.self,
                 ]
             ),
         ]

@@ -17,26 +17,85 @@ struct VMAdmit: ParsableCommand {
     @Argument(help: "The VM's UUID.") var uuid: String
     @Flag(help: "It migrates to this host.") var incoming = false
     @Flag(help: "The operator has run 'vm allow-start'.") var allowed = false
+    @Option(help: "The folder with the manager's lists.") var lists = StartHook.folder
     @OptionGroup var connection: Connection
 
-    /// The hook takes exit status 1 as a decision, and every other failure as the lack of one.
+    /// Exit status 0 admits the emulator. Only a domain that is unrelated to the pool needs no yes.
     func run() throws {
-        let limit = StartHook.limit - .seconds(0.5)
-        let text = String(decoding: FileHandle.standardInput.readDataToEndOfFile(), as: UTF8.self)
-        let attempt = StartAttempt(definition: text, isIncoming: incoming, isAllowed: allowed)
-        let status: RequestStatus
+        let deadline = BootClock().now() + StartHook.limit - .seconds(0.5)
+        let domain = HookDomain.fromStandardInput()
+        let finding = HookLists(folder: lists).finding(about: domain, uuid: uuid)
+        let silenceEnds = finding == .unrelated ? BootClock().now() + StartHook.unrelatedLimit : deadline
+        var refusal: String?
+        var silence = "holdfast-manager has not decided in time; see 'holdfast status'"
         do throws(CommandFailure) {
-            let submitted = try connection.ask(.manager, VMAdmitCommand(uuid: uuid, attempt))
-            status = try connection.answer(to: submitted, wait: limit.inSeconds)
+            let attempt = StartAttempt(definition: domain.text, isIncoming: incoming, isAllowed: allowed)
+            var status = try ask(VMAdmitCommand(uuid: uuid, attempt), until: silenceEnds)
+            for _ in Polling(for: StartHook.limit, every: .milliseconds(100)) {
+                guard status.state == .pending else { return }
+                refusal = status.answers?.values.first?.text
+                let end = refusal == nil ? silenceEnds : deadline
+                guard BootClock().now() < end else { break }
+                status = try ask(RequestStatusCommand(id: status.id), until: end)
+            }
         } catch {
-            let isDecided = error.code == AdminErrorCode.refusedByMaster.rawValue
-            throw CommandFailure(isDecided ? .refused : .unreachable, error.message)
+            guard error.code != AdminErrorCode.refusedByMaster.rawValue else {
+                throw CommandFailure(.refused, error.message)
+            }
+            silence = error.message
         }
-        guard status.state == .pending else { return }
+        guard !StartHook.admitsUnanswered(finding, hasObjected: refusal != nil, isAllowed: allowed) else {
+            return
+        }
         throw CommandFailure(
-            .timedOut,
-            "the manager cannot read or write the pool record; see 'holdfast status'"
+            .refused,
+            refusal
+                ?? "'\(domain.name)' \(finding.words), and holdfast-manager has not permitted it here. Another host may"
+                + " use its disks now, and two users would destroy them. For an emergency, see"
+                + " 'holdfast vm allow-start --help'.\n\(silence)"
         )
+    }
+
+    private func ask<Command: AdminCommand>(_ command: Command, until end: MonotonicInstant)
+        throws(CommandFailure)
+        -> Command.Reply
+    {
+        var connection = connection
+        connection.timeout = max((end - BootClock().now()).inSeconds, 0.2)
+        return try connection.client(of: .manager).ask(.manager, command)
+    }
+}
+
+extension StartHook.Finding {
+    fileprivate var words: String {
+        switch self {
+        case .unrelated: "uses no disk of a Holdfast pool"
+        case .poolVM: "belongs to a Holdfast pool"
+        case .sharesDisk(let disk, let vm): "uses a disk of a Holdfast pool (\(disk), of the VM '\(vm)')"
+        case .unknown(let reason): "may use a disk of a Holdfast pool (\(reason))"
+        }
+    }
+}
+
+/// `holdfast vm shared-files`, which the libvirt hook runs with the domain's XML when an emulator has ended.
+struct VMSharedFiles: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "shared-files",
+        abstract: "List the files of a domain that a VM on another host may be writing.",
+        shouldDisplay: false
+    )
+
+    @Argument(help: "The domain's UUID.") var uuid: String
+    @Flag(help: "The pool has given this run up, and may have restarted the VM.") var abandoned = false
+    @Option(help: "The folder with the manager's lists.") var lists = StartHook.folder
+
+    func run() {
+        let files = HookLists(folder: lists).sharedFiles(
+            of: .fromStandardInput(),
+            uuid: uuid,
+            isAbandoned: abandoned
+        )
+        for path in files { print(path) }
     }
 }
 

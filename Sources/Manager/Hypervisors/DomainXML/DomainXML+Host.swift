@@ -4,6 +4,8 @@ package enum HostNeed: Hashable, Sendable {
     case path(String)
     /// The emulator must be able to open it. With `isRelabeled`, libvirt may change its owner for that.
     case disk(String, isWritten: Bool, isRelabeled: Bool)
+    /// Overlays of this disk can hold the start.
+    case overlays(of: String)
     /// The emulator makes a file or socket in it.
     case folder(String)
     /// One file, or two with the endings `.in` and `.out`.

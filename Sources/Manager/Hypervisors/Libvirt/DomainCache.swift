@@ -1,12 +1,14 @@
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
+import StorageAccess
 import Synchronization
 
 /// Lists libvirt's domains, and reads only those again whose files have changed or that an event has named.
 ///
-/// libvirt replaces a file of a domain at each change, also where it sends no event. A slow sweep is behind
-/// both. One thread owns the cache, which lasts as long as its connection.
+/// libvirt replaces a file of a domain at each change, also where it sends no event. An emulator's open
+/// files show what libvirt has missed. A slow sweep is behind all three. One thread owns the cache, which
+/// lasts as long as its connection.
 struct DomainCache {
     /// What libvirt has said about one domain.
     private struct Reading: Sendable {
@@ -24,6 +26,7 @@ struct DomainCache {
 
     private let connection: LibvirtConnection
     private let address: LibvirtAddress
+    private let emulator: Emulator
     /// Asks for another list.
     private let refresh: @Sendable () -> Void
     private let awaited = Awaited()
@@ -40,6 +43,7 @@ struct DomainCache {
     {
         self.connection = connection
         self.address = address
+        emulator = Emulator(runDirectory: address.runDirectory, guestCgroup: nil)
         self.refresh = refresh
     }
 
@@ -84,7 +88,11 @@ struct DomainCache {
     }
 
     private func stamp(of name: String, id: Int32? = nil) -> LibvirtFolders.Stamp? {
-        address.runDirectory.flatMap { address.folders?.stamp(of: name, id: id, runDirectory: $0) }
+        var stamp = address.runDirectory.flatMap {
+            address.folders?.stamp(of: name, id: id, runDirectory: $0)
+        }
+        if id != nil, let pid = emulator.pid(of: name) { stamp?.descriptors = OpenFile.numbers(of: pid) }
+        return stamp
     }
 
     private func reading(of uuid: String, _ defined: KnownDomain?, _ stamp: LibvirtFolders.Stamp?) -> Reading
@@ -96,8 +104,8 @@ struct DomainCache {
         }
         if isRunning, case let found?? = late { former = found }
         if stamp != nil, former.stamp == stamp, (former.stored == nil) == (defined == nil) { return former }
-        let read = { @Sendable [former] in
-            DomainCache.read(uuid, defined, isRunning: isRunning, stamp, former, connection, refresh)
+        let read = { @Sendable [former, emulator] in
+            DomainCache.read(uuid, defined, isRunning ? emulator : nil, stamp, former, connection, refresh)
         }
         guard isRunning else { return read() }
         let unknown = Reading(at: former.at, stored: former.stored)
@@ -115,21 +123,26 @@ struct DomainCache {
     }
 
     /// A stored definition that cannot be read stays as it was; the domain may be changing or going away.
+    ///
+    /// `emulator` is nil unless the domain runs.
     private static func read(
         _ uuid: String,
         _ defined: KnownDomain?,
-        isRunning: Bool,
+        _ emulator: Emulator?,
         _ stamp: LibvirtFolders.Stamp?,
         _ former: Reading,
         _ connection: LibvirtConnection,
         _ refresh: () -> Void
     ) -> Reading {
         var reading = Reading(at: BootClock().now(), stored: defined == nil ? nil : former.stored)
+        let isRunning = emulator != nil
         do throws(LibvirtError) {
             var texts = former.texts ?? DomainTexts(state: "", live: "")
             if isRunning, case let state = try connection.text(of: uuid, .state), state != texts.state {
                 texts = DomainTexts(state: state, live: try connection.text(of: uuid, .live))
             }
+            texts.open = emulator?.openDisks(state: texts.state, connection)
+            let isAtOdds = texts.open?.migrationObstacle != nil
             if let defined {
                 let hasHistory = stamp?.hasHistory ?? true || former.stored?.history.isEmpty == false
                 reading.stored = StoredDomain(
@@ -144,13 +157,14 @@ struct DomainCache {
                 // snapshot between the readings would pair the old disk in use with the new stored one.
                 let state = try connection.text(of: uuid, .state)
                 guard state.prefix(while: { $0 != ">" }).contains(" id='"),
-                    state == texts.state || reading.stored == former.stored
+                    state == texts.state || reading.stored == former.stored && !isAtOdds
                 else {
                     refresh()
                     return Reading(at: reading.at, stored: former.stored)
                 }
             }
-            (reading.stamp, reading.texts) = (stamp, isRunning ? texts : nil)
+            // An emulator can switch to an overlay that it has open without a further sign.
+            (reading.stamp, reading.texts) = (isAtOdds ? nil : stamp, isRunning ? texts : nil)
         } catch {}
         return reading
     }

@@ -1,21 +1,18 @@
 import LinuxPlatform
+import ManagerAPI
 
 /// Finds the long jobs during which libvirt migrates no domain.
 ///
 /// No event announces them, but libvirt notes each in its status file of the domain.
 struct DomainJobs: Sendable {
-    private static let words = [
-        "backup": "a backup job", "dump": "a memory dump", "save": "a save job", "snapshot": "a snapshot job",
-    ]
-
     private let folder: String?
     /// By UUID.
-    private var known: [String: (modified: Int64?, job: String?)] = [:]
+    private var known: [String: (modified: Int64?, job: GuestJob?)] = [:]
 
     init(folder: String?) { self.folder = folder }
 
     /// The jobs of these running domains, by UUID.
-    mutating func read(_ domains: [LibvirtDomain]) -> [String: String] {
+    mutating func read(_ domains: [LibvirtDomain]) -> [String: GuestJob] {
         guard let folder else { return [:] }
         let former = exchange(&known, with: [:])
         for domain in domains {
@@ -28,7 +25,7 @@ struct DomainJobs: Sendable {
             let bytes = (try? SmallFile.read(path, limit: 1 << 20)) ?? []
             let status = try? XMLTree(parsing: String(decoding: bytes, as: UTF8.self))
             let job = status?["backups"] == nil ? status?["job"]?.attributes["async"] : "backup"
-            known[domain.uuid] = (modified, job.flatMap { DomainJobs.words[$0] })
+            known[domain.uuid] = (modified, job.flatMap(GuestJob.init))
         }
         return known.compactMapValues(\.job)
     }

@@ -72,6 +72,7 @@ final class DomainRun {
     func notePause(of domain: LibvirtDomain?) {
         isPaused = isUnmanaged ? domain?.state != .running : domain?.state == .paused
         pause = domain?.pause
+        migration = domain?.migration
     }
 
     /// It runs by `order` from now on, as if that had started it.
@@ -94,6 +95,10 @@ final class DomainRun {
     var lookedAt = MonotonicInstant.distantPast
     var isPaused = false
     var pause: Guest.Pause?
+    private var migration: Guest.Migration?
+    var migrationByHand: Guest.Migration? {
+        step == .running && !isStranded && record.sentAt == nil ? migration : nil
+    }
     /// When a disk error last had it paused.
     var diskErrorAt = MonotonicInstant.distantPast
     var hadDiskErrors = false
@@ -119,6 +124,11 @@ final class DomainRun {
     var migrationFailure: String?
     /// An interrupted migration left it paused.
     var isStranded = false
+    /// The address of the libvirtd to which it migrates; nil if this run of the manager does not know it.
+    var destination: String?
+    /// Since when its migration should have ended, and when its sockets were last closed for that.
+    var abortedAt: MonotonicInstant?
+    var cutAt = MonotonicInstant.distantPast
     /// Where another host has to send it.
     var address: String?
     /// Why no other host can take it over.
@@ -170,6 +180,7 @@ final class DomainRun {
         }
         guest.lateWrites = showsLateWrites ? lateWrites?.risk : nil
         guest.routes = record.routes
+        guest.migration = migrationByHand
         return guest
     }
 }

@@ -12,11 +12,14 @@ struct Emulator {
 
     /// The process of the domain with this name; nil when there is none.
     func process(of name: String) -> ProcessIdentity? {
-        guard let runDirectory, let line = SmallFile.firstLine(of: "\(runDirectory)/\(name).pid"),
-            let pid = Int32(line.filter { !$0.isWhitespace }), pid > 1,
-            let state = ProcessIdentity.state(of: pid)
-        else { return nil }
+        guard let pid = pid(of: name), let state = ProcessIdentity.state(of: pid) else { return nil }
         return ProcessIdentity(pid: pid, startTicks: state.startTicks)
+    }
+
+    /// What the domain's pid file says.
+    func pid(of name: String) -> Int32? {
+        let line = runDirectory.flatMap { SmallFile.firstLine(of: "\($0)/\(name).pid") }
+        return line.flatMap { Int32($0.filter { !$0.isWhitespace }) }.flatMap { $0 > 1 ? $0 : nil }
     }
 
     /// The running domains according to libvirt's files, which works even if libvirt does not answer.

@@ -1,5 +1,6 @@
 import FoundationEssentials
 import LinuxPlatform
+import StorageAccess
 
 /// One file with UEFI variables or TPM state, and the pool's copies of it.
 ///

@@ -1,6 +1,7 @@
 import FoundationEssentials
 import LinuxPlatform
 import ManagerAPI
+import StorageAccess
 
 /// Looks whether this host has what domains need.
 ///
@@ -24,6 +25,7 @@ struct HostProbe: Sendable {
     /// The emulator's user.
     let account: Account
     private let changesOwners: Bool
+    let overlays = OverlayIndex()
 
     /// Reads the settings that change only with a restart of libvirt.
     init(_ connection: LibvirtConnection, keyedDigest: KeyedDigest?) {
@@ -50,15 +52,12 @@ struct HostProbe: Sendable {
             let stamp = (try? FileStatus.of(path)).map { "\(DiskFile.Key($0))" }
             return Outcome(obstacle: isMissing ? "does not reach \(path)" : nil, stamp: stamp)
         case .disk(let path, let isWritten, let isRelabeled):
-            // Another check reports a missing disk, and a start activates a logical volume.
-            guard let status = try? FileStatus.of(path) else { return Outcome() }
-            let flag = "/sys/dev/block/\(status.device.major):\(status.device.minor)/ro"
-            let obstacle =
-                isWritten && status.kind == .block && SmallFile.firstLine(of: flag) == "1"
-                ? "has \(path) as a read-only device"
-                : refusal(of: path, isWritten: isWritten, isRelabeled: isRelabeled)
-            // A mount can put another file at the path.
-            return Outcome(obstacle: obstacle, stamp: "\(DiskFile.Key(status))")
+            return disk(path, isWritten: isWritten, isRelabeled: isRelabeled)
+        case .overlays(let path):
+            // The inspection judges them.
+            return Outcome(
+                stamp: DiskImages.overlays(of: path, among: overlays.candidates).map(\.path).joined()
+            )
         case .folder(let path):
             let denial = HostProbe.denial(of: path, .write)?.name
             if denial == "EROFS" { return Outcome(obstacle: "has \(path) on a read-only file system") }
@@ -108,6 +107,18 @@ struct HostProbe: Sendable {
             let isLacking = !securityModels.isEmpty && !securityModels.contains(name)
             return lacking(isLacking, "does not have the security driver '\(name)' of its <seclabel>")
         }
+    }
+
+    private func disk(_ path: String, isWritten: Bool, isRelabeled: Bool) -> Outcome {
+        // Another check reports a missing disk, and a start activates a logical volume.
+        guard let status = try? FileStatus.of(path) else { return Outcome() }
+        let flag = "/sys/dev/block/\(status.device.major):\(status.device.minor)/ro"
+        let obstacle =
+            isWritten && status.kind == .block && SmallFile.firstLine(of: flag) == "1"
+            ? "has \(path) as a read-only device"
+            : refusal(of: path, isWritten: isWritten, isRelabeled: isRelabeled)
+        // A mount can put another file at the path.
+        return Outcome(obstacle: obstacle, stamp: "\(DiskFile.Key(status))")
     }
 
     /// Leaves out what only this process meets: its unit's `ProtectSystem` makes some folders read-only.

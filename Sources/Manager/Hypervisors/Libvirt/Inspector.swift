@@ -10,6 +10,7 @@ final class Inspector: Sendable {
     private enum Subject: Hashable {
         case vm(uuid: String)
         case unmanagedGuests
+        case ownDomain(uuid: String)
     }
 
     private struct SharedState {
@@ -25,10 +26,19 @@ final class Inspector: Sendable {
         /// By UUID: the processors with which other hosts run the VMs.
         var processors: [String: String] = [:]
         /// By UUID: the guests without a start order, and the pool's names for their disks that VMs have.
-        var unmanaged: [String: DomainXML] = [:]
+        var unmanaged: [String: DomainTexts] = [:]
         var aliases: [String: [String: GuestNeeds.DiskUse]] = [:]
         /// How often those guests or the VMs have changed, and the count that `aliases` is from.
         var changes = (count: 0, resolved: 0)
+
+        /// By UUID: the XML of all domains of this host, and their local disks.
+        var ownDomains: [String: [String]] = [:]
+        var localDisks: [String: [String: DiskHomes.File]] = [:]
+
+        var subjects: [Subject: String] {
+            let all = vms.keys.map { Subject.vm(uuid: $0) } + ownDomains.keys.map { .ownDomain(uuid: $0) }
+            return Dictionary(uniqueKeysWithValues: (all + [.unmanagedGuests]).map { ($0, "") })
+        }
 
         /// `files` is nil while they have not been looked at.
         mutating func register(_ vm: TrackedVM, paths: [(path: String, isRaw: Bool)], files: [DiskFile]?) {
@@ -69,11 +79,12 @@ final class Inspector: Sendable {
 
     /// Returns when the subject is due again.
     private func probe(_ subject: Subject, _ connection: LibvirtConnection) -> TimeSpan? {
-        guard case .vm(let uuid) = subject else {
-            resolveUnmanaged(connection)
-            return nil
+        switch subject {
+        case .vm(let uuid): return shared.withLock { $0.vms[uuid] }.flatMap { inspect($0, connection) }
+        case .unmanagedGuests: resolveUnmanaged(connection)
+        case .ownDomain(let uuid): findLocalDisks(of: uuid, connection)
         }
-        return shared.withLock { $0.vms[uuid] }.flatMap { inspect($0, connection) }
+        return nil
     }
 
     var inspection: Inspection {
@@ -129,8 +140,7 @@ final class Inspector: Sendable {
             }
             return changed
         }
-        let subjects = uuids.map { Subject.vm(uuid: $0) } + [.unmanagedGuests]
-        prober.track(Dictionary(uniqueKeysWithValues: subjects.map { ($0, "") }))
+        prober.track(shared.withLock { $0.subjects })
         // VMs that should run come first.
         prober.hurry(changed.filter(\.isWantedOn).map { .vm(uuid: $0.uuid) })
         prober.hurry(changed.map { .vm(uuid: $0.uuid) } + [.unmanagedGuests], isUrgent: false)
@@ -143,7 +153,38 @@ final class Inspector: Sendable {
         }
     }
 
-    func track(unmanaged: [String: DomainXML]) {
+    func track(ownDomains: [String: [String]]) {
+        let former = shared.withLock { exchange(&$0.ownDomains, with: ownDomains) }
+        guard former != ownDomains else { return }
+        for uuid in former.keys where ownDomains[uuid] == nil { note(localDisks: [:], of: uuid) }
+        prober.track(shared.withLock { $0.subjects })
+        prober.hurry(ownDomains.filter { former[$0] != $1 }.map { .ownDomain(uuid: $0.key) }, isUrgent: false)
+    }
+
+    private func findLocalDisks(of uuid: String, _ connection: LibvirtConnection) {
+        let texts = shared.withLock { $0.ownDomains[uuid] ?? [] }
+        // The dead file server of a domain outside the pool must not end the inspections.
+        let found = BoundedCall.within(Inspector.registerTimeout) {
+            texts.compactMap { try? DomainXML($0) }.reduce(into: [String: DiskHomes.File]()) {
+                found,
+                domain in
+                found.merge(StartChecks(domain: domain, connection: connection).placed.local) { $1 }
+            }
+        }
+        note(localDisks: found ?? [:], of: uuid)
+    }
+
+    private func note(localDisks: [String: DiskHomes.File], of uuid: String) {
+        shared.withLock { shared in
+            let own = localDisks.isEmpty || shared.ownDomains[uuid] == nil ? nil : localDisks
+            guard own != shared.localDisks[uuid] else { return }
+            shared.localDisks[uuid] = own
+            let all = Dictionary(shared.localDisks.values.joined().map { ($0, $1) }) { $1 }
+            shared.inspection.localDisks = all.isEmpty ? nil : all
+        }
+    }
+
+    func track(unmanaged: [String: DomainTexts]) {
         shared.withLock {
             $0.unmanaged = unmanaged
             $0.changes.count += 1
@@ -161,8 +202,11 @@ final class Inspector: Sendable {
         guard changes.resolved != changes.count, !domains.isEmpty else { return }
         let register = knowledge(connection).register
         let aliases = BoundedCall.within(Inspector.registerTimeout) {
-            domains.mapValues { domain in
-                let files = StartChecks(domain: domain, connection: connection).placed.files
+            domains.compactMapValues { texts -> [String: GuestNeeds.DiskUse]? in
+                guard let domain = try? DomainXML(texts.state) else { return nil }
+                let files =
+                    StartChecks(domain: domain, connection: connection).placed.files
+                    + (texts.open?.unlisted ?? [:]).compactMap { DiskFile($0, use: $1) }
                 let uses = register.sharers(of: files, besides: domain.uuid).map {
                     ($0.other.name, $0.own.use)
                 }
@@ -211,7 +255,7 @@ final class Inspector: Sendable {
                 let volumes =
                     connection.map { StartChecks(domain: domain, connection: $0).volumes() } ?? self.volumes
                 let paths = domain.diskPaths(volumes: volumes)
-                let files = PlacedDisks(domain, volumes: volumes).files(asIn: vm.homes)
+                let files = PlacedDisks(domain, volumes: volumes).files(of: vm)
                 shared.withLock { $0.register(vm, paths: paths, files: files) }
             }
         }
@@ -256,8 +300,11 @@ final class Inspector: Sendable {
         )
         var needs = checks.domain.hostNeeds + (runsHere ? [] : checks.fileNeeds)
         if vm.hookProvidesDisks { needs += domain.secrets.map(HostNeed.secret) }
+        needs += checks.placed.all.filter(\.disk.isWritable).map { .overlays(of: $0.path) }
         let unmet = needMonitor.obstacle(among: needs, of: vm, connection)
-        return checks.obstacle(runsHere: runsHere, unmet: unmet, knowledge(connection))
+        var knowledge = knowledge(connection)
+        knowledge.overlays = needMonitor.probe(connection).overlays
+        return checks.obstacle(runsHere: runsHere, unmet: unmet, knowledge)
     }
 
     /// Returns when the VM is due again; one that is off and fit is inspected only when it changes.
@@ -270,7 +317,7 @@ final class Inspector: Sendable {
         note(volumes)
         rbd.track(vm, disks: checks?.rbdDisks ?? [])
         let obstacle = domain.flatMap { self.obstacle(to: vm, $0, runsHere: runsHere, connection) }
-        let files = checks?.placed.files(asIn: vm.homes) ?? []
+        let files = checks?.placed.files(of: vm) ?? []
         var homes = runsHere ? vm.ownRun : nil
         if homes != nil { homes?.files = checks?.placed.homes ?? [:] }
         let isSaved = !runsHere && connection.hasManagedSave(vm.uuid)

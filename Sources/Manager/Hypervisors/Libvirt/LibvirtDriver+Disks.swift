@@ -1,6 +1,7 @@
 import LinuxPlatform
 package import ManagerAPI
 import PoolModel
+import StorageAccess
 import Synchronization
 
 /// The checks of one kind for the starts that libvirt's hook has asked about.
@@ -96,10 +97,12 @@ extension LibvirtDriver {
 extension PlacedDisks {
     func verdict(_ knowledge: DiskKnowledge, isIncoming: Bool) -> DiskVerdict {
         if let mismatch = mismatch(knowledge) { return .refused("this host \(mismatch)") }
-        if !isIncoming, knowledge.vms[uuid] != nil, let hold = leftDisk(knowledge) ?? overlay(knowledge) {
-            return .refused("\(hold); \(hold.remedy(home: "this host"))")
+        // A migration opens the disks that its source's libvirt names, and those can be old too.
+        if knowledge.vms[uuid] != nil, let hold = leftDisk(knowledge) ?? overlay(knowledge) {
+            return .refused("\(hold); \(hold.remedy(home: isIncoming ? "its home" : "this host"))")
         }
         let sharers = knowledge.register.sharers(of: files, besides: uuid)
-        return .checked(shared: Dictionary(sharers.map { ($0.uuid, $0.other.name) }) { first, _ in first })
+        let shared = Dictionary(sharers.map { ($0.uuid, $0.other.name) }) { first, _ in first }
+        return .checked(shared: shared, local: local)
     }
 }

@@ -78,11 +78,12 @@ extension LibvirtDriver {
         try files.write(record)
         run.record = record
         run.step = .migratingOut
+        run.destination = address
         run.isAwaited = true
         run.changedAt = now
         let (answers, monitor, uuid, orderID) = (answers, monitor, record.uuid, record.orderID)
         let work = Housekeeping(uuid: uuid, connection: connection, folders: self.address.folders)
-        let (recorded, media) = (snapshot?.stored[uuid]?.history, media)
+        let (recorded, media, emulator) = (snapshot?.stored[uuid]?.history, media, emulator)
         queue.add {
             var failure: LibvirtError?
             // The destination may lack a medium.
@@ -91,6 +92,8 @@ extension LibvirtDriver {
                     ? nil : live.withOptionalMedia(recorded: media.recorded(uuid) ?? live).document
             }
             do throws(LibvirtError) {
+                let open = emulator.openDisks(state: try connection.text(of: uuid, .state), connection)
+                if let reason = open?.migrationObstacle { throw LibvirtError(.refused, reason) }
                 // libvirt migrates no domain with snapshots. The next home gets them from the pool record.
                 let history = try connection.history(of: uuid)
                 if let recorded, !history.snapshots.isEmpty {
@@ -147,6 +150,38 @@ extension LibvirtDriver {
         queue.add {
             try? connection.resume(uuid)
             monitor.refresh()
+        }
+    }
+
+    /// Frees an emulator that a migration keeps, although that has failed or was aborted.
+    ///
+    /// QEMU 10.0 was seen to stay paused with a silent monitor, until its sockets were closed.
+    func freeFromMigration(_ run: DomainRun, _ now: MonotonicInstant) {
+        guard run.step == .migratingOut || run.isStranded || run.migrationByHand == .paused else {
+            (run.abortedAt, run.destination) = (nil, nil)
+            return
+        }
+        if run.isStranded { run.abortedAt = run.abortedAt ?? now }
+        guard let abortedAt = run.abortedAt, now - max(abortedAt, run.cutAt) > LibvirtDriver.abortLimit,
+            let process = run.record.process, process.isRunning
+        else { return }
+        run.cutAt = now
+        let (name, chores) = (run.record.name, chores)
+        let sockets = MigrationSockets(
+            pid: process.pid,
+            destination: run.destination,
+            diskServers: lives[run.record.uuid]?.state?.diskServers ?? [],
+            hasNetworkDisk: run.record.routes.usesSockets
+        )
+        // The other queues can be full of calls that wait for this emulator.
+        _ = try? PlatformThread.start(name: "hf-sockets") {
+            for peer in sockets.close() {
+                chores.report(
+                    .warning(
+                        "the migration of '\(name)' did not end, so its connection to \(peer) was closed"
+                    )
+                )
+            }
         }
     }
 

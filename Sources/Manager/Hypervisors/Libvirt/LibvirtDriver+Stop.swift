@@ -51,6 +51,7 @@ extension LibvirtDriver {
             run.pressedAt = .distantPast
         }
         breakStuckStart(run, now)
+        freeFromMigration(run, now)
         if let snapshot { noteSeen(run, snapshot) }
         guard let snapshot, snapshot.begun > run.changedAt, !run.isAwaited else { return }
         let domain = snapshot.domain(run.record.uuid)

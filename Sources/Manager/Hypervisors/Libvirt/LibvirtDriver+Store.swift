@@ -32,7 +32,7 @@ extension LibvirtDriver: DefinitionStore {
 
     package var revision: Int64? {
         // Whether a paused source has left depends on more than the list.
-        guard error == nil, freshSnapshot?.domains.contains(where: \.isPausedByMigration) == false else {
+        guard error == nil, freshSnapshot?.domains.allSatisfy({ $0.migration == nil }) == true else {
             return nil
         }
         return listedAt.nanoseconds
@@ -53,11 +53,7 @@ extension LibvirtDriver: DefinitionStore {
         else { return nil }
         var definition = live.definition(query, stored: snapshot.stored[query.uuid])
         // A migration that has lost its client leaves the source paused, while the destination may run.
-        if let run = runs[query.uuid], run.isPaused, run.step == .running, !run.isStranded,
-            run.record.sentAt == nil
-        {
-            definition?.hasLeft = snapshot.domain(query.uuid)?.isPausedByMigration == true
-        }
+        if let run = runs[query.uuid] { definition?.hasLeft = run.isPaused && run.migrationByHand != nil }
         return definition
     }
 
@@ -136,7 +132,7 @@ extension LibvirtDriver: DefinitionStore {
         return true
     }
 
-    package func guardStarts(of uuids: Set<String>, disks: Set<String>) {
+    package func guardStarts(of uuids: Set<String>, disks: GuardedDisks) {
         guard uuids != guarded || disks != guardedDisks || clock.now() >= guardAt else { return }
         guarded = uuids
         guardedDisks = disks

@@ -37,7 +37,7 @@ extension LibvirtDriver {
         let isDaemonGone = stuck.daemon.map { !$0.isRunning } ?? (monitor.connection == nil)
         let processes = Emulator.processes(uuid: run.record.uuid)
         processes.forEach(Emulator.kill)
-        run.isCutOff = isDaemonGone && processes.isEmpty
+        run.isCutOff = isDaemonGone && processes.isEmpty && address.folders?.abandon(run.record.uuid) != false
         guard !isDaemonGone, let daemon = stuck.daemon, now - stuck.since > LibvirtDriver.unwindLimit else {
             return
         }
@@ -56,6 +56,8 @@ extension LibvirtDriver {
             run.wasStopped || run.isCondemned || run.hasMigratedOut
                 || run.step == .running && silence > LibvirtDriver.silenceLimit
         else { return false }
+        // libvirt will clean up later, and must then leave the files of the next run alone.
         return run.record.process?.isRunning == false && Emulator.processes(uuid: run.record.uuid).isEmpty
+            && address.folders?.abandon(run.record.uuid) != false
     }
 }

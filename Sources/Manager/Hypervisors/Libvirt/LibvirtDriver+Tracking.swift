@@ -1,6 +1,7 @@
 import LinuxPlatform
 package import ManagerAPI
 package import PoolModel
+import StorageAccess
 
 extension LibvirtDriver: GuestTracker {
     private static let agentInterval = TimeSpan.seconds(2)
@@ -70,13 +71,13 @@ extension LibvirtDriver: GuestTracker {
         var inspection = inspector.inspection
         // What hangs the carrier may hang the inspector too.
         inspection.firmware.merge(carrier.outdated, uniquingKeysWith: max)
-        if !unmanaged.isEmpty {
-            inspection.unmanaged = unmanaged.values.map(\.guest).sorted { $0.uuid < $1.uuid }.map { guest in
-                var guest = guest
-                guest.disks.merge(inspector.aliases(ofUnmanaged: guest.uuid)) { own, _ in own }
-                return guest
-            }
+        let guests = unmanaged.values.map(\.guest).sorted { $0.uuid < $1.uuid }.compactMap { guest in
+            var guest = guest
+            let aliases = inspector.aliases(ofUnmanaged: guest.uuid)
+            guest.disks.merge(aliases) { own, _ in own }
+            return runs[guest.uuid]?.isUnmanaged == false && aliases.isEmpty ? nil : guest
         }
+        if !guests.isEmpty { inspection.unmanaged = guests }
         let unmovable = runs.compactMapValues(\.migrationObstacle).merging(inspection.unmovable ?? [:]) {
             own,
             _ in
@@ -114,11 +115,17 @@ extension LibvirtDriver: GuestTracker {
         }
     }
 
-    package func cancelMigration(_ uuid: String) {
-        guard let run = runs[uuid], clock.now() - run.pressedAt > .seconds(1),
-            let connection = monitor.connection
-        else { return }
-        run.pressedAt = clock.now()
+    package func cancelMigration(_ uuid: String, to address: String?) {
+        let now = clock.now()
+        guard let run = runs[uuid], now - run.pressedAt > .seconds(1), let connection = monitor.connection
+        else {
+            return
+        }
+        run.pressedAt = now
+        run.destination = run.destination ?? address
+        run.abortedAt = run.abortedAt ?? now
+        // An abort waits for the emulator's monitor, so more of them would only take the queue's threads.
+        guard now - (run.abortedAt ?? now) < .seconds(2) else { return }
         sideQueue.add { try? connection.abortJob(uuid) }
     }
 

@@ -19,18 +19,21 @@ extension LibvirtDriver {
     }
 
     /// Notes their disks, so that no host starts a VM on one of them.
+    ///
+    /// The same goes for any guest that has files open of which libvirt says nothing.
     func noteUnmanagedDisks(_ snapshot: LibvirtSnapshot?) {
         let former = exchange(&unmanaged, with: [:])
-        for (uuid, texts) in snapshot?.texts ?? [:] where runs[uuid]?.isUnmanaged == true {
-            if let known = former[uuid], known.text == texts.state {
+        for (uuid, texts) in snapshot?.texts ?? [:]
+        where runs[uuid]?.isUnmanaged == true || texts.open?.unlisted.isEmpty == false {
+            if let known = former[uuid], known.texts == texts {
                 unmanaged[uuid] = known
             } else if let domain = try? DomainXML(texts.state) {
                 let guest = UnmanagedGuest(name: domain.name, uuid: uuid, disks: domain.needs.disks ?? [:])
-                unmanaged[uuid] = (texts.state, guest)
+                unmanaged[uuid] = (texts, guest)
             }
         }
-        guard unmanaged.mapValues(\.text) != former.mapValues(\.text) else { return }
-        inspector.track(unmanaged: unmanaged.compactMapValues { try? DomainXML($0.text) })
+        guard unmanaged.mapValues(\.texts) != former.mapValues(\.texts) else { return }
+        inspector.track(unmanaged: unmanaged.mapValues(\.texts))
     }
 
     /// Lists what runs while libvirt has not answered this manager yet.

@@ -32,7 +32,7 @@ package final class LibvirtDriver: HypervisorDriver {
     var known: [String: KnownDomain]?
     /// The VMs for which the hook asks, and when their list may be written again after a failure.
     var guarded: Set<String>?
-    var guardedDisks: Set<String> = []
+    var guardedDisks: GuardedDisks?
     var guardAt = MonotonicInstant.distantPast
     /// By UUID: the id of the run whose checkpoints were checked.
     var checkedRuns: [String: Int32] = [:]
@@ -54,8 +54,8 @@ package final class LibvirtDriver: HypervisorDriver {
     var lostMigrations: [FailedMigration] = []
     /// Sentences for the log.
     var notices: [String] = []
-    /// By UUID, each with the text that it was read from.
-    var unmanaged: [String: (text: String, guest: UnmanagedGuest)] = [:]
+    /// By UUID: the guests whose disks other hosts must know, each with what it was read from.
+    var unmanaged: [String: (texts: DomainTexts, guest: UnmanagedGuest)] = [:]
     /// How long `obstacle` has looked at disks, counted from when.
     var looking = (since: MonotonicInstant.distantPast, spent: TimeSpan.zero)
     /// What libvirt answered since the last turn.
@@ -75,6 +75,8 @@ package final class LibvirtDriver: HypervisorDriver {
     /// How long the report of an end waits for a new start after `virsh destroy` or a revert, or for a
     /// firmware copy.
     static let endLimit = TimeSpan.seconds(3)
+    /// How long a migration that has failed or was aborted may keep its guest.
+    static let abortLimit = TimeSpan.seconds(10)
     /// How often libvirt is asked again to shut a domain down or to end it.
     static let pressInterval = TimeSpan.seconds(5)
 
@@ -246,6 +248,7 @@ package final class LibvirtDriver: HypervisorDriver {
         if isNewList {
             findUnmanaged(snapshot, now)
             noteUnmanagedDisks(snapshot)
+            inspector.track(ownDomains: snapshot?.descriptions ?? [:])
             known = snapshot?.known
             lives = lives.filter { known?[$0.key] != nil || runs[$0.key] != nil }
             for uuid in (known ?? [:]).keys where lives[uuid] == nil { lives[uuid] = LiveDomain() }

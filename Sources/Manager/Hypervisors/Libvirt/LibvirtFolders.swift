@@ -40,6 +40,8 @@ package struct LibvirtFolders: Sendable {
         let id: Int32?
         /// Time and inode of its status, its definition, and the folders of its snapshots and checkpoints.
         let files: [SIMD2<Int64>?]
+        /// The numbers of its emulator's descriptors.
+        var descriptors: [String] = []
 
         var hasHistory: Bool { files.suffix(2).contains { $0 != nil } }
     }
@@ -59,27 +61,19 @@ package struct LibvirtFolders: Sendable {
     }
 
     /// Tells the hook whom to ask, and what to refuse without an answer.
-    func list(_ uuids: Set<String>, disks: Set<String>) throws(SystemError) {
-        let lists = [
-            "vms": [program, runDirectory, StartHook.probeUUID] + uuids.sorted(),
-            "disks": disks.map(LibvirtFolders.pattern).sorted(),
-        ]
+    func list(_ uuids: Set<String>, disks: GuardedDisks) throws(SystemError) {
+        let lines = [program, runDirectory, StartHook.probeUUID] + uuids.sorted()
+        // The hook proves nothing by a list that it cannot read.
+        let json = String(decoding: (try? JSONEncoder().encode(disks)) ?? Data(), as: UTF8.self)
         for folder in [StartHook.folder, own] {
-            for (name, lines) in lists { try write(lines.map { $0 + "\n" }.joined(), as: name, in: folder) }
+            try write(json, as: "disks", in: folder)
+            try write(lines.map { $0 + "\n" }.joined(), as: "vms", in: folder)
         }
     }
 
-    /// The text by which the hook finds a disk of `GuestNeeds.disks` in domain XML, as libvirt writes that.
-    static func pattern(of disk: String) -> String {
-        let entities = [("&", "&amp;"), ("<", "&lt;"), (">", "&gt;"), ("'", "&apos;"), ("\"", "&quot;")]
-        let disk = entities.reduce(disk) { $0.replacing($1.0, with: $1.1) }
-        guard !disk.hasPrefix("/") else { return "'\(disk)'" }
-        // A server or storage pool comes first, and has an attribute of its own.
-        let parts = disk.components(separatedBy: "://")
-        let place = parts.last ?? disk
-        let name = place.drop { $0 != "/" }.split(separator: "/").joined(separator: "/")
-        // A server's only export has no name, so any disk of that protocol may be it.
-        return name.isEmpty ? "protocol='\(parts[0])'" : (place.hasPrefix("/") ? "" : "'") + name + "'"
+    /// Lets the hook know that a VM may run elsewhere when its end here is noticed; false on failure.
+    func abandon(_ uuid: String) -> Bool {
+        (try? write("", as: uuid + ".abandoned", in: StartHook.folder)) != nil
     }
 
     /// Removes the passes of an earlier run, whose orders may have ended.

@@ -42,6 +42,11 @@ struct LibvirtSnapshot: Sendable {
         return known
     }
 
+    /// By UUID: the XML of each domain, as it runs and as it is stored.
+    var descriptions: [String: [String]] {
+        stored.mapValues { [$0.text] }.merging(texts.mapValues { [$0.state] }) { $0 + $1 }
+    }
+
     func domain(_ uuid: String) -> LibvirtDomain? { places[uuid].map { domains[$0] } }
 }
 

@@ -4,6 +4,8 @@ import ManagerAPI
 struct DomainTexts: Equatable, Sendable {
     var state: String
     var live: String
+    /// Nil unless this host has looked at the emulator.
+    var open: OpenDisks?
 }
 
 /// What libvirt stores of a domain.
@@ -88,6 +90,10 @@ final class LiveDomain {
                 guard let mirror = disk.tree["mirror"] else { continue }
                 holds.add(.blockJob(from: disk.name ?? disk.target, to: DomainDisk(mirror).name ?? "a copy"))
             }
+            // A start finds the overlays of a file or device by itself.
+            for (disk, overlay) in (texts?.open?.overlays ?? [:]).sorted(by: <) where disk.contains("://") {
+                holds.add(.blockJob(from: disk, to: overlay))
+            }
         }
         guard let result else { return nil }
         let text = result == former ? inputs.query.former : result.text
@@ -95,16 +101,16 @@ final class LiveDomain {
         definition.holds = holds
         definition.hasUnstoredDisks = result.hasUnstoredDisks
         if texts != nil, let state {
-            definition.openDisks = Set(
-                state.disks.filter { $0.isWritable && !$0.isRemovable }.compactMap(\.name)
-            )
+            let listed = Set(state.disks.filter { $0.isWritable && !$0.isRemovable }.compactMap(\.name))
+            definition.openDisks = listed
+            definition.emulatorDisks = texts?.open?.written(listed: listed)
         }
         return definition
     }
 
     var migrationObstacle: String? {
         state?.disks.contains { $0.tree["mirror"] != nil } == true
-            ? "it has a block job; see 'virsh blockjob'" : nil
+            ? "it has a block job; see 'virsh blockjob'" : texts?.open?.migrationObstacle
     }
 }
 

@@ -42,7 +42,7 @@ final class NeedMonitor: Sendable {
         /// The VMs that should run, and have no host.
         var waiting: Set<String> = []
         var probe: HostProbe?
-        var jobs: [String: String] = [:]
+        var jobs: [String: GuestJob] = [:]
         var deadUplinks: [String] = []
         var localNetworks: Set<String> = []
         var capacities: [String: Int] = [:]
@@ -261,7 +261,7 @@ extension HostNeed {
     /// Whether a look at it can hang with a file server.
     fileprivate var isFile: Bool {
         switch self {
-        case .path, .disk, .folder, .pipe, .emulator: true
+        case .path, .disk, .overlays, .folder, .pipe, .emulator: true
         case .storagePool, .network, .bridge, .link, .tapName, .networkFilter, .address, .port, .secret,
             .device,
             .program, .vhostUser, .processor, .memoryNode, .hugePages, .securityModel, .claim:

@@ -1,5 +1,6 @@
 import LinuxPlatform
 import ManagerAPI
+import StorageAccess
 
 /// The fixed disks of a definition that are files or devices of this host.
 ///
@@ -30,17 +31,25 @@ struct PlacedDisks {
         }
     }
 
-    var files: [DiskFile] { all.flatMap { DiskFile.all(of: $0.disk, at: $0.path) } }
+    var files: [DiskFile] { all.flatMap { $0.disk.files(at: $0.path) } }
 
-    /// `files`, with the devices of the last run in place of whatever their paths lead to on this host.
-    func files(asIn homes: DiskHomes?) -> [DiskFile] {
-        all.flatMap { disk, name, path in
-            guard let device = homes?.files[name]?.device, case .named(let id) = device,
-                DiskFile.home(of: path)?.device != device
-            else { return DiskFile.all(of: disk, at: path) }
-            return [DiskFile(name: name, key: .device(id: id), use: disk.use)]
+    /// The files of `vm` itself, whatever its paths lead to on this host.
+    func files(of vm: TrackedVM) -> [DiskFile] {
+        all.flatMap { disk, name, path -> [DiskFile] in
+            guard let recorded = vm.homes?.files[name] else { return disk.files(at: path) }
+            if case .named(let id) = recorded.device, DiskFile.home(of: path)?.device != recorded.device {
+                return [DiskFile(name: name, key: .device(id: id), use: disk.use)]
+            }
+            // It is a local file of another host.
+            let isElsewhere =
+                recorded.localDevice != nil
+                && DiskFile.home(of: path).map { recorded.admits($0, isHome: vm.isHome) } == false
+            return isElsewhere ? [] : disk.files(at: path)
         }
     }
+
+    /// As in `Inspection.localDisks`.
+    var local: [String: DiskHomes.File] { found.filter { $0.value.localDevice != nil } }
 
     /// The files that only this VM writes, and all of its devices, by their names in `GuestNeeds.disks`.
     var homes: [String: DiskHomes.File] {
@@ -61,6 +70,12 @@ struct PlacedDisks {
     /// `--force` confirms a file, but no device: it may be meant for a hold, and the device may be anybody's.
     func mismatch(_ knowledge: DiskKnowledge, isForced: Bool = false) -> String? {
         guard let vm = knowledge.vms[uuid], let homes = vm.homes else { return nil }
+        for (disk, name, path) in all where disk.use != .read && !vm.isHome && !isForced {
+            guard let type = DiskImages.untriedType(of: path) else { continue }
+            return
+                "does not open \(name), because Holdfast has never been tried with the file system \(type);"
+                + " 'holdfast vm start --force' overrules that"
+        }
         for (name, found) in found.sorted(by: { $0.key < $1.key }) {
             guard let recorded = homes.files[name], !recorded.admits(found, isHome: vm.isHome) else {
                 continue
@@ -111,13 +126,25 @@ struct PlacedDisks {
 
     /// The hold for an overlay that lies beside a written disk.
     func overlay(_ knowledge: DiskKnowledge) -> Hold? {
-        let pool = knowledge.pool
+        let vm = knowledge.vms[uuid]
+        // The guest has run on its disks after this time, so a file from before has no newer data.
+        let floor = max(vm?.runningSince ?? .min, vm?.trail?.forgottenAt.map { $0 + 1 } ?? .min)
         for (disk, name, path) in all where disk.isWritable {
-            let overlay = DiskImages.overlay(of: path, left: pool.histories[uuid]?.left ?? [:]) { other in
-                knowledge.register.isRaw(other) || pool.foreign.contains(other)
-                    || pool.histories.contains { $0.key != uuid && $0.value.left?[other] != nil }
+            let found = DiskImages.overlays(
+                of: path,
+                among: knowledge.overlays?.candidates ?? DiskImages.neighbours
+            )
+            let overlay = found.first { other, status in
+                let isOld = status.kind == .regular && status.modifiedSeconds < floor
+                let isOthers = knowledge.vms.values.contains {
+                    $0.uuid != uuid && $0.trail?.left.contains { $0.disk == other } == true
+                }
+                // A guest decides what the header of a raw disk says.
+                return !isOld && !isOthers && !knowledge.isLeft(other, status)
+                    && !knowledge.register.isRaw(other)
+                    && !knowledge.pool.foreign.contains(other)
             }
-            if let overlay { return .newerImage(disk: name, candidates: [overlay], sign: .overlay) }
+            if let overlay { return .newerImage(disk: name, candidates: [overlay.path], sign: .overlay) }
         }
         return nil
     }

@@ -1,6 +1,7 @@
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
+import StorageAccess
 
 /// What this host's inspector knows about the pool's disks at one moment.
 struct DiskKnowledge: Sendable {
@@ -8,6 +9,14 @@ struct DiskKnowledge: Sendable {
     var register = DiskRegister()
     var pool = PoolDisks()
     let listings = SuccessorSearch.Listings()
+    /// Set for a check that only predicts a start, and may be some seconds behind.
+    var overlays: OverlayIndex?
+
+    /// Whether a VM has left this regular file, and nobody has written it since.
+    func isLeft(_ path: String, _ status: FileStatus) -> Bool {
+        status.kind == .regular
+            && vms.values.contains { $0.trail?.hasLeft(path, modified: status.modifiedSeconds) == true }
+    }
 }
 
 /// Whether the disks in a definition are the VM's own and current ones.
@@ -30,13 +39,14 @@ extension StartChecks {
     func hold(_ knowledge: DiskKnowledge) -> Hold? {
         let placed = placed
         if let overlay = placed.overlay(knowledge) { return overlay }
-        guard let unwatched = knowledge.pool.histories[domain.uuid]?.unwatched else { return nil }
+        // The search is slow, so it is not predicted for a VM whose start is about to make it.
+        guard let unwatched = knowledge.pool.unwatched[domain.uuid],
+            knowledge.overlays == nil || knowledge.vms[domain.uuid]?.isWantedOn != true
+        else { return nil }
         var search = SuccessorSearch(unwatched: unwatched, listings: knowledge.listings)
         search.known = knowledge.register.all + placed.files
         search.foreign = knowledge.pool.foreign.union(knowledge.register.allPaths)
-        for other in knowledge.pool.histories.values {
-            search.left.merge(other.left ?? [:], uniquingKeysWith: max)
-        }
+        search.isLeft = knowledge.isLeft
         search.folders = connection.poolTexts(.active).compactMap {
             (try? XMLTree(parsing: $0))?["target"]?["path"]?.text
         }

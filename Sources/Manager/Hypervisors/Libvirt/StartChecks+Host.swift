@@ -1,3 +1,5 @@
+import StorageAccess
+
 /// What a definition needs of the host besides the right disks and memory.
 extension StartChecks {
     /// The files that the emulator opens at a start.

@@ -1,6 +1,7 @@
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
+import StorageAccess
 
 /// What libvirt would otherwise find out only in a migration.
 extension StartChecks {

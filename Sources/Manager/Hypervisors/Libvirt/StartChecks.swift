@@ -1,5 +1,6 @@
 import LinuxPlatform
 import ManagerAPI
+import StorageAccess
 
 /// Compares a definition with this host's files and emulator.
 ///
@@ -30,6 +31,7 @@ struct StartChecks {
             return "does not reach \(path)"
         }
         if let wrong = wrongDisk(knowledge) { return wrong }
+        if let hold = placed.leftDisk(knowledge) ?? hold(knowledge) { return "would hold its start: \(hold)" }
         guard !runsHere else { return nil }
         if let firmwareRival { return firmwareRival }
         return unmet ?? emulatorRefusal(of: domain.tree).map { "cannot run its definition: \($0)" }

@@ -2,6 +2,7 @@ import FoundationEssentials
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
+import StorageAccess
 import Synchronization
 
 /// Looks for a file that took a disk's place while no manager watched (decision 0102).
@@ -15,8 +16,8 @@ struct SuccessorSearch: Sendable {
     var known: [DiskFile] = []
     /// The paths of all guests' disks, also of those that are not in `known`.
     var foreign: Set<String> = []
-    /// The disks that VMs were seen to leave, and when.
-    var left: [String: Int64] = [:]
+    /// As in `DiskKnowledge`.
+    var isLeft: @Sendable (String, FileStatus) -> Bool = { _, _ in false }
     var listings = Listings()
 
     /// A working manager gives a sign of life more often than this, in seconds.
@@ -96,7 +97,7 @@ struct SuccessorSearch: Sendable {
     }
 
     private func isKnown(_ path: String, _ status: FileStatus) -> Bool {
-        if foreign.contains(path) || status.isUnchanged(since: left[path]) { return true }
+        if foreign.contains(path) || isLeft(path, status) { return true }
         // Two mounts of one share have different device numbers.
         let name = path.dropFirst(DiskImages.folder(of: path).count)
         return known.contains {
@@ -161,7 +162,4 @@ struct SuccessorSearch: Sendable {
 
 extension FileStatus {
     var modifiedSeconds: Int64 { modified / 1_000_000_000 }
-
-    /// Whether a disk was not written after a VM was seen to leave it at `time`.
-    func isUnchanged(since time: Int64?) -> Bool { kind == .regular && modifiedSeconds <= time ?? .min }
 }

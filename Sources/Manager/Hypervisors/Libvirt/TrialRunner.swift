@@ -2,6 +2,7 @@ import FoundationEssentials
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
+import StorageAccess
 import Synchronization
 
 /// Starts and removes stand-ins, and follows the versions of this host's software, on a thread of its own.

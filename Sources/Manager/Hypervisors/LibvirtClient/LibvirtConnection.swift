@@ -194,11 +194,7 @@ import Synchronization
             memoryMiB: Int(virDomainGetMaxMemory(domain) / 1024)
         )
         described.isPersistent = unsafe virDomainIsPersistent(domain) == 1
-        let migrations = [
-            VIR_DOMAIN_PAUSED_MIGRATION, VIR_DOMAIN_PAUSED_POSTCOPY, VIR_DOMAIN_PAUSED_POSTCOPY_FAILED,
-        ]
-        described.isPausedByMigration =
-            state == VIR_DOMAIN_PAUSED.rawValue && migrations.contains { $0.rawValue == reason }
+        described.migration = migration(state: state, reason: reason)
         if state == VIR_DOMAIN_PMSUSPENDED.rawValue {
             described.pause = .asleep
         } else if known == .paused {
@@ -206,6 +202,19 @@ import Synchronization
             if reason == VIR_DOMAIN_PAUSED_USER.rawValue { described.pause = .person }
         }
         return described
+    }
+
+    private static func migration(state: Int32, reason: Int32) -> Guest.Migration? {
+        switch (UInt32(bitPattern: state), UInt32(bitPattern: reason)) {
+        case (VIR_DOMAIN_PAUSED.rawValue, VIR_DOMAIN_PAUSED_MIGRATION.rawValue): .paused
+        case (VIR_DOMAIN_PAUSED.rawValue, VIR_DOMAIN_PAUSED_POSTCOPY.rawValue),
+            (VIR_DOMAIN_RUNNING.rawValue, VIR_DOMAIN_RUNNING_POSTCOPY.rawValue):
+            .postCopy
+        case (VIR_DOMAIN_PAUSED.rawValue, VIR_DOMAIN_PAUSED_POSTCOPY_FAILED.rawValue),
+            (VIR_DOMAIN_RUNNING.rawValue, VIR_DOMAIN_RUNNING_POSTCOPY_FAILED.rawValue):
+            .postCopyInterrupted
+        default: nil
+        }
     }
 
     static func uuid(of domain: OpaquePointer) -> String? {

@@ -26,8 +26,8 @@ package struct LibvirtDomain: Hashable, Sendable {
     package var memoryMiB: Int
     /// Nil also while libvirt has paused it for work of its own, such as a snapshot.
     package var pause: Guest.Pause?
-    /// A migration has paused it, so its other end may run.
-    package var isPausedByMigration = false
+    /// Set while the other end of a migration may run.
+    package var migration: Guest.Migration?
     /// libvirt keeps a definition of it.
     package var isPersistent = false
 

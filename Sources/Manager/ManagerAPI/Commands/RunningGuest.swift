@@ -15,6 +15,7 @@ package struct RunningGuest: Codable, Hashable, Sendable {
     /// Its identity; nil if the driver knows only its name.
     package var uuid: String?
     package var pause: Guest.Pause?
+    package var migration: Guest.Migration?
     /// Why it does not serve, although it exists; the text continues a sentence about the VM.
     package var error: String?
     /// Its emulator has ended, but its last writes may not have; nil if not.

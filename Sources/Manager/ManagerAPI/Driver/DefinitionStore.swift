@@ -44,8 +44,8 @@ package protocol DefinitionStore: AnyObject {
     /// Forgets the start order of a guest, which keeps running.
     func disown(_ uuid: String)
 
-    /// Names the VMs and written disks that the hook must refuse if no manager answers, also after a boot.
-    func guardStarts(of uuids: Set<String>, disks: Set<String>)
+    /// Names the VMs and disks that the hook must refuse if no manager answers, also after a boot.
+    func guardStarts(of uuids: Set<String>, disks: GuardedDisks)
 
     /// What has happened since the last call.
     func takeNews() -> [StoreNews]
@@ -124,20 +124,4 @@ package struct StartAttempt: Codable, Hashable, Sendable {
         self.isIncoming = isIncoming
         self.isAllowed = isAllowed
     }
-}
-
-/// The libvirt hook, which asks the manager before each emulator begins.
-package enum StartHook {
-    /// Where libvirt looks for it.
-    package static let path = "/etc/libvirt/hooks/qemu.d/holdfast"
-    /// What the hook shares with the manager and `vm allow-start` during one boot.
-    package static let folder = "/run/libvirt/holdfast"
-    /// The manager refuses what it has not admitted by then.
-    package static let decisionLimit = TimeSpan.seconds(6)
-    /// The hook has given up by then; libvirt lists no domain while it waits.
-    package static let limit = TimeSpan.seconds(8)
-    /// The UUID of the domain that `pool check` tries to start.
-    package static let probeUUID = "686f6c64-6661-4374-8000-70726f626521"
-    /// How the manager refuses that start.
-    package static let probeRefusal = "the Holdfast hook is active"
 }

@@ -2,8 +2,8 @@
 ///
 /// All times are seconds since 1970, because they are compared with the times of files.
 package struct DiskHistory: Codable, Hashable, Sendable {
-    /// The last disks that the VM was seen to leave, and when.
-    package var left: [String: Int64]?
+    /// When its last run was known to use the recorded disks. Older files hold no newer data.
+    package var runningSince: Int64?
     /// When its last run may have changed disks without a manager's notice.
     package var unwatched: ClosedRange<Int64>?
 
@@ -22,7 +22,7 @@ package struct DiskHomes: Codable, Hashable, Sendable {
 
     package struct File: Codable, Hashable, Sendable {
         package var inode: UInt64
-        /// The device of its file system if only one host can mount that; nil for a shared one.
+        /// Its file system's device and its birth time, or nil if the file system is shared.
         package var localDevice: String?
         /// Nil for a regular file.
         package var device: Device?
@@ -67,7 +67,7 @@ package struct DiskHomes: Codable, Hashable, Sendable {
     }
 }
 
-/// A guest that runs without a start order.
+/// A guest that runs without a start order, or that has a disk open which its definition does not name.
 package struct UnmanagedGuest: Codable, Hashable, Sendable {
     package var name: String
     package var uuid: String
@@ -86,8 +86,8 @@ package struct UnmanagedGuest: Codable, Hashable, Sendable {
 package struct PoolDisks: Sendable {
     /// The UUIDs of the VMs that have a start order.
     package var ordered: Set<String> = []
-    /// By UUID.
-    package var histories: [String: DiskHistory] = [:]
+    /// By UUID: the `DiskHistory.unwatched` of each VM.
+    package var unwatched: [String: ClosedRange<Int64>] = [:]
     /// The disks of every host's unmanaged guests.
     package var foreign: Set<String> = []
 

@@ -2,11 +2,13 @@
 ///
 /// Only a running guest and the operator change it. A stored definition does not: it can be an old file.
 package struct DiskTrail: Codable, Hashable, Sendable {
-    /// A disk that the guest has closed while it opened others.
+    /// A disk that the VM no longer writes.
     package struct LeftDisk: Codable, Hashable, Sendable {
         package let disk: String
-        /// The disks that have its data now, sorted.
+        /// The disks that have its data now, sorted; empty if it was only taken out of the definition.
         package fileprivate(set) var successors: [String]
+        /// When a master learnt of that, in seconds since 1970; nil before.
+        package fileprivate(set) var at: Int64?
     }
 
     /// Sorted.
@@ -15,6 +17,8 @@ package struct DiskTrail: Codable, Hashable, Sendable {
     package private(set) var left: [LeftDisk] = []
     /// Grows with each change, so that a late report cannot undo a newer one.
     package private(set) var serial = 0
+    /// The latest `LeftDisk.at` of the disks for which `left` has no room any more.
+    package private(set) var forgottenAt: Int64?
 
     /// How many left disks are kept; a backup tool can leave a new overlay every hour.
     private static let limit = 32
@@ -39,8 +43,31 @@ package struct DiskTrail: Codable, Hashable, Sendable {
             left[index].successors = opened.union(left[index].successors).subtracting(closed).sorted()
         }
         left += closed.map { LeftDisk(disk: $0, successors: opened.sorted()) }
-        // The first disks are those of the oldest definitions, and the last ones those of the newest.
-        while left.count > DiskTrail.limit { left.remove(at: DiskTrail.limit / 2) }
+        trim()
+    }
+
+    /// Notes disks that a new definition lacks, so that none of them is taken for a newer one.
+    package mutating func retire(_ disks: Set<String>) {
+        left += disks.subtracting(left.map(\.disk)).sorted().map { LeftDisk(disk: $0, successors: []) }
+        trim()
+    }
+
+    /// The first disks are those of the oldest definitions, and the last ones those of the newest.
+    private mutating func trim() {
+        while left.count > DiskTrail.limit {
+            let at = left.remove(at: DiskTrail.limit / 2).at
+            forgottenAt = [forgottenAt, at].compactMap(\.self).max()
+        }
+    }
+
+    /// Gives the time to the left disks that have none yet.
+    package mutating func date(at wallSeconds: Int64) {
+        for index in left.indices where left[index].at == nil { left[index].at = wallSeconds }
+    }
+
+    /// Whether the VM has left this file, which was last written at `modified`, in seconds since 1970.
+    package func hasLeft(_ disk: String, modified: Int64) -> Bool {
+        left.contains { $0.disk == disk && modified <= $0.at ?? .min }
     }
 
     /// The operator has named these disks as the right ones.

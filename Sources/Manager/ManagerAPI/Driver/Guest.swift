@@ -38,6 +38,8 @@ package struct Guest: Hashable, Sendable {
     package var isWatched = false
     /// Why it is paused, or was a moment ago.
     package var pause: Pause?
+    /// Nil unless a migration that the pool has not ordered has paused it or split it over two hosts.
+    package var migration: Migration?
     /// It got an error from a disk, so its file systems may refuse writes.
     package var hadDiskErrors = false
     /// The last disk error that paused it was not a lack of space.
@@ -55,6 +57,15 @@ package struct Guest: Hashable, Sendable {
 
     /// Why a guest is paused.
     package enum Pause: String, Codable, Sendable { case diskError, asleep, person }
+
+    /// How far a migration has come.
+    package enum Migration: String, Codable, Sendable {
+        /// The source is paused, and still has all of the memory.
+        case paused
+        /// The destination runs, and fetches memory from the paused source. The guest needs both emulators.
+        case postCopy
+        case postCopyInterrupted
+    }
 
     package init(
         name: String,

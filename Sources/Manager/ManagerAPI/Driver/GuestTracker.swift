@@ -46,8 +46,9 @@ package protocol GuestTracker: DefinitionStore {
     func unpause(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError)
     /// Aborts an outgoing migration.
     ///
-    /// It is then reported as failed, unless it completes first.
-    func cancelMigration(_ uuid: String)
+    /// One that the pool has ordered is then reported as failed, unless it completes first. The caller
+    /// repeats the call until the migration is over. `address` is that of the destination's hypervisor, if known.
+    func cancelMigration(_ uuid: String, to address: String?)
     /// Asks the guest's agent, and returns when it last answered; nil for never.
     func askAgent(_ uuid: String) -> MonotonicInstant?
 }
@@ -70,8 +71,9 @@ package enum DiskVerdict: Hashable, Sendable {
     case refused(String)
     /// By UUID: the other VMs that have one of its files or devices, if either writes it, with that disk.
     ///
-    /// Network disks are left out; their names in `GuestNeeds.disks` identify them.
-    case checked(shared: [String: String])
+    /// Network disks are left out; their names in `GuestNeeds.disks` identify them. `local` is as in
+    /// `Inspection.localDisks`.
+    case checked(shared: [String: String], local: [String: DiskHomes.File])
 }
 
 /// The definition of a guest as it runs.
@@ -80,8 +82,10 @@ package struct LiveDefinition: Hashable, Sendable {
     package var needs: GuestNeeds?
     /// Why no definition can be trusted after a crash at this moment.
     package var holds: [Hold] = []
-    /// The disks that the guest writes, by their names in `GuestNeeds.disks`; nil unless it runs.
+    /// The disks that the hypervisor says the guest writes, as in `GuestNeeds.disks`; nil unless it runs.
     package var openDisks: Set<String>?
+    /// Those that its emulator really writes; nil unless this host has seen the emulator's open files.
+    package var emulatorDisks: Set<String>?
     /// It has a disk whose changes the hypervisor does not store, such as one that was only plugged in.
     package var hasUnstoredDisks = false
     /// The guest may have migrated away, without the pool's order.
@@ -121,6 +125,8 @@ package struct TrackedVM: Hashable, Sendable {
     package var isHome = false
     /// The disks that it has left; nil if there are none.
     package var trail: DiskTrail?
+    /// As in `DiskHistory`.
+    package var runningSince: Int64?
     /// Its run on this host, without the files; nil if it has none.
     package var ownRun: DiskHomes?
     /// As in `GuestSpec`.
@@ -148,6 +154,13 @@ package struct FirmwarePlan: Hashable, Sendable {
     package init() {}
 }
 
+/// Long work of the hypervisor on a running guest.
+package enum GuestJob: String, Codable, Sendable, CustomStringConvertible {
+    case backup, dump, save, snapshot
+
+    package var description: String { self == .dump ? "a memory dump" : "a \(rawValue) job" }
+}
+
 /// What a host's driver has found out about the pool's VMs.
 package struct Inspection: Codable, Hashable, Sendable {
     /// By UUID: why this host cannot start the VM.
@@ -156,8 +169,9 @@ package struct Inspection: Codable, Hashable, Sendable {
     package var firmware: [String: Int] = [:]
     /// By UUID: the files that the VMs on this host write.
     package var homes: [String: DiskHomes]?
-    /// The guests that run here without a start order.
     package var unmanaged: [UnmanagedGuest]?
+    /// By their names in `GuestNeeds.disks`: the files of this host's domains on its own file systems.
+    package var localDisks: [String: DiskHomes.File]?
     /// The UUIDs of the VMs whose memory the hypervisor has saved, to resume them later.
     package var saved: [String]?
     package var proofs: TrialTimes?
@@ -175,8 +189,8 @@ package struct Inspection: Codable, Hashable, Sendable {
     package var processors: [String: [String]]?
     /// By UUID: why a guest of another host cannot migrate here, although it could start here.
     package var unreceivable: [String: String]?
-    /// By UUID: the job that must end before a guest of this host can migrate, such as `a backup job`.
-    package var jobs: [String: String]?
+    /// By UUID: the job that must end before a guest of this host can migrate.
+    package var jobs: [String: GuestJob]?
     /// The `GuestNeeds.networks` that had a cable on this host and have lost it, sorted.
     package var deadUplinks: [String]?
     /// The `GuestNeeds.networks` that end at this host, sorted.

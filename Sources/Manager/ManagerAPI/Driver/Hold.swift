@@ -10,6 +10,8 @@ package enum Hold: Codable, Hashable, Sendable {
     case leftDisk(disk: String, successors: [String])
     /// The record may not have the definition of the last run ([REC-3]).
     case definitionUnknown(cause: Cause)
+    /// Another host than its home has a definition that writes other `disks` than the recorded one ([OWN-4]).
+    case definitionInDoubt(host: String, disks: [String], recorded: [String])
     case definitionTooLarge(detail: String)
     case boundHostRemoved
     /// It has left this host without a known end, and has not been found ([OWN-3]).
@@ -47,6 +49,8 @@ package enum Hold: Codable, Hashable, Sendable {
         case definitionFits
         /// The definition is compared with the `DiskTrail` anew.
         case trailCompared
+        /// This host's copy of the definition is compared with the recorded one anew.
+        case copyCompared(host: String)
         /// It has arrived on a host of the pool.
         case found
     }
@@ -56,6 +60,7 @@ package enum Hold: Codable, Hashable, Sendable {
         case .blockJob(let disk, _): event.replaces(disk) || [.confirmed, .runReported].contains(event)
         case .newerImage(let disk, _, _): event.replaces(disk) || event == .confirmed
         case .leftDisk: event == .trailCompared
+        case .definitionInDoubt(let host, _, _): [.confirmed, .copyCompared(host: host)].contains(event)
         case .mayRunAnywhere: [.confirmed, .found].contains(event)
         case .definitionUnknown(.reportLost), .definitionUnknown(.downWhileOff):
             [.confirmed, .runReported, .hostReturned, .storedDefinitionRead].contains(event)
@@ -65,6 +70,11 @@ package enum Hold: Codable, Hashable, Sendable {
         case .definitionTooLarge: [.confirmed, .runReported, .definitionFits].contains(event)
         case .untyped: [.confirmed, .runReported, .hostReturned].contains(event)
         }
+    }
+
+    /// The host whose copy of the definition it is about.
+    package var hostOfCopy: String? {
+        if case .definitionInDoubt(let host, _, _) = self { host } else { nil }
     }
 
     /// The disks that it offers to the operator in place of the recorded one.
@@ -92,11 +102,18 @@ extension Hold: CustomStringConvertible {
             "its definition has the old disk \(disk), but it last wrote to \(successors.joined(separator: ", "))"
         case .definitionUnknown(let cause):
             "its disks may have changed without the pool's knowledge: \(cause.words)"
+        case .definitionInDoubt(let host, let disks, let recorded):
+            "it is in doubt which definition is the newest: that on \(host) has \(Hold.words(disks)), and the"
+                + " pool's has \(Hold.words(recorded))"
         case .definitionTooLarge(let detail): "its live definition cannot be stored: \(detail)"
         case .boundHostRemoved: "it is bound to a host that the pool does not have"
         case .mayRunAnywhere(let host): "it has left \(host) without a known end, and may run anywhere"
         case .untyped(let text): text
         }
+    }
+
+    private static func words(_ disks: [String]) -> String {
+        disks.isEmpty ? "no other disk" : disks.joined(separator: ", ")
     }
 
     /// What the operator can do about it.
@@ -105,6 +122,9 @@ extension Hold: CustomStringConvertible {
         return switch self {
         case .blockJob, .newerImage: "\(edit), or confirm them with 'holdfast vm start --force'"
         case .leftDisk(let disk, _): "\(edit), or go back with 'holdfast vm start --accept-old-disk \(disk)'"
+        case .definitionInDoubt(let host, _, _):
+            "to use that of \(host), copy it to \(home) with 'virsh dumpxml' and 'virsh define'; to use the"
+                + " pool's, run 'holdfast vm start --force'"
         case .definitionUnknown, .untyped:
             "if needed, \(edit); then confirm them with 'holdfast vm start --force'"
         case .definitionTooLarge:

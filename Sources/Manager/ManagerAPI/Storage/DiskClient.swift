@@ -105,6 +105,7 @@ extension RunningGuest {
             detail: guest.detail
         )
         address = guest.address
+        migration = guest.migration
         migrationBlocker = guest.migrationBlocker
         cephClients = guest.cephClients
         uuid = guest.uuid

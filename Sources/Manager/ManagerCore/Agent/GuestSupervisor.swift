@@ -20,10 +20,14 @@ struct GuestSupervisor {
         /// The pool's `on-guest-storage-loss`.
         var storageLossSeconds: Int?
         var wallSeconds: Int64 = 0
+        var job: GuestJob?
+        /// Another host of the pool has the other end of its migration by hand.
+        var hasPartner = false
     }
 
     enum Step: Equatable {
         case unpause
+        case abortMigration
         case kill(why: String)
     }
 
@@ -37,6 +41,9 @@ struct GuestSupervisor {
         var failingSince: MonotonicInstant?
         /// Since when it is paused for none of the reasons in `Guest.Pause`.
         var stalledSince: MonotonicInstant?
+        /// Its present migration by hand has had its other end in the pool, and since when that is gone.
+        var hadPartner = false
+        var aloneSince: MonotonicInstant?
         var unpausedAt = MonotonicInstant.distantPast
         var error: String?
         var kill: (why: String, at: MonotonicInstant, mark: StartOrderResult.Mark?)?
@@ -58,6 +65,8 @@ struct GuestSupervisor {
     private static let stallLimit = TimeSpan.seconds(20)
     /// Longer than a probe needs to find a disk lost.
     private static let failureLimit = TimeSpan.seconds(30)
+    /// The two ends of a migration do not report its outcome at the same moment.
+    private static let aloneLimit = TimeSpan.seconds(10)
     private static let unpauseInterval = TimeSpan.seconds(2)
     /// How long a guest that was killed, or has ended, may take to be proved gone.
     static let proofLimit = TimeSpan.seconds(30)
@@ -82,11 +91,7 @@ struct GuestSupervisor {
             state.awaitsReadiness = false
         }
         state.error = seen.error
-        state.stalledSince = guest.state == .paused && guest.pause == nil ? state.stalledSince ?? now : nil
-        if let since = state.stalledSince, now - since > GuestSupervisor.stallLimit {
-            state.error =
-                "is paused by its hypervisor (a watchdog device, a snapshot or a dump), and left alone"
-        }
+        let migrationStep = followPause(seen, &state, now: now)
         state.unprovedSince = seen.needsProof ? state.unprovedSince ?? now : nil
         // The kernel needs time to free the memory of a large guest.
         state.proofLimit =
@@ -99,7 +104,12 @@ struct GuestSupervisor {
         state.strandedSince = seen.lostDisk != nil && seen.hasRefuge ? state.strandedSince ?? now : nil
         let isFailing =
             guest.pause == .diskError && guest.hasFailedIO && seen.lostDisk == nil && seen.hasStatefile
+            && seen.job != .backup
         state.failingSince = isFailing ? state.failingSince ?? now : nil
+        if let migrationStep, state.kill == nil {
+            if case .kill(let why) = migrationStep { state.kill = (why, now, nil) }
+            return migrationStep
+        }
         guard seen.vm.isWantedOn, seen.vm.spec.priority != .unprotected, seen.vm.startOrders.count == 1,
             guest.state == .running || guest.state == .paused, state.kill == nil
         else { return nil }
@@ -128,6 +138,33 @@ struct GuestSupervisor {
         else { return nil }
         state.unpausedAt = now
         return .unpause
+    }
+
+    /// Follows a guest that its hypervisor has paused, or that a migration by hand has divided.
+    private func followPause(_ seen: Observation, _ state: inout State, now: MonotonicInstant) -> Step? {
+        let (guest, hasMovedOn) = (seen.guest, seen.vm.hasMovedOn(from: seen.order.host))
+        state.hadPartner = guest.migration != nil && (state.hadPartner || seen.hasPartner)
+        state.aloneSince = state.hadPartner && !seen.hasPartner ? state.aloneSince ?? now : nil
+        let isAlone = now - (state.aloneSince ?? now) > GuestSupervisor.aloneLimit
+        if guest.migration == .postCopy || guest.migration == .postCopyInterrupted {
+            // A destination that has all of the memory just goes on, so it waits for libvirt's word.
+            guard isAlone, guest.migration == .postCopyInterrupted || hasMovedOn else { return nil }
+            return .kill(why: "was killed because it has lost a part of its memory in a post-copy migration")
+        }
+        let isMigrating = seen.hasPartner && !hasMovedOn
+        state.stalledSince =
+            guest.state == .paused && guest.pause == nil && !isMigrating ? state.stalledSince ?? now : nil
+        if now - (state.stalledSince ?? now) > GuestSupervisor.stallLimit {
+            // 'virsh resume' would put its old memory over newer disks.
+            if hasMovedOn {
+                return .kill(why: "was killed here because it has migrated, and this copy is old")
+            }
+            state.error =
+                guest.migration == nil
+                ? "is paused by its hypervisor (a watchdog device, a snapshot or a dump), and left alone"
+                : "is paused by a migration, and left alone; resume it only if it has never run at the destination"
+        }
+        return isAlone && !hasMovedOn ? .abortMigration : nil
     }
 
     /// A fault that a restart may cure, in words for the kill and for a guest that is left alone.
@@ -174,8 +211,17 @@ extension GuestSupervisor.Observation {
     fileprivate var error: String? {
         if let risk = guest.lateWrites { return "\(GuestSupervisor.unsentWrites): \(risk)" }
         if let ban = guest.writeBan { return "cannot write until it is restarted, because \(ban)" }
+        if guest.migration == .postCopyInterrupted {
+            return
+                "is in a post-copy migration that is interrupted; if both hosts live, end neither emulator, and"
+                + " run 'virsh migrate --postcopy-resume' on the source"
+        }
         let acts = vm.spec.priority != .unprotected
         switch guest.pause {
+        case .diskError where job == .backup && lostDisk == nil:
+            return
+                "is paused by a disk error during a backup, probably because the backup's scratch file is full;"
+                + " make room there, or end the backup with 'virsh domjobabort'"
         case .diskError:
             return "is paused by a disk error (I/O error or no space)"
                 + (acts ? ", and resumes when the storage is back" : "")

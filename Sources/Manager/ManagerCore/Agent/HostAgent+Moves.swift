@@ -69,7 +69,9 @@ extension HostAgent {
                 ? .powerOff(by: entry.by) : nil
         }
         guard entry.staysMember != true else { return liveset.phase == "left" ? .rejoin : nil }
-        if entry.rebootsFrom != nil, liveset.phase == "left", running.isEmpty { return .reboot(by: entry.by) }
+        if entry.rebootsFrom != nil, entry.mayReboot == true, liveset.phase == "left", running.isEmpty {
+            return .reboot(by: entry.by)
+        }
         guard liveset.phase == "member", running.isEmpty, record.version.epoch == epoch else { return nil }
         let isNamed = record.vms.contains { vm in vm.startOrders.contains { $0.host == host } }
         guard !isNamed else { return nil }

@@ -1,3 +1,4 @@
+import DaemonAPI
 import FailoverPlanner
 package import ManagerAPI
 import PoolModel
@@ -67,6 +68,8 @@ package struct HostAgent: Sendable {
     var reports: [Int: AgentReport] = [:]
     private var liveset: LivesetSnapshot?
     private var hasForgotten: Bool
+    /// As in `AgentReport`.
+    private var interruptedSequence: String?
     /// This run asked the daemon to leave for maintenance.
     var hasAskedToLeave = false
     var mutation = Mutation()
@@ -82,6 +85,7 @@ package struct HostAgent: Sendable {
         self.hasForgotten = hasForgotten
         guard let previous, previous.host == host else { return }
         seen = previous.seen
+        interruptedSequence = previous.interruptedSequence
         // The destination of a migration may still wait for this word.
         results = previous.results.filter { $0.outcome == .migratedOut }
         // A new boot is a new life, so the old orders and epoch do not apply.
@@ -94,6 +98,10 @@ package struct HostAgent: Sendable {
     /// Records the daemon's liveset.
     package mutating func learn(_ snapshot: LivesetSnapshot) {
         liveset = snapshot
+        // A host that has just booted may show an older view than the record is from.
+        if snapshot.poolState == .disabled, let record, snapshot.epoch >= record.version.epoch {
+            interruptedSequence = record.sequence?.request.token
+        }
         guard snapshot.isMember, let admitted = snapshot.members[host] else { return }
         if admitted > number {
             // Orders for an earlier life name its number; a later life never carries them out.
@@ -299,6 +307,7 @@ package struct HostAgent: Sendable {
         report.waiting = waiting
         report.totalMiB = totalMiB
         report.requests = requests
+        report.interruptedSequence = interruptedSequence
         report.beat = beat
         return report
     }

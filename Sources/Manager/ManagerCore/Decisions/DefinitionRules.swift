@@ -50,18 +50,26 @@ enum DefinitionRules {
             "its definition takes \(least) MiB, so it cannot start with \(memoryMiB) MiB; change the definition"
     }
 
-    /// Why a VM with these needs cannot be in one pool with `others`.
+    /// Why a VM with these needs, whose paths are those of `host`, cannot be in one pool with `others`.
     ///
     /// Others may read the disk of a VM that is off, as linked clones do with their template. It then does
     /// not start while they are on.
-    static func clash(_ needs: GuestNeeds?, isOn: Bool = true, with others: [VMEntry]) -> String? {
+    static func clash(
+        _ needs: GuestNeeds?,
+        on host: Int?,
+        isOn: Bool = true,
+        with others: [VMEntry],
+        _ keys: DiskKeys
+    ) -> String? {
         guard let needs, let uuid = needs.uuid else { return nil }
         if let other = others.first(where: { $0.uuid == uuid }) {
             return "the VM '\(other.name)' has the uuid \(uuid) already; give a copy a uuid of its own"
         }
         for (disk, use) in (needs.disks ?? [:]).sorted(by: { $0.key < $1.key }) {
             let other = others.first { other in
-                guard let theirs = other.needs?.disks?[disk], theirs.conflicts(with: use) else {
+                guard let theirs = other.needs?.disks?[disk], theirs.conflicts(with: use),
+                    keys.key(disk, on: host).mayBe(keys.key(disk, of: other))
+                else {
                     return false
                 }
                 return use == .read ? other.isWantedOn || !other.startOrders.isEmpty : isOn || theirs != .read
@@ -123,7 +131,8 @@ enum DefinitionRules {
         if let uuid = vm.uuid, needs?.uuid != uuid {
             return "'\(vm.name)' has the uuid \(uuid), which cannot change; register another VM instead"
         }
-        return clash(needs, isOn: vm.isWantedOn, with: transaction.record.vms.filter { $0.name != vm.name })
+        let others = transaction.record.vms.filter { $0.name != vm.name }
+        return clash(needs, on: vm.place, isOn: vm.isWantedOn, with: others, transaction.keys)
             ?? sizeRefusal(new.text, replacing: vm, transaction)
     }
 

@@ -21,8 +21,8 @@ package enum RecordChange: Hashable, Sendable {
     case returned(host: Int)
     /// A host has booted, and stays in maintenance.
     case booted(host: Int)
-    /// The entry of a host in a pool that shuts down is this one from now on.
-    case shutdown(Maintenance)
+    /// The entry of a host in maintenance is this one from now on.
+    case maintenance(Maintenance)
     /// Every host has said what it runs since VMs came from a backup.
     case restored
     /// Why it is where it is, or why it does not run.
@@ -93,7 +93,7 @@ extension PoolRecord {
             maintenance?.removeAll { $0.host == host }
             if maintenance?.isEmpty == true { maintenance = nil }
         case .booted(let host): restartMaintenance(of: host)
-        case .shutdown(let entry):
+        case .maintenance(let entry):
             maintenance = (maintenance ?? []).filter { $0.host != entry.host } + [entry]
         case .restored:
             restoredIn = nil
@@ -219,7 +219,7 @@ extension PoolRecord {
             entry.startOrders[index].arrival = nil
             entry.overrides = nil
             entry.diskHistory?.unwatched = nil
-            if entry.diskHistory?.left == nil { entry.diskHistory = nil }
+            entry.noteRunning(since: entry.startOrders[index].wallSeconds)
             host = entry.startOrders[index].host
             entry.noteRun(on: entry.startOrders[index].host)
             if entry.moveTo?.host == host { entry.moveTo = nil }

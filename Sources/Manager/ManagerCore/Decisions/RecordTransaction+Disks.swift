@@ -10,7 +10,10 @@ extension RecordTransaction {
             guard let uuid = vm.uuid, let order = vm.startOrders.first,
                 var homes = input.reports[order.host]?.hypervisor?.inspection.homes?[uuid],
                 homes.order == order.orderID.number
-            else { continue }
+            else {
+                followLocalDisks(of: vm)
+                continue
+            }
             if let former = vm.diskHomes, former.order == homes.order {
                 homes.files.merge(former.files) { $1 }
             }
@@ -22,18 +25,24 @@ extension RecordTransaction {
         }
     }
 
-    /// Remembers the disks that a VM no longer uses, so that none is taken for a newer one.
-    mutating func noteLeftDisks(of vm: VMEntry, now live: NewDefinition) {
-        // The trail also has the disks that the guest has left again before any master recorded them.
-        let passed = Set((live.diskTrail?.left ?? []).map(\.disk))
-            .subtracting((vm.diskTrail?.left ?? []).map(\.disk))
-        let gone = passed.union((vm.needs?.disks ?? [:]).keys).filter { live.needs?.disks?[$0] == nil }
-        guard !gone.isEmpty else { return }
-        var history = vm.diskHistory ?? DiskHistory()
-        let all = (history.left ?? [:]).merging(gone.map { ($0, input.wallSeconds) }) { $1 }
-        let newest = all.sorted { ($0.value, $0.key) > ($1.value, $1.key) }.prefix(max(4, gone.count))
-        history.left = Dictionary(uniqueKeysWithValues: newest.map { ($0.key, $0.value) })
-        amend(vm.name) { $0.diskHistory = history }
+    /// Remembers the local files on a VM's home, so that no host takes its own file of that name for one.
+    private mutating func followLocalDisks(of vm: VMEntry) {
+        guard let home = vm.home?.host, vm.diskHomes?.host ?? home == home,
+            let local = input.reports[home]?.hypervisor?.inspection.localDisks
+        else { return }
+        var homes = vm.diskHomes ?? DiskHomes(host: home, order: 0)
+        for name in vm.needs?.writtenDisks ?? []
+        where homes.files[name] == nil && vm.needs?.disks?[name] == .write {
+            homes.files[name] = local[name]
+        }
+        if !homes.files.isEmpty, homes != vm.diskHomes { amend(vm.name) { $0.diskHomes = homes } }
+    }
+
+    /// Notes when the pool learnt that a disk was left; a file that is written later is another one.
+    mutating func dateLeftDisks() {
+        for vm in record.vms where vm.diskTrail?.left.contains(where: { $0.at == nil }) == true {
+            amend(vm.name) { [now = input.wallSeconds] in $0.diskTrail?.date(at: now) }
+        }
     }
 
     /// Notes that no manager watched the VM between `since` and the end of its run.
@@ -55,13 +64,13 @@ extension RecordTransaction {
         noteUnwatched(vm, since: report.beatWallSeconds)
     }
 
-    /// The guests that belong to no VM of the pool, on the hosts that may be on.
+    /// The guests whose disks the pool record may not show, on the hosts that may be on.
     var unmanagedGuests: [(host: Int, guest: UnmanagedGuest)] {
         input.liveset.rows.flatMap { host -> [(host: Int, guest: UnmanagedGuest)] in
             guard let report = input.reports[host], let guests = report.hypervisor?.inspection.unmanaged,
                 mayBeOn(host) || evidence.counts(report, in: record)
             else { return [] }
-            return guests.filter { record.vm(uuid: $0.uuid) == nil }.map { (host, $0) }
+            return guests.filter { record.vm(uuid: $0.uuid)?.outdates(report) != true }.map { (host, $0) }
         }
     }
 
@@ -73,6 +82,7 @@ extension RecordTransaction {
         }
         return local?.keys.min().map { "its disk \($0) is not on a shared file system" }
             ?? input.reports[order.host]?.hypervisor?.inspection.unmovable?[uuid]
+            ?? vm.outdatedDisk?.description
     }
 
     /// The host that keeps the memory of a stopped VM, which a boot from its disks would make stale.
@@ -87,25 +97,33 @@ extension RecordTransaction {
 
 /// Who uses each disk now.
 struct DiskUsers {
-    private var users: [String: [(id: String, words: String, use: GuestNeeds.DiskUse)]] = [:]
+    private var users: [String: [(id: String, words: String, key: DiskKey, use: GuestNeeds.DiskUse)]] = [:]
+    private let keys: DiskKeys
 
-    /// The unmanaged guests, and `vms`.
-    init(_ transaction: RecordTransaction, vms: [VMEntry]) {
-        for (host, guest) in transaction.unmanagedGuests {
-            add(guest.uuid, "the unmanaged guest '\(guest.name)' on \(transaction.name(host))", guest.disks)
+    /// The unmanaged guests of all hosts but `ignored`, and `vms`.
+    init(_ transaction: RecordTransaction, vms: [VMEntry], besides ignored: Set<Int> = []) {
+        keys = transaction.keys
+        for (host, guest) in transaction.unmanagedGuests where !ignored.contains(host) {
+            let kind = transaction.record.vm(uuid: guest.uuid) == nil ? "unmanaged guest" : "VM"
+            let words = "the \(kind) '\(guest.name)' on \(transaction.name(host))"
+            for (disk, use) in guest.disks {
+                users[disk, default: []].append((guest.uuid, words, keys.key(disk, on: host), use))
+            }
         }
-        for vm in vms where !vm.startOrders.isEmpty { add(vm.id, "the VM '\(vm.name)'", vm.needs?.disks) }
-    }
-
-    private mutating func add(_ id: String, _ words: String, _ disks: [String: GuestNeeds.DiskUse]?) {
-        for (disk, use) in disks ?? [:] { users[disk, default: []].append((id, words, use)) }
+        for vm in vms where !vm.startOrders.isEmpty {
+            for (disk, use) in vm.needs?.disks ?? [:] {
+                users[disk, default: []].append((vm.id, "the VM '\(vm.name)'", keys.key(disk, of: vm), use))
+            }
+        }
     }
 
     /// Says who else uses a disk of `vm`, if either of them writes it.
     func rival(of vm: VMEntry) -> String? {
         for (disk, use) in (vm.needs?.disks ?? [:]).sorted(by: { $0.key < $1.key }) {
-            guard let other = users[disk]?.first(where: { $0.id != vm.id && $0.use.conflicts(with: use) })
-            else { continue }
+            let other = users[disk]?.first {
+                $0.id != vm.id && $0.use.conflicts(with: use) && $0.key.mayBe(keys.key(disk, of: vm))
+            }
+            guard let other else { continue }
             return "\(other.words) uses its disk \(disk), and two users would destroy it; stop one of them"
         }
         return nil
@@ -118,7 +136,7 @@ extension PoolDisks {
         for vm in record.vms {
             guard let uuid = vm.uuid else { continue }
             if !vm.startOrders.isEmpty { ordered.insert(uuid) }
-            histories[uuid] = vm.diskHistory
+            unwatched[uuid] = vm.diskHistory?.unwatched
         }
         let guests = reports.flatMap { $0.hypervisor?.inspection.unmanaged ?? [] }
         foreign = Set(guests.filter { record.vm(uuid: $0.uuid) == nil }.flatMap(\.disks.keys))

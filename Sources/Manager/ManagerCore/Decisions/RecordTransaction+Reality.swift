@@ -10,6 +10,7 @@ extension RecordTransaction {
         renewNeeds()
         followEdits()
         endHolds()
+        followCopies()
         let drifts = reports.flatMap { host, report in (report.hypervisor?.drifts ?? []).map { (host, $0) } }
         guard !drifts.isEmpty else { return }
         let byOrder = Dictionary(grouping: drifts, by: \.1.orderID)
@@ -69,7 +70,6 @@ extension RecordTransaction {
             return .definitionTooLarge(detail: reason)
         }
         add(.redefine(vm: vm.name, live))
-        noteLeftDisks(of: vm, now: live)
         if let name = live.needs?.name, name != vm.needs?.name ?? name, record.vm(name) == nil,
             DefinitionRules.nameRefusal(name, vm.needs) == nil
         {
@@ -103,12 +103,16 @@ extension RecordTransaction {
             return "waits until \(mate.name), with which it must run, has migrated"
         }
         // A disk can be attached by hand after the registration.
+        // A forced start answers only for the hosts that cannot tell.
+        let users = DiskUsers(self, vms: [], besides: vm.overrides?.trustsRecord == true ? input.silent : [])
+        if let rival = users.rival(of: vm) { return "is not started: \(rival)" }
         if vm.uuid != nil, vm.overrides?.trustsRecord != true {
             let others = (index?.sharers(of: vm.needs).compactMap { record.vm($0) } ?? record.vms).filter {
                 $0.name != vm.name && (!$0.startOrders.isEmpty || $0.isWantedOn && $0.name < vm.name)
             }
-            if let clash = DefinitionRules.clash(vm.needs, with: others) { return "is not started: \(clash)" }
-            if let rival = DiskUsers(self, vms: []).rival(of: vm) { return "is not started: \(rival)" }
+            if let clash = DefinitionRules.clash(vm.needs, on: vm.place, with: others, keys) {
+                return "is not started: \(clash)"
+            }
             if vm.search != nil, let host = hostWithSavedMemory(of: vm) {
                 return
                     "has a managed save image on \(name(host)), which a boot would make stale; resume it there"
@@ -124,6 +128,12 @@ extension RecordTransaction {
         {
             return "\(use.words(name)); no second copy is started"
         }
+        // Whoever starts it again, or repairs a failed start, may have edited it.
+        if vm.search != nil || vm.release?.cause == .failedStart,
+            case let hosts = awaitedHosts(of: vm).filter(isUnheard), !hosts.isEmpty
+        {
+            return wait(forHosts: hosts)
+        }
         return searchObstacle(vm)
     }
 
@@ -131,10 +141,16 @@ extension RecordTransaction {
     func searchObstacle(_ vm: VMEntry) -> String? {
         guard let search = vm.search, let since = vm.checkedFrom else { return nil }
         var awaited: [String] = []
+        let informed = awaitedHosts(of: vm)
         for host in input.liveset.rows where mayBeOn(host) {
             let report = input.reports[host]
             let answers = report != nil && !input.silent.contains(host) && report?.hypervisor?.isDown != true
-            guard answers || search == .everyHost && vm.overrides?.trustsRecord != true else { continue }
+            guard answers || search == .everyHost && vm.overrides?.trustsRecord != true else {
+                if informed.contains(host), (report?.checked ?? .zero) < since {
+                    return wait(forHosts: [host])
+                }
+                continue
+            }
             if let report, report.guest(of: vm) != nil, !vm.outdates(report) {
                 return "runs on \(name(host)), outside the pool; no second copy is started"
             }

@@ -20,7 +20,7 @@ extension RestartDecider {
             guard let former = input.record.vm(name), former.isWantedOn, let vm = transaction.record.vm(name),
                 let order = former.startOrders.first(where: { $0.orderID == orderID }),
                 order.isRunning || order.arrival?.stage == .freed,
-                !vm.startOrders.contains(where: \.isRunning)
+                !vm.startOrders.contains(where: { $0.isRunning && !vm.hasMovedOn(from: $0.host) })
             else { continue }
             transaction.beginOutage(of: vm, after: order, release, kind)
         }

@@ -81,7 +81,7 @@ extension RestartDecider {
         for var entry in record.maintenance ?? []
         where left < -20 && entry.poolShutdown != nil && entry.poolShutdown?.isOverdue == nil {
             entry.poolShutdown?.isOverdue = true
-            transaction.add(.shutdown(entry))
+            transaction.add(.maintenance(entry))
         }
         let running = record.vms.filter { $0.isWantedOn && !transaction.places(of: $0.name).isEmpty }
         let waiting = running.filter { $0.startOrders[0].mustStop == nil }
@@ -148,7 +148,7 @@ extension RecordTransaction {
             entry.outlastsBoot =
                 former?.isOver == false && (former?.endingBoot == nil || former?.outlastsBoot == true)
                 ? true : nil
-            add(.shutdown(entry))
+            add(.maintenance(entry))
         }
     }
 

@@ -86,12 +86,15 @@ package struct RestartDecider: Sendable {
         transaction.record.nextOrderID = max(transaction.record.nextOrderID, highest + 1)
         transaction.takeHomeChanges()
         answerRequests(&transaction)
+        transaction.endInterruptedSequence()
+        transaction.guardReboots()
         advanceSequence(&transaction)
         transaction.followDefinitions()
         for case .redefine(let name, _) in transaction.changes
         where transaction.record.vm(name)?.startOrders.isEmpty == true { pacing.forgive(name) }
         transaction.followFirmware()
         transaction.followMedia()
+        transaction.dateLeftDisks()
         transaction.followDiskHomes()
         transaction.followDiskClients()
         settleStartOrders(&transaction)
@@ -186,6 +189,9 @@ package struct RestartDecider: Sendable {
                     proofs: []
                 )
                 transaction.add(.found(vm: vm.name, startOrder))
+                if guest.isExecuting, let seenAt = report.beatWallSeconds {
+                    transaction.amend(vm.name) { $0.noteRunning(since: seenAt) }
+                }
                 if !isForced { followRequest(vm, guest, on: host, &transaction) }
             }
         }
@@ -201,8 +207,12 @@ package struct RestartDecider: Sendable {
     }
 
     private func note(for vm: VMEntry, _ transaction: RecordTransaction, _ ordering: Ordering) -> String {
+        if let text = transaction.evidence.migrationByHand(of: vm, silent: transaction.input.silent) {
+            return text
+        }
         guard let startOrder = vm.startOrders.first else {
             guard vm.isWantedOn else {
+                if !vm.holds.isEmpty { return "is off, and \(vm.holdSentence(transaction.name))" }
                 if let host = transaction.evidence.hostOfPausedEmulator(vm) {
                     return "is off, but libvirt on \(host) has a paused emulator for it"
                 }

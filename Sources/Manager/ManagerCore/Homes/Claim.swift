@@ -35,6 +35,9 @@ package struct Claim: Codable, Hashable, Sendable {
     /// The digest of the definition that this host had stored before.
     var formerCopy: String?
 
+    /// The host of the pool to which somebody migrates the guest, while that migration has paused it.
+    var destination: Int?
+
     /// A list or a report can show a guest this long after its end, in seconds.
     static let listAgeSeconds: Int64 = 15
 
@@ -76,9 +79,19 @@ package struct Handovers: Codable, Hashable, Sendable {
     var lostOn: [Int]?
     /// One of them has done so after the VM was restarted.
     var isDepartureLate: Bool?
+    /// By row: the `OtherDisks.digest` of a copy that the VM has overtaken, by running on its recorded disks.
+    var overtakenCopies: [Int: String]?
+    /// Its home before it was moved while off. That host may have had an edit that it had not reported yet.
+    var formerHome: Int?
 }
 
 extension VMEntry {
+    mutating func changeHandovers(_ change: (inout Handovers) -> Void) {
+        var known = handovers ?? Handovers()
+        change(&known)
+        handovers = known
+    }
+
     func hasMovedOn(from host: Int) -> Bool { handovers?.beats[host] != nil }
 
     /// Whether the report was written before the VM was known to have left that host.
@@ -88,22 +101,21 @@ extension VMEntry {
 
     /// Notes hosts that the VM has left; the order of the host that has it comes first.
     mutating func moveOn(from beats: [Int: UInt64]) {
-        var known = handovers ?? Handovers()
-        known.beats.merge(beats, uniquingKeysWith: max)
-        handovers = known
+        changeHandovers { $0.beats.merge(beats, uniquingKeysWith: max) }
         sortOrders()
     }
 
     /// Notes that the pool takes its run on `host` for ended by that host's failure.
     mutating func noteLoss(on host: Int) {
         guard uuid != nil else { return }
-        var known = handovers ?? Handovers()
-        known.lostOn = Set((known.lostOn ?? []) + [host]).sorted()
-        handovers = known
+        changeHandovers { $0.lostOn = Set(($0.lostOn ?? []) + [host]).sorted() }
     }
 
     /// Notes that it runs on `host`, so that the next departure from there is about this run.
-    mutating func noteRun(on host: Int) { handovers?.lostOn?.removeAll { $0 == host } }
+    mutating func noteRun(on host: Int) {
+        handovers?.lostOn?.removeAll { $0 == host }
+        handovers?.formerHome = nil
+    }
 
     /// Holds a VM that has left `host` without a known end ([OWN-3]).
     mutating func noteDeparture(from host: Int, named name: String, wasArriving: Bool) {

@@ -12,10 +12,11 @@ struct FollowedRecord {
     /// The VMs of `record`, by UUID.
     let vms: [String: VMEntry]
     let ownVMs: Set<String>
-    /// What the VMs write, by the names in `GuestNeeds.disks`.
-    let writtenDisks: Set<String>
-    /// What they write or read.
-    private let usedDisks: Set<String>
+    /// The disks of the VMs.
+    let disks: GuardedDisks
+    /// The same, by their names.
+    private let disksByName: [String: [GuardedDisks.Disk]]
+    private let keys: DiskKeys
     /// The changes that `claimed` has in addition, and the highest number that any change is known to have.
     let pending: [UInt64]
     let newestNumber: UInt64
@@ -26,9 +27,12 @@ struct FollowedRecord {
         }.sorted()
         newestNumber = max(pending.last ?? 0, base.takenChanges?.values.max() ?? 0)
         let hasDefinitions = reports.values.contains {
-            $0.hypervisor.map { !$0.edits.isEmpty || !$0.drifts.isEmpty } == true
+            $0.hypervisor.map { !$0.edits.isEmpty || !$0.drifts.isEmpty || $0.homes?.otherDisks != nil }
+                == true
         }
-        if pending.isEmpty, !hasDefinitions {
+        if pending.isEmpty, !hasDefinitions,
+            !base.vms.contains(where: { $0.holds.contains { $0.hostOfCopy != nil } })
+        {
             claimed = base
             record = base
         } else {
@@ -49,24 +53,41 @@ struct FollowedRecord {
         }
         vms = Dictionary(record.vms.compactMap { vm in vm.uuid.map { ($0, vm) } }) { first, _ in first }
         ownVMs = Set(vms.filter { $0.value.home?.host == own }.keys)
-        usedDisks = Set(record.vms.flatMap { ($0.needs?.disks ?? [:]).keys })
-        writtenDisks = Set(
-            record.vms.flatMap { ($0.needs?.disks ?? [:]).lazy.filter { $0.value == .write }.map(\.key) }
-        )
+        let keys = DiskKeys(reports: reports)
+        let all = record.vms.flatMap { vm in
+            (vm.needs?.disks ?? [:]).sorted { $0.key < $1.key }.map {
+                GuardedDisks.Disk(keys.key($0, of: vm), use: $1, vm: vm.name)
+            }
+        }
+        self.keys = keys
+        disks = GuardedDisks(host: own, all: all)
+        disksByName = Dictionary(grouping: all, by: \.key.name)
     }
 
-    /// Whether `guest` is no VM of the pool, and writes no disk of one nor reads a disk that one writes.
+    /// Whether this host's `guest` is no VM of the pool, and shares no written disk with one.
     func isUnrelated(_ guest: UnmanagedGuest) -> Bool {
         vms[guest.uuid] == nil
-            && guest.disks.allSatisfy { !($1 == .read ? writtenDisks : usedDisks).contains($0) }
+            && guest.disks.allSatisfy { name, use in
+                users(of: keys.key(name, on: disks.host)).allSatisfy { use == .read && $0.use != .write }
+            }
     }
 
-    /// By UUID: a disk that each other VM would have in common with a domain, and that one of the two writes.
-    func sharers(of needs: GuestNeeds) -> [String: String] {
-        vms.compactMapValues { vm in
-            guard vm.uuid != needs.uuid else { return nil }
-            return needs.disks?.filter { vm.needs?.disks?[$0.key]?.conflicts(with: $0.value) == true }.keys
-                .min()
+    /// By UUID: a written disk that each other VM would share with a domain of this host.
+    ///
+    /// `local` are the domain's local files, if they are known better than by this host's last report.
+    func sharers(of needs: GuestNeeds, local: [String: DiskHomes.File]? = nil) -> [String: String] {
+        var found: [String: String] = [:]
+        for (name, use) in (needs.disks ?? [:]).sorted(by: { $0.key > $1.key }) {
+            let key =
+                local.map { DiskKey(name, on: disks.host, file: $0[name]) } ?? keys.key(name, on: disks.host)
+            for user in users(of: key) where user.use.conflicts(with: use) {
+                if let uuid = record.vm(user.vm)?.uuid, uuid != needs.uuid { found[uuid] = name }
+            }
         }
+        return found
+    }
+
+    private func users(of key: DiskKey) -> [GuardedDisks.Disk] {
+        (disksByName[key.name] ?? []).filter { $0.key.mayBe(key) }
     }
 }

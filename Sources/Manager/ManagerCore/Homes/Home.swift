@@ -103,6 +103,8 @@ package struct HomeReport: Codable, Hashable, Sendable {
     package var missing: [String] = []
     /// The UUIDs of its VMs that it has yet to define.
     package var unsettled: [String] = []
+    /// By UUID: its stopped copies of other hosts' VMs that write other disks than the recorded definitions.
+    var otherDisks: [String: OtherDisks]?
     /// Nil if it has none.
     package var claims: [Claim]?
     /// Its values are the UUIDs in `claims`, for version 1.0.0.
@@ -122,6 +124,14 @@ package struct HomeReport: Codable, Hashable, Sendable {
     }
 
     package init() {}
+}
+
+/// A definition that may be newer than the recorded one ([OWN-4]).
+struct OtherDisks: Codable, Hashable, Sendable {
+    /// As in `KnownDomain`.
+    var digest: String
+    /// The disks that it writes, sorted.
+    var disks: [String]
 }
 
 /// What a host keeps about its VMs across its boots.
@@ -176,6 +186,11 @@ extension HomeStore {
 
 extension AgentReport {
     var homes: HomeReport? { hypervisor?.homes }
+
+    /// Whether it has admitted a migration of the VM by hand, and has not seen the outcome.
+    func isReceiving(_ vm: VMEntry) -> Bool {
+        homes?.claims?.contains { $0.uuid == vm.id && $0.isArriving && !$0.isForColdMove } == true
+    }
 
     /// Its hypervisor's stored definition of a VM whose home it is not.
     func copy(of vm: VMEntry) -> KnownDomain? { homes?.others?.first { $0.uuid == vm.uuid && $0.isDefined } }

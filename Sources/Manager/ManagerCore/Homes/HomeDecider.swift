@@ -19,10 +19,13 @@ struct HomeDecider {
         var isOff: Bool
         var now: MonotonicInstant
         var ownership: (VMEntry) -> Ownership?
-        /// How this host's stored definition compares with the recorded one; nil while that is not known.
-        var comparison: (VMEntry) -> Ownership.Copy?
-        /// Whether every other host has reported its domains since that instant.
-        var haveAllListed: (MonotonicInstant) -> Bool
+        /// How this host's stored definition compares with the recorded one, and the disks that it writes.
+        ///
+        /// Nil while that is not known.
+        var comparison: (VMEntry) -> (copy: Ownership.Copy, disks: [String])?
+        /// The other hosts that have not reported their domains since that instant.
+        var unlistedHosts: (MonotonicInstant) -> [Int]
+        var liveset: Set<Int> = []
     }
 
     enum Chore: Equatable {
@@ -47,6 +50,8 @@ struct HomeDecider {
     var mutation = Mutation()
     /// The VMs that somebody has undefined on this host, their home.
     var undefined: Set<String> = []
+    /// As in `HomeReport`.
+    private(set) var otherDisks: [String: OtherDisks] = [:]
     /// When each of this host's definitions vanished.
     private var missingSince: [String: MonotonicInstant] = [:]
     private var hasLooked = false
@@ -71,6 +76,9 @@ struct HomeDecider {
     /// `isRecorded` says whether the pool has a change of this host for certain.
     mutating func step(_ seen: Scene, isRecorded: (HomeChange) -> Bool) -> [Chore] {
         var chores: [Chore] = []
+        otherDisks = otherDisks.filter { uuid, copy in
+            seen.domains[uuid]?.digest == copy.digest && seen.vms[uuid] != nil && !seen.ownVMs.contains(uuid)
+        }
         let guests = Dictionary(seen.guests.map { ($0.id, $0) }) { first, _ in first }
         for uuid in seen.ownVMs.union(seen.domains.keys).union(store.tokens.keys).sorted() {
             guard let vm = seen.vms[uuid] else {
@@ -136,11 +144,12 @@ struct HomeDecider {
         guard seen.now - since >= HomeDecider.grace, !vm.hasLeft, store.claims[vm.id] == nil,
             seen.ownership(vm)?.isUnused(besides: seen.own) == true
         else { return [] }
-        guard undefined.contains(vm.id), seen.isOff || !vm.isWantedOn else { return nil }
         // It may be half of a move, as long as any host may have a copy.
-        let isDeleted =
-            seen.haveAllListed(since + HomeDecider.grace)
-            && seen.reports.values.allSatisfy { $0.copy(of: vm) == nil }
+        let unlisted = seen.unlistedHosts(since + HomeDecider.grace)
+        guard undefined.contains(vm.id), seen.isOff || !vm.isWantedOn else {
+            return seen.liveset.isDisjoint(with: unlisted) ? nil : []
+        }
+        let isDeleted = unlisted.isEmpty && seen.reports.values.allSatisfy { $0.copy(of: vm) == nil }
         return isDeleted ? [.release(uuid: vm.id)] : []
     }
 
@@ -158,12 +167,20 @@ struct HomeDecider {
         }
         guard !domain.isRunning, !mutation.staleCopyKept else { return [] }
         store.strays[vm.id] = domain.digest
-        // The VM needs the place, and the copy is saved first.
-        if isStarting { return [.undefine(uuid: vm.id)] }
-        // Until the VM has a home, this copy may be the one that the master chooses.
-        guard let home = vm.home?.host, let ownership = seen.ownership(vm),
-            var copy = isRecorded(domain) ? .recorded : seen.comparison(vm)
+        guard let ownership = seen.ownership(vm),
+            let compared = isRecorded(domain) ? (copy: .recorded, disks: []) : seen.comparison(vm)
         else { return [] }
+        var copy = compared.copy
+        let hasOtherDisks = copy == .unknown(hasSameDisks: false)
+        otherDisks[vm.id] =
+            hasOtherDisks ? OtherDisks(digest: domain.digest ?? "", disks: compared.disks) : nil
+        // The VM needs the place, and the copy is saved first.
+        if isStarting {
+            let isInDoubt = otherDisks[vm.id].map { vm.doubts($0, on: seen.own, ownership) } == true
+            return isInDoubt ? [] : [.undefine(uuid: vm.id)]
+        }
+        // Until the VM has a home, this copy may be the one that the master chooses.
+        guard let home = vm.home?.host else { return [] }
         if copy == .recorded {
             store.recorded[vm.id] = domain.digest
             if store.tokens[vm.id] != nil { copy = .leftBehind }

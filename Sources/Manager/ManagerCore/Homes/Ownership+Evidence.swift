@@ -8,6 +8,7 @@ extension Ownership {
         self.init(owner: vm.home?.host ?? vm.startOrders.first?.host, mutation: mutation)
         hasLeft = vm.hasLeft
         isHeld = !vm.holds.isEmpty
+        hasOutdatedDisk = vm.outdatedDisk != nil
         isWantedOn = vm.isWantedOn
         arrivalNumber = vm.handovers?.number ?? 0
         formerHosts = Set((vm.handovers?.beats ?? [:]).keys)
@@ -17,6 +18,9 @@ extension Ownership {
 extension VMEntry {
     /// It has left a host without a known end, and may run anywhere ([OWN-3]).
     package var hasLeft: Bool { holds.contains { if case .mayRunAnywhere = $0 { true } else { false } } }
+
+    /// The hold for a disk that its definition has, and that it has left.
+    var outdatedDisk: Hold? { holds.first { $0.ends(with: .trailCompared) } }
 
     /// The pool restarted it before it learnt that the lost run had left; only the operator ends this.
     var mayRunTwice: Bool { hasLeft && handovers?.isDepartureLate == true }
@@ -35,6 +39,8 @@ extension Evidence {
     /// A silent host's last report counts like any other.
     func ownership(of vm: VMEntry, in record: PoolRecord, asking: StartOrderID? = nil) -> Ownership {
         var ownership = Ownership(vm, mutation: mutation)
+        ownership.ownerLacksDefinition =
+            vm.home.flatMap { reports[$0.host] }?.homes?.missing.contains(vm.id) == true
         for order in vm.startOrders where order.orderID != asking && mayRun(vm, by: order) {
             ownership.uses.append(Ownership.Use(.order, on: order.host))
         }
@@ -54,6 +60,27 @@ extension Evidence {
             ownership.uses += kinds.map { Ownership.Use($0, on: host) }
         }
         return ownership
+    }
+
+    /// The hosts besides `host` that have an emulator of the VM, or wait for one, as far as they have said.
+    func migrationPartners(of vm: VMEntry, besides host: Int, in record: PoolRecord) -> [Int] {
+        liveset.rows.filter { row in
+            guard row != host, let report = reports[row], counts(report, in: record) else { return false }
+            return report.isReceiving(vm) || index.guest(of: vm, in: report) != nil
+        }
+    }
+
+    /// Continues a sentence about a VM that somebody migrates within the pool; nil if nobody does.
+    ///
+    /// That state lasts until the destination says how it has ended ([OWN-3]).
+    func migrationByHand(of vm: VMEntry, silent: Set<Int>) -> String? {
+        let receiver = liveset.liveset.sorted().first {
+            !silent.contains($0) && reports[$0]?.isReceiving(vm) == true
+        }
+        let isDivided = guest(of: vm)?.migration == .postCopy
+        guard let host = receiver ?? (isDivided ? vm.home?.host : nil) else { return nil }
+        return "is being migrated by hand to \(liveset.name(host))"
+            + (isDivided ? " with post-copy, and needs both of its emulators" : "")
     }
 
     private func mayRun(_ vm: VMEntry, by order: StartOrder) -> Bool {
@@ -94,7 +121,7 @@ extension Ownership.Refusal {
             return "the home of '\(vm.name)' is \(name(home)), and this host's definition may be out of date;"
                 + " start it on \(name(home)), or with 'holdfast vm start --host \(own)'"
         case .mayRunAnywhere, .held:
-            return "'\(vm.name)' needs the operator: \(vm.holds.reason ?? ""); see 'holdfast why \(vm.name)'"
+            return "'\(vm.name)' \(vm.holdSentence(name))"
         case .inUse(let use):
             return "'\(vm.name)' \(use.words(name)); see 'holdfast why \(vm.name)'"
         case .wantedOn: return "the pool is to start '\(vm.name)'; stop it first with 'holdfast vm stop'"

@@ -74,6 +74,10 @@ package struct Ownership: Sendable {
     package var hasLeft = false
     /// Its disks are in doubt.
     package var isHeld = false
+    /// The guest writes another disk than its hypervisor names, and so than a migration would open.
+    package var hasOutdatedDisk = false
+    /// The owner reports that its own definition is gone.
+    package var ownerLacksDefinition = false
     package var isWantedOn = false
     /// The number of the newest arrival that was taken.
     package var arrivalNumber: UInt64 = 0
@@ -96,8 +100,9 @@ package struct Ownership: Sendable {
     package func refusal(of entry: Entry, on host: Int, isRecorded: Bool) -> Refusal? {
         if entry == .rival, mutation.rivalAdmitted { return nil }
         if entry != .arrival, hasLeft { return .mayRunAnywhere }
-        if entry == .start, owner != host { return .notOwner }
         if entry == .start || entry == .order, isHeld { return .held }
+        if entry == .arrival, hasOutdatedDisk { return .held }
+        if entry == .start, owner != host { return .notOwner }
         var others = uses
         if let own = others.firstIndex(of: Use(.claim(entry), on: host)) { others.remove(at: own) }
         if let use = others.first(where: { excludes($0, entry, on: host) }) { return .inUse(use) }
@@ -133,6 +138,18 @@ package struct Ownership: Sendable {
 
     /// Whether no host but this one may be using the VM.
     package func isUnused(besides host: Int) -> Bool { uses.allSatisfy { $0.host == host } }
+
+    /// Whether a start waits for a living, silent host that may have a newer definition ([OWN-4]).
+    package func awaits(_ host: Int) -> Bool {
+        !mutation.silentHomePassedOver && (host == owner || ownerLacksDefinition)
+    }
+
+    /// Whether a definition with other disks, on a host that is not the owner, holds a stopped VM ([OWN-4]).
+    ///
+    /// `isOvertaken` says that the VM has run on its recorded disks since that copy was seen.
+    package func doubtsCopy(isOvertaken: Bool) -> Bool {
+        !mutation.otherDisksIgnored && (!isOvertaken || ownerLacksDefinition)
+    }
 
     /// What becomes of a definition on `host`, which is not the owner ([OWN-4]).
     ///

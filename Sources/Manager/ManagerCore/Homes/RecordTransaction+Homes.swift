@@ -21,8 +21,10 @@ extension RecordTransaction {
                     record.vm(registration.name) == nil
                     && DefinitionRules.clash(
                         registration.needs,
+                        on: host,
                         isOn: registration.isStarted,
-                        with: record.vms
+                        with: record.vms,
+                        keys
                     ) == nil
             case .release:
                 // A start that is under way on another host would leave two definitions.
@@ -189,6 +191,13 @@ extension RecordTransaction {
         if let use = evidence.ownership(of: vm, in: record).uses.first {
             return "'\(vm.name)' \(use.words(name))"
         }
+        if vm.holds.contains(where: { $0.hostOfCopy != nil }) {
+            return "'\(vm.name)' \(vm.holdSentence(name))"
+        }
+        let unheard = awaitedHosts(of: vm).filter {
+            isUnheard($0) || mayBeOn($0) && input.reports[$0]?.hypervisor?.isDown == true
+        }
+        if !unheard.isEmpty { return "'\(vm.name)' \(wait(forHosts: unheard))" }
         if let saver = hostWithSavedMemory(of: vm) {
             return
                 "'\(vm.name)' has a managed save image on \(name(saver)), which cannot move; resume it first"

@@ -40,7 +40,7 @@ extension LoopPart {
             if let outcome = sequence.outcome {
                 log.notice("'\(sequence.request.title)': \(outcome.message)")
             }
-        case .shutdown(let entry):
+        case .maintenance(let entry):
             let deed =
                 entry.poolShutdown?.isOverdue == true
                 ? "waits for the pool's VMs no longer" : "shuts down with the pool"

@@ -308,7 +308,9 @@ final class GuestController: LoopPart {
     }
 
     private func shutDown(reboots: Bool, _ by: String) {
-        guard host.now() >= nextLeaving else { return }
+        // After a stall of this manager, the master may have taken its word back.
+        guard host.now() >= nextLeaving, !reboots || host.now() - (view.readAt ?? .distantPast) < .seconds(2)
+        else { return }
         nextLeaving = host.now() + GuestController.leavingInterval
         let (verb, cause) = reboots ? ("reboot", "reboots") : ("power off", "shuts down")
         if errors["power-off"] == nil {
@@ -341,6 +343,12 @@ final class GuestController: LoopPart {
             case .kill(let why):
                 log.error("'\(vm.name)' \(why)", metadata: ["vm": vm.name])
                 attempt(vm.name) { () throws(HypervisorError) in try driver.kill(vm.id) }
+            case .abortMigration:
+                let destination = homes.decider.store.claims[vm.id]?.destination
+                tracker?.cancelMigration(
+                    vm.id,
+                    to: destination.flatMap { core?.payloads[$0]?.report.facts?.migrationURI }
+                )
             case .unpause:
                 // Without a permit it stays paused, and the supervisor tries again.
                 try? tracker?.unpause(vm.id) { () throws(StartRefusal) in
@@ -351,6 +359,7 @@ final class GuestController: LoopPart {
             let state = supervisor.states[order.orderID]
             let isPlain =
                 vm.spec.policy == nil && vm.startOrders.count == 1 && guest.state == .running
+                && guest.migration == nil
             digest.healthy[index] = isPlain && state?.error == nil && state?.kill == nil ? guest : nil
         }
     }
@@ -361,6 +370,11 @@ final class GuestController: LoopPart {
         var seen = GuestSupervisor.Observation(vm: vm, order: order, guest: guest)
         seen.wallSeconds = host.wallSeconds
         seen.isHypervisorDown = hypervisor.isDown
+        seen.job = hypervisor.inspection.jobs?[vm.id]
+        if guest.migration != nil, let core, let liveset = view.liveset, let record = core.agent.record {
+            let evidence = Evidence(liveset: liveset, reports: core.payloads.mapValues(\.report))
+            seen.hasPartner = !evidence.migrationPartners(of: vm, besides: order.host, in: record).isEmpty
+        }
         seen.hasStatefile = view.liveset.map { $0.canReport($0.own) } ?? false
         if supervisor.awaitsReadiness(vm, order),
             let check = vm.spec.policy?.ready.flatMap(ReadinessCheck.init)
@@ -423,13 +437,12 @@ final class GuestController: LoopPart {
     }
 
     private func cancelMove(of vm: VMEntry, _ order: StartOrder, _ guest: Guest) {
-        guard
-            let reason = vm.startOrders.first(where: { $0.arrival?.of == order.orderID })?.arrival?
-                .cancellation
-        else { return }
+        let arrival = vm.startOrders.first { $0.arrival?.of == order.orderID }?.arrival
         if guest.state == .leaving {
-            tracker?.cancelMigration(vm.id)
-        } else {
+            // Without an order, the destination has failed.
+            guard arrival?.cancellation != nil || arrival?.stage ?? .withdrawn == .withdrawn else { return }
+            tracker?.cancelMigration(vm.id, to: nil)
+        } else if let reason = arrival?.cancellation {
             core?.notMigrated(vm.id, reason)
         }
     }

@@ -18,6 +18,8 @@ final class HomeController: LoopPart {
     var moves: [String: PendingClaim] = [:]
     /// By UUID: only a list from after this instant says what has become of a claim.
     var listsAfter: [String: MonotonicInstant] = [:]
+    /// By a guest that a migration has paused: the reading that would show its destination's claim.
+    private var awaitedReadings: [String: UInt64] = [:]
     /// The VMs that this host has yet to start after its boot.
     private var autostarts: Set<String> = []
     private(set) var unprotected = UnprotectedGuests()
@@ -100,7 +102,7 @@ final class HomeController: LoopPart {
         let leaving = self.decider.store.tokens.filter {
             followed.vms[$0.key] == nil && $0.value != HomeStore.orphaned
         }
-        definitions.guardStarts(of: Set(followed.vms.keys).union(leaving.keys), disks: followed.writtenDisks)
+        definitions.guardStarts(of: Set(followed.vms.keys).union(leaving.keys), disks: followed.disks)
         guard let domains = definitions.domains else { return false }
         let scene = HomeDecider.Scene(
             own: own,
@@ -114,7 +116,8 @@ final class HomeController: LoopPart {
             now: now,
             ownership: { self.ownership(of: $0) },
             comparison: { self.comparison(of: $0, followed) },
-            haveAllListed: { self.unlistedHosts(since: $0).isEmpty }
+            unlistedHosts: unlistedHosts,
+            liveset: view.liveset?.liveset ?? []
         )
         var decider = self.decider
         let chores = decider.step(scene, isRecorded: isRecorded)
@@ -130,6 +133,7 @@ final class HomeController: LoopPart {
             domain.wasHome = self.decider.store.tokens[domain.uuid] == HomeStore.orphaned ? true : nil
             return domain
         }
+        report.otherDisks = self.decider.otherDisks.isEmpty ? nil : self.decider.otherDisks
         report.missing = followed.ownVMs.filter { uuid in
             domains[uuid] == nil && followed.vms[uuid].map { isSettled($0) } == true
         }.sorted()
@@ -148,17 +152,19 @@ final class HomeController: LoopPart {
         }
     }
 
-    private func comparison(of vm: VMEntry, _ followed: FollowedRecord) -> Ownership.Copy? {
+    private func comparison(of vm: VMEntry, _ followed: FollowedRecord) -> (
+        copy: Ownership.Copy, disks: [String]
+    )? {
         guard let recorded = followed.record.definitions[vm.definitionHash] else { return nil }
         var query = DefinitionQuery(uuid: vm.id, former: recorded, isHome: true, isWantedOn: true)
         query.keepsHistory = true
         guard let copy = definitions?.definition(query) else { return nil }
         // A definition with a disk that the guest has left is older than the recorded one.
         if copy.text == recorded || vm.diskTrail?.holds(booting: copy.needs).isEmpty == false {
-            return .recorded
+            return (.recorded, [])
         }
-        let written = [copy.needs, vm.needs].map { $0?.disks?.filter { $0.value != .read } }
-        return .unknown(hasSameDisks: written[0] == written[1])
+        let written = copy.needs?.writtenDisks ?? []
+        return (.unknown(hasSameDisks: written == vm.needs?.writtenDisks), written.sorted())
     }
 
     /// Whether this host's stored definition of the VM is the current one.
@@ -337,6 +343,12 @@ final class HomeController: LoopPart {
             decider.store.recorded[vm.id] = digest
         }
         if settings.mutation.leftDiskBoots { live?.openDisks = nil }
+        if settings.mutation.leftDiskBoots || settings.mutation.openFilesIgnored { live?.emulatorDisks = nil }
+        if decider.store.claims[vm.id]?.destination != nil
+            || awaitedReadings[vm.id] ?? 0 > core?.lastReading ?? 0
+        {
+            live?.hasLeft = false
+        }
         return live
     }
 
@@ -441,6 +453,7 @@ final class HomeController: LoopPart {
         }
         // Only the own record area says which numbers this host's changes have had.
         guard core != nil else { return }
+        awaitedReadings = awaitedReadings.filter { listed[$0.key]?.migration != nil }
         for (uuid, claim) in decider.store.claims.sorted(by: { $0.key < $1.key }) {
             let guest = claim.boot == settings.boot ? listed[uuid] : nil
             if claim.stage == .admitted, claim.boot == settings.boot {
@@ -464,8 +477,25 @@ final class HomeController: LoopPart {
                 decider.store.claims[uuid]?.note(.poolMigrationFailed)
             }
             guard claim.stage != .admitted else { continue }
+            followMigration(of: guest, now)
             findUnclaimed(guest, claim, now)
             followSharing(claim)
+        }
+    }
+
+    /// Finds the host to which somebody migrates a guest; only that host knows the outcome ([OWN-3]).
+    private func followMigration(of guest: RunningGuest, _ now: MonotonicInstant) {
+        guard guest.migration != nil, guest.state == .paused, let vm = followed?.vms[guest.id] else {
+            decider.store.claims[guest.id]?.destination = nil
+            return
+        }
+        if let host = workingReports.first(where: { $0.value.isReceiving(vm) })?.key {
+            decider.store.claims[guest.id]?.destination = host
+        } else if !reader.canRead(now) {
+            awaitedReadings[guest.id] = 0
+        } else if awaitedReadings[guest.id] == nil {
+            awaitedReadings[guest.id] = (core?.readings ?? 0) + 1
+            reader.wantAll()
         }
     }
 
@@ -600,6 +630,7 @@ extension TrackedVM {
         name = vm.name
         homes = vm.diskHomes
         trail = vm.diskTrail.flatMap { $0.left.isEmpty ? nil : $0 }
+        runningSince = vm.diskHistory?.runningSince
         hookProvidesDisks = vm.hookProvidesDisks
         deviceMap = record.settings.deviceMap(of: vm, on: host)
     }

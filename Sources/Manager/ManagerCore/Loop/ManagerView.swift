@@ -15,6 +15,8 @@ package struct ManagerView: Sendable {
     /// The newest liveset; nil before the daemon's first answer.
     package var liveset: LivesetSnapshot?
     package var guests: [RunningGuest] = []
+    /// By the id of a request of the hook: why its start is not admitted yet.
+    package var interimRefusals: [String: String] = [:]
     /// A trial is under way.
     package var hasStandIn = false
     package var totalMiB = 0

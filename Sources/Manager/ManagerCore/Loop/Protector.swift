@@ -140,7 +140,10 @@ final class Protector: LoopPart {
                 registration.takeDisks(of: former, now: live)
             }
             if spec.memoryMiB == 0 { registration.spec.memoryMiB = live.needs?.memoryMiB ?? domain.memoryMiB }
-            let request = HostRequest(id: uuid, by: by, kind: registration)
+            // It is judged as a VM of this host, whose local disks no other host has.
+            var placed = registration
+            placed.host = own
+            let request = HostRequest(id: uuid, by: by, kind: placed)
             let answer = RequestRules.answer(request, transaction)
             if let reason = answer.isAccepted ? tracker?.obstacle(to: live.text) : answer.text {
                 refusals.append("'\(domain.name)' is not protected: \(reason)")
@@ -215,7 +218,7 @@ extension Registration {
     /// Continues from what the pool knew of the VM's disks when it released the VM ([OWN-5]).
     fileprivate mutating func takeDisks(of former: ReleasedVM, now live: LiveDefinition) {
         diskTrail = former.diskTrail
-        if let open = live.openDisks {
+        if let open = live.emulatorDisks ?? live.openDisks {
             // A guest that runs shows which disks are the right ones.
             diskTrail?.follow(open: open)
         } else {

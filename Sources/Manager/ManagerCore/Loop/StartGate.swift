@@ -61,7 +61,7 @@ final class StartGate: LoopPart {
 
     private enum Verdict {
         case admit
-        /// The text is the answer if time runs out.
+        /// The hook learns the text at once, and takes it as the answer if no other one comes.
         case wait(String)
         case refuse(String)
     }
@@ -69,6 +69,7 @@ final class StartGate: LoopPart {
     /// Answers the hook; it asks the hypervisor nothing, because that waits for the hook.
     func answerHandStarts(_ now: MonotonicInstant) {
         guard !handStarts.isEmpty else { return }
+        view.interimRefusals = [:]
         handStarts = handStarts.compactMap { advance($0, now) }
         homes.reportClaims()
     }
@@ -79,15 +80,20 @@ final class StartGate: LoopPart {
         let age = now - start.request.askedAt
         var refusal: String? = "the hook has given up"
         if age < StartHook.limit {
-            let isLate = age > StartHook.decisionLimit
-            switch verdict(on: &start, isLate: isLate) {
+            switch verdict(on: &start) {
             case nil: return start
-            case .wait where !isLate: return start
+            case .wait(let text) where age <= StartHook.decisionLimit:
+                view.interimRefusals[start.request.id] = text
+                return start
             case .wait(let text), .refuse(let text): refusal = text
             case .admit: refusal = nil
             }
         }
-        if let refusal {
+        if age >= StartHook.limit {
+            log.info(
+                "the hook has decided about the start of '\(start.needs.name ?? "")' without this manager"
+            )
+        } else if let refusal {
             log.warning("the start of '\(start.needs.name ?? "")' is refused: \(refusal)")
         } else if let claim = start.pending?.claim {
             homes.decider.store.claims[claim.uuid] = claim
@@ -99,8 +105,8 @@ final class StartGate: LoopPart {
         return nil
     }
 
-    /// Nil while this host does not know the pool's VMs; the hook then decides by its own list.
-    private func verdict(on start: inout HandStart, isLate: Bool) -> Verdict? {
+    /// Nil while this host knows nothing for or against the start; the hook then decides by its own lists.
+    private func verdict(on start: inout HandStart) -> Verdict? {
         if settings.mutation.hookAdmitsAll { return .admit }
         guard let uuid = start.needs.uuid, core != nil else { return nil }
         // `obstacle(to:)` has admitted the pool's own starts and migrations.
@@ -133,54 +139,70 @@ final class StartGate: LoopPart {
             request: start.request.id,
             isIncoming: start.attempt.isIncoming
         ) {
-        case .checked(let found): shared.merge(found) { first, _ in first }
+        case .checked(let found, let local):
+            shared = followed.sharers(of: start.needs, local: local).merging(found) { first, _ in first }
         case .refused(let reason): storage = .refuse(reason)
-        // Storage that hangs must not keep a VM outside the pool from starting.
-        case .pending(let reason): storage = vm == nil && isLate ? nil : .wait(reason)
+        // Storage that hangs proves nothing, but the hook may have its own proof.
+        case .pending where vm == nil && shared.isEmpty: return nil
+        case .pending(let reason): storage = .wait(reason)
         case nil: break
         }
-        guard vm != nil || !shared.isEmpty else { return storage ?? .admit }
-        if start.pending?.claim.sharesWith != shared.keys.sorted()
-            || start.pending?.claim.entry == .rival && vm != nil
-        {
-            let entry: Ownership.Entry = vm == nil ? .rival : start.attempt.isIncoming ? .arrival : .start
-            var claim = homes.newClaim(entry, uuid, named: start.needs.name ?? uuid)
-            claim.id = start.request.id
-            claim.sharesWith = shared.keys.sorted()
-            if !shared.isEmpty { claim.disks = start.needs.disks?.keys.sorted() }
-            let written = start.needs.writtenDisks
-            if shared.allSatisfy({
-                start.needs.disks?[$1] == .read
-                    && written.isDisjoint(with: (followed.vms[$0]?.needs?.disks ?? [:]).keys)
-            }) {
-                claim.sharing = .reader
-            }
-            start.pending = PendingClaim(claim)
+        guard vm != nil || !shared.isEmpty else {
+            start.pending = nil
+            return storage ?? .admit
         }
-        return ownersVerdict(on: &start, followed, shared, isLate: isLate) ?? storage
+        claim(&start, uuid, isPoolVM: vm != nil, followed, shared)
+        let isRecorded = core.map { start.pending?.isRecorded($0) == true } ?? false
+        if let refusal = ownersVerdict(on: start, followed, shared, isRecorded: isRecorded) { return refusal }
+        // A forced start passes without the statefile, but not before the claim has had its time.
+        if start.attempt.isAllowed, !isRecorded, host.now() - start.request.askedAt <= StartHook.decisionLimit
+        {
+            return nil
+        }
+        return storage
             ?? vm.flatMap { start.attempt.isAllowed ? nil : hostsVerdict(on: start, $0, followed) } ?? .admit
+    }
+
+    /// Makes the start's claim, unless it has the right one.
+    private func claim(
+        _ start: inout HandStart,
+        _ uuid: String,
+        isPoolVM: Bool,
+        _ followed: FollowedRecord,
+        _ shared: [String: String]
+    ) {
+        let former = start.pending?.claim
+        guard former?.sharesWith != shared.keys.sorted() || former?.entry == .rival && isPoolVM else {
+            return
+        }
+        let entry: Ownership.Entry = !isPoolVM ? .rival : start.attempt.isIncoming ? .arrival : .start
+        var claim = homes.newClaim(entry, uuid, named: start.needs.name ?? uuid)
+        claim.id = start.request.id
+        claim.sharesWith = shared.keys.sorted()
+        if !shared.isEmpty { claim.disks = start.needs.disks?.keys.sorted() }
+        let written = start.needs.writtenDisks
+        if shared.allSatisfy({
+            start.needs.disks?[$1] == .read
+                && written.isDisjoint(with: (followed.vms[$0]?.needs?.disks ?? [:]).keys)
+        }) {
+            claim.sharing = .reader
+        }
+        start.pending = PendingClaim(claim)
     }
 
     /// Asks the decider of the VM itself, and of each VM in `shared`, which names the disk in common.
     private func ownersVerdict(
-        on start: inout HandStart,
+        on start: HandStart,
         _ followed: FollowedRecord,
         _ shared: [String: String],
-        isLate: Bool
+        isRecorded: Bool
     ) -> Verdict? {
         guard let core, let claim = start.pending?.claim else { return nil }
-        let isRecorded = start.pending?.isRecorded(core) == true
-        if start.attempt.isAllowed, !isRecorded { return isLate ? nil : .wait("") }
+        // The reports that this host has may be old.
+        if start.attempt.isAllowed, !isRecorded { return nil }
         for var vm in ([claim.uuid] + claim.sharesWith).compactMap({ followed.vms[$0] }) {
             let entry = vm.id == claim.uuid ? claim.entry : claim.sharing
-            if entry == .start { vm.holds = vm.holds(booting: start.needs) }
-            if entry == .arrival, !start.attempt.isAllowed,
-                let reason = vm.diskTrail?.holds(booting: start.needs).reason
-            {
-                return .refuse(
-                    "'\(vm.name)' is not received: \(reason); migrate it with its present definition"
-                )
-            }
+            if entry == .start || entry == .arrival { vm.holds = vm.holds(booting: start.needs) }
             guard var ownership = homes.ownership(of: vm) else { return .wait("the daemon does not answer") }
             // A forced start needs no claim, so this host's last report may lack it.
             if entry.isOtherDomain, driver.guests().contains(where: { $0.uuid == vm.id }) {
@@ -195,7 +217,8 @@ final class StartGate: LoopPart {
             }
             if start.attempt.isAllowed {
                 // The operator answers for what no host can tell, but not against a host that works.
-                vm.holds.end(with: .found)
+                vm.holds.removeAll { $0.ends(with: .found) || $0.hostOfCopy != nil }
+                ownership.hasOutdatedDisk = false
                 ownership.hasLeft = false
                 ownership.isHeld = !vm.holds.isEmpty
                 ownership.owner = entry == .start ? core.agent.host : ownership.owner
@@ -267,6 +290,9 @@ final class StartGate: LoopPart {
         }
         guard !vm.hasMovedOn(from: order.host) else {
             return .failed(name: vm.name, reason: "somebody has migrated it since the order was given")
+        }
+        if order.arrival == nil, let doubt = vm.holds.first(where: { $0.hostOfCopy != nil }) {
+            return .held(name: vm.name, doubt)
         }
         if let domain = definitions?.domains?[spec.id], !domain.isRunning, !homes.isSettled(vm),
             !settings.mutation.staleCopyKept

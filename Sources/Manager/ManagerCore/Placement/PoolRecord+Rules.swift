@@ -104,7 +104,12 @@ extension RecordTransaction {
     func refusal(toStart vm: VMEntry, on host: Int?, _ overrides: StartOverrides?) -> String? {
         // A template that waited for its clones would take their disk at the next failover.
         if !vm.isWantedOn, overrides?.trustsRecord != true,
-            let clash = DefinitionRules.clash(vm.needs, with: record.vms.filter(\.isWantedOn))
+            let clash = DefinitionRules.clash(
+                vm.needs,
+                on: vm.place,
+                with: record.vms.filter(\.isWantedOn),
+                keys
+            )
         {
             return clash
         }

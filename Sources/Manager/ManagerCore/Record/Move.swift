@@ -69,6 +69,8 @@ package struct Maintenance: Codable, Hashable, Sendable {
     package var restarts: Bool?
     package var ignoresDuty: Bool?
     package var rebootsFrom: String?
+    /// The master's word for that reboot: true while the pool is whole, and nil before the host has left.
+    package var mayReboot: Bool?
     /// The VMs that have left the host do not return.
     package var staysEmpty: Bool?
     /// The shutdown is part of that of the whole pool.
@@ -76,7 +78,7 @@ package struct Maintenance: Codable, Hashable, Sendable {
 
     private enum CodingKeys: String, CodingKey {
         case host, by, wallSeconds, isOver, endingBoot, outlastsBoot, isConfirmedOff, staysMember, restarts
-        case poolShutdown, rebootsFrom, staysEmpty
+        case poolShutdown, rebootsFrom, mayReboot, staysEmpty
         case ignoresDuty = "ignoresCeph"
     }
 

@@ -22,9 +22,17 @@ extension VMEntry {
             }
             holds.end(with: event)
         }
+        trail.retire((needs?.writtenDisks ?? []).subtracting((new.needs?.disks ?? [:]).keys))
         needs = new.needs
         diskTrail = trail == DiskTrail(needs) ? nil : trail
         holds = holds(booting: needs)
+    }
+
+    /// Notes that the guest has run on the recorded disks at this time, or has passed the checks of a start.
+    mutating func noteRunning(since wallSeconds: Int64) {
+        guard uuid != nil else { return }
+        diskHistory = diskHistory ?? DiskHistory()
+        diskHistory?.runningSince = wallSeconds
     }
 
     /// Ends the holds that the operator overrules with a start.
@@ -45,7 +53,11 @@ extension NewDefinition {
         // A master of version 1.0.0 takes a definition without its trail.
         let isPending = former?.basedOn == vm.definitionHash || vm.diskTrail != nil
         var trail = known.newest(isPending ? former?.diskTrail : nil)
-        if let open = live.openDisks { trail.follow(open: open) }
+        // The hypervisor's word alone does not take back what the emulator's files have shown.
+        let last = former?.basedOn == vm.definitionHash ? former?.needs : vm.needs
+        let isKnownToErr =
+            live.needs?.writtenDisks == last?.writtenDisks && !trail.holds(booting: live.needs).isEmpty
+        if let open = live.emulatorDisks ?? (isKnownToErr ? nil : live.openDisks) { trail.follow(open: open) }
         guard live.text != recorded || trail != known else { return nil }
         self.init(text: live.text, basedOn: vm.definitionHash, needs: live.needs)
         if trail != known { diskTrail = trail }

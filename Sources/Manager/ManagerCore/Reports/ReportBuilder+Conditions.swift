@@ -11,7 +11,11 @@ extension ReportBuilder {
     /// It goes through all VMs. The result changes only with `ManagerView.changeCount` and the liveset.
     package var vmConditions: [Condition] {
         guard let record, liveset.isMember || liveset.poolState == .disabled else { return [] }
-        let departures = record.vms.filter(\.hasLeft).map(departure)
+        let (evidence, silent) = (Evidence(liveset: liveset, reports: reports), view.core?.silentHosts ?? [])
+        let departures = record.vms.filter(\.hasLeft).map { vm in
+            let state = vm.mayRunTwice ? nil : evidence.migrationByHand(of: vm, silent: silent)
+            return state.map { vm.condition(.vmNotRunning, ["state": "it \($0)"]) } ?? departure(of: vm)
+        }
         guard liveset.isMember else { return departures }
         let transaction = transaction(record)
         let users = DiskUsers(transaction, vms: record.vms)
@@ -88,12 +92,21 @@ extension ReportBuilder {
         -> [Condition]
     {
         var found: [Condition] = []
-        let hosts = Set(vm.startOrders.filter(\.isRunning).map(\.host)).sorted()
+        // The source of a migration is paused, and writes nothing.
+        let hosts = Set(vm.startOrders.filter(\.isRunning).map(\.host)).sorted().filter { host in
+            guard vm.startOrders.count > 1, let guest = reports[host]?.guest(of: vm) else { return true }
+            return guest.state != .paused || guest.migration == nil
+        }
         if hosts.count > 1 {
             found.append(vm.condition(.vmTwice, ["hosts": hosts.map(name).joined(separator: " and on ")]))
         }
         if vm.isWantedOn, vm.spec.priority != .unprotected, let outage = outage(of: vm, transaction) {
             found.append(outage)
+        }
+        if !vm.isWantedOn, !vm.holds.isEmpty {
+            found.append(
+                vm.condition(.vmInDoubt, ["message": "\(vm.name) is off, and \(vm.holdSentence(name))"])
+            )
         }
         for row in liveset.rows where vm.spec.priority != .unprotected {
             let own = reports[row]?.hypervisor?.inspection.conditions?[vm.id] ?? []

@@ -77,7 +77,7 @@ extension RecordTransaction {
                 line.isRestart = step.isRestart ? true : nil
                 line.failure = vm.failedMoves?.text
                 if next == nil, !step.isRestart {
-                    line.waitsFor = job(of: vm)
+                    line.waitsFor = job(of: vm)?.description
                     line.isGivenUp = hasGivenUp(vm) ? true : nil
                 }
                 line.atShutdown = atShutdown(vm, from: row, target: next?.host ?? step.target)

@@ -27,8 +27,18 @@ extension MaintenanceRequest: MasterRequest, CheckedRequest {
         let name = transaction.name(host)
         // A shutdown happens in any case.
         guard isOn, endingBoot == nil else { return nil }
-        if rebootsFrom != nil, let reason = transaction.obstacleToReboots {
+        if rebootsFrom != nil, let reason = transaction.obstacleToReboots(besides: nil) {
             return "\(name) is not rebooted: \(reason)"
+        }
+        // The pool ends such a maintenance by itself, and must not do so under this operator's hands.
+        if let entry = transaction.record.maintenance(of: host), !entry.isOver,
+            let running = transaction.record.sequence,
+            entry.rebootsFrom != nil
+                || entry.staysMember == true && staysMember != true && running.outcome == nil
+        {
+            return
+                "\(name) is in maintenance for '\(running.request.title)' of \(running.by), and returns by itself;"
+                + " nothing was changed. Ask again when it is back"
         }
         guard !transaction.record.isInMaintenance(host) else { return nil }
         guard transaction.isActive else { return "the pool is \(liveset.poolState.rawValue), not active" }
@@ -120,8 +130,11 @@ extension MaintenanceRequest: MasterRequest, CheckedRequest {
         guard report?.boot != rebootsFrom else {
             var progress = evacuationProgress(transaction)
             progress.message = "\(name): \(progress.message)"
-            return progress.state == .done
-                ? RequestProgress(.working, report?.facts?.taskProgress ?? "\(name) reboots") : progress
+            guard progress.state == .done else { return progress }
+            let wait = transaction.obstacleToReboots(besides: host).map {
+                "the reboot of \(name) waits: \($0)"
+            }
+            return RequestProgress(.working, report?.facts?.taskProgress ?? wait ?? "\(name) reboots")
         }
         let wait = transaction.record.maintenance(of: host).map { _ in "has not joined yet" }
         if let reason = wait ?? transaction.ailment(of: host) ?? transaction.dutyObstacle(toStopping: host) {
@@ -191,12 +204,41 @@ extension RecordTransaction {
             ?? unheard.map { "does not hear \($0)" } ?? lacked.first
     }
 
-    /// Why no host may be rebooted now; nil if the pool is whole.
-    fileprivate var obstacleToReboots: String? {
-        for row in input.liveset.rows {
+    /// Why no host may be rebooted now; nil if the pool is whole, apart from the host whose turn it is.
+    fileprivate func obstacleToReboots(besides host: Int?) -> String? {
+        for row in input.liveset.rows where row != host {
             if let reason = targetObstacle(row) { return "\(name(row)) \(reason)" }
         }
-        return record.vms.first { $0.spec.priority == .restart && $0.needsStart }.map { "\($0.name) is down" }
+        let down = record.vms.first { vm in
+            vm.spec.priority == .restart && vm.needsStart && (host == nil || vm.release?.cause != .moved)
+        }
+        return down.map { "\($0.name) is down" }
+    }
+
+    /// Checks the pool until a host may reboot, and calls that reboot off at the first problem.
+    mutating func guardReboots() {
+        // After a new view, every host is ruled out for a moment.
+        for var entry in record.maintenance ?? [] where !entry.isOver && isActive && hasHeardAllMembers {
+            guard entry.rebootsFrom != nil, entry.rebootsFrom == input.reports[entry.host]?.boot else {
+                continue
+            }
+            let obstacle = obstacleToReboots(besides: entry.host)
+            if let obstacle, entry.mayReboot == nil {
+                callOffReboot(entry)
+                failSequence("\(name(entry.host)) is not rebooted: \(obstacle)")
+            } else if !input.liveset.liveset.contains(entry.host), entry.mayReboot != (obstacle == nil) {
+                // It may have begun already, so the word is only taken back for as long as the problem lasts.
+                entry.mayReboot = obstacle == nil
+                add(.maintenance(entry))
+            }
+        }
+    }
+
+    /// The host joins again, and gets its VMs back.
+    mutating func callOffReboot(_ entry: Maintenance) {
+        var entry = entry
+        (entry.rebootsFrom, entry.isOver) = (nil, true)
+        add(.maintenance(entry))
     }
 }
 

@@ -85,7 +85,7 @@ extension PoolBackup: MasterRequest, CheckedRequest {
             guard record.vm(request.name) == nil, earlier.updateValue(entry, forKey: entry.name) == nil else {
                 return "another VM is called '\(request.name)'; rename it; nothing was imported"
             }
-            if let reason = request.refusal(among: others, transaction.input.liveset) {
+            if let reason = request.refusal(among: others, transaction) {
                 return "\(request.name): \(reason); nothing was imported"
             }
         }

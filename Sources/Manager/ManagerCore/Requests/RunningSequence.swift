@@ -17,6 +17,8 @@ package struct RunningSequence: Codable, Hashable, Sendable {
     /// A step that takes longer has failed.
     static let stepSeconds: Int64 = 3600
 
+    static let interruption = "it has ended, because high availability was switched off"
+
     /// Nil after the end.
     var step: HostRequest? {
         guard outcome == nil, request.steps.indices.contains(index) else { return nil }
@@ -87,6 +89,9 @@ extension SequenceRequest: MasterRequest, CheckedRequest {
             )
         }
         guard let step = running.step else { return running.outcome ?? RequestProgress(.done, "done") }
+        if transaction.isSequenceInterrupted, running.failure == nil {
+            return RequestProgress(.failed, RunningSequence.interruption)
+        }
         guard transaction.isActive else { return RequestProgress(.stalled, RequestRules.whileDisabled) }
         let text = running.begunAt == nil ? "the next step" : running.progress(of: step, transaction).message
         return RequestProgress(.working, text, done: running.index, of: steps.count)
@@ -105,6 +110,28 @@ extension CancelSequenceRequest: MasterRequest {
 
     func apply(to record: inout PoolRecord, by name: String, wallSeconds: Int64) {
         record.sequence?.finishStep(RequestProgress(.failed, "\(name) has cancelled it"))
+    }
+}
+
+extension RecordTransaction {
+    /// Whether high availability has been off since the last sequence began; no master can end it meanwhile.
+    var isSequenceInterrupted: Bool {
+        guard let token = record.sequence?.request.token else { return false }
+        return input.reports.values.contains { $0.interruptedSequence == token }
+    }
+
+    /// Nobody expects a sequence to go on hours later, when high availability is switched on again.
+    mutating func endInterruptedSequence() {
+        guard isSequenceInterrupted else { return }
+        for entry in record.maintenance ?? [] where entry.rebootsFrom != nil { callOffReboot(entry) }
+        failSequence(RunningSequence.interruption)
+    }
+
+    /// Goes on to the cleanup, or to the end.
+    mutating func failSequence(_ reason: String) {
+        guard var running = record.sequence, running.outcome == nil, running.failure == nil else { return }
+        running.finishStep(RequestProgress(.failed, reason))
+        add(.sequence(running))
     }
 }
 

@@ -34,7 +34,7 @@ extension Registration: MasterRequest, CheckedRequest {
         if record.vm(name) != nil {
             return "there is a VM '\(name)' already; change it with 'holdfast vm set', or remove it first"
         }
-        if let reason = refusal(among: record.vms, transaction.input.liveset) { return reason }
+        if let reason = refusal(among: record.vms, transaction) { return reason }
         let needed = budget.usedBytes(record, adding: 1, [definition])
         guard needed > budget.newVMBytes else { return nil }
         let used = budget.usedBytes(record)
@@ -42,13 +42,13 @@ extension Registration: MasterRequest, CheckedRequest {
             + " \(needed - used); remove VMs, or \(RecordRoom.remedy)"
     }
 
-    func refusal(among others: [VMEntry], _ liveset: LivesetSnapshot) -> String? {
+    func refusal(among others: [VMEntry], _ transaction: RecordTransaction) -> String? {
         DefinitionRules.nameRefusal(name, needs) ?? spec.refusal
             ?? DefinitionRules.driverRefusal(spec, of: name, needs)
             ?? DefinitionRules.lengthRefusal(definition)
             ?? DefinitionRules.memoryRefusal(spec.memoryMiB, needs)
-            ?? DefinitionRules.clash(needs, isOn: isStarted, with: others)
-            ?? RequestRules.wrongHost(host, liveset)
+            ?? DefinitionRules.clash(needs, on: host, isOn: isStarted, with: others, transaction.keys)
+            ?? RequestRules.wrongHost(host, transaction.input.liveset)
     }
 
     func addsLoad(to record: PoolRecord) -> Bool { isStarted }
@@ -305,6 +305,7 @@ extension MigrateRequest: MasterRequest {
                 entry.failedMoves = nil
                 return
             }
+            entry.changeHandovers { [home = entry.home] in $0.formerHome = home?.host }
             entry.home = Home(host: host, token: token)
             entry.homeHost = nil
         }

@@ -165,7 +165,14 @@ package enum ManagerRouter {
                 state: .pending,
                 message: ReportBuilder(shared.view).whatRequestsWaitFor()
             )
-        case .waiting(.everyHost), .waiting(.host), .waiting(.hook):
+        case .waiting(.hook):
+            let view = shared.view
+            var status = RequestStatus(id: id, state: .pending, message: "it waits for this host's manager")
+            status.answers = view.interimRefusals[id].map {
+                [view.host: HostAnswer(id: id, isAccepted: false, text: $0)]
+            }
+            return status
+        case .waiting(.everyHost), .waiting(.host):
             var status = RequestStatus(id: id, state: .pending, message: "it waits for the answers of hosts")
             status.answers = shared.view.answers(to: id)
             return status

@@ -13,7 +13,8 @@ extension PathBackend {
     package func probe(_ path: String) -> DiskFault? { readFirstBlock(of: path) }
 
     package func condition(of path: String) -> Condition.Code? {
-        BlockStack().isOnDRBD(path) ? .diskOnDRBD : nil
+        if DiskImages.untriedType(of: path) != nil { return .untriedStorage }
+        return BlockStack().isOnDRBD(path) ? .diskOnDRBD : nil
     }
 
     package func passage(of path: String) -> GatePassage {
@@ -27,6 +28,7 @@ extension PathBackend {
 
     /// Errors that say nothing about the storage, such as a missing permission, do not count.
     fileprivate func readFirstBlock(of path: String) -> DiskFault? {
+        guard DiskImages.untriedType(of: path) == nil else { return nil }
         do throws(SystemError) {
             _ = try Descriptor.open(path, [.read, .direct, .nonblocking]).read(4096, at: 0, path: path)
             return nil

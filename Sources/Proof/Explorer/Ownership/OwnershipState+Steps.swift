@@ -1,3 +1,4 @@
+import ManagerAPI
 import ManagerCore
 import PoolModel
 
@@ -5,8 +6,9 @@ import PoolModel
 enum OwnershipStep: CaseIterable {
     // The operator and faults; each takes one from the budget.
     case start, clone, receive, migrateOut, stop, edit, copyDisk, defineCopy, undefine, order, powerOff
+    case editDisk, moveWithNewDisk, forgetSnapshot
     // libvirt.
-    case begin, beginPersistent, beginAndUndefineSource, fail
+    case begin, beginPersistent, beginAndUndefineSource, fail, hookGivesUp
     // The managers.
     case write, decide, tend, carryOut, actAsMaster, powerOn
 }
@@ -23,13 +25,24 @@ extension OwnershipState {
         }
         switch step {
         case .start, .clone, .receive, .migrateOut, .stop, .edit, .copyDisk, .defineCopy, .undefine, .order,
-            .powerOff:
+            .powerOff, .editDisk, .moveWithNewDisk, .forgetSnapshot:
             budget -= 1
             return budget >= 0 && act(step, on: host, mutation)
         case .begin, .beginPersistent, .beginAndUndefineSource: return begin(step, on: host)
         case .fail:
             guard hosts[host].claim != nil, hosts[host].stage != .begun else { return false }
             dropClaim(host)
+        case .hookGivesUp:
+            // A refusal is the step `fail`.
+            guard let entry = hosts[host].claim, !hosts[host].isColdMove, hosts[host].stage == .written,
+                StartHook.admitsUnanswered(
+                    entry == .rival ? .sharesDisk("", vm: "") : .poolVM,
+                    hasObjected: false,
+                    isAllowed: false,
+                    mutation: mutation
+                )
+            else { return false }
+            hosts[host].stage = .admitted
         case .write: write(host, mutation)
         case .decide: return decide(host, mutation)
         case .tend: return tend(host, mutation)
@@ -49,26 +62,37 @@ extension OwnershipState {
         let machine = hosts[host]
         switch step {
         case .start where machine.stored != nil, .clone, .receive:
-            guard machine.guest == nil else { return false }
+            // Only the source's report can keep a migration by hand from the old disk.
+            guard machine.guest == nil,
+                step != .receive || !hosts.contains(where: \.isMisdescribed) || onlyWitness == nil
+            else { return false }
             observe(host, mutation)
             guard hosts[host].claim == nil else { return false }
             hosts[host].claim = step == .start ? .start : step == .clone ? .rival : .arrival
             // Nobody sees a claim before it is written, so that happens at once unless it is admitted first.
             var hasty = self
             if hasty.decide(host, mutation) { self = hasty } else { write(host, mutation) }
-        case .migrateOut where machine.guest != nil:
+        case .migrateOut where machine.guest != nil && !machine.isMisdescribed:
             (outside, onlyWitness) = (hosts[host].guest.take(), host)
             hosts[host].hasSent = true
         case .stop where machine.guest != nil || machine.runsRival:
             // The disk of a transient guest is known only while it runs.
             let isStored =
                 machine.claim != .arrival && machine.token == token(of: host, followed(by: host, mutation))
-            guard onlyWitness != host || isStored && machine.stored != nil else { return false }
-            (hosts[host].guest, hosts[host].runsRival) = (nil, false)
+            guard onlyWitness != host || isStored && machine.stored != nil && !machine.isMisdescribed else {
+                return false
+            }
+            (hosts[host].guest, hosts[host].runsRival, hosts[host].isMisdescribed) = (nil, false, false)
         case .edit where machine.stored != nil:
             (newest.edit, isEditKept) = (newest.edit + 1, false)
             hosts[host].stored?.edit = newest.edit
-        case .copyDisk where machine.guest != nil:
+        case .editDisk, .moveWithNewDisk:
+            return replaceDisk(on: host, moves: step == .moveWithNewDisk, mutation)
+        case .forgetSnapshot where machine.guest != nil && !machine.isMisdescribed:
+            // libvirt runs one job at a time, and a migration is one.
+            guard hosts.allSatisfy({ $0.claim != .arrival }) else { return false }
+            (newest.disk, onlyWitness, hosts[host].isMisdescribed) = (newest.disk + 1, host, true)
+        case .copyDisk where machine.guest != nil && !machine.isMisdescribed:
             if machine.stored?.disk == newest.disk { hosts[host].stored?.disk += 1 }
             (newest.disk, onlyWitness) = (newest.disk + 1, host)
             hosts[host].guest?.disk = newest.disk
@@ -81,20 +105,43 @@ extension OwnershipState {
         case .undefine where machine.stored != nil && machine.guest == nil && machine.claim == nil:
             // An operator who deletes the only trace of a change has lost it without the pool's help.
             hosts[host].stored = nil
-            return violation == nil && onlyWitness != host
+            let isDiskKept = record.definition.disk >= machine.stored?.disk ?? 0 || hosts[host].report.runs
+            return violation == nil && onlyWitness != host && isDiskKept
         case .order:
             actAsMaster(mutation)
-            guard record.order == nil,
-                ownership(record, mutation).refusal(of: .order, on: -1, isRecorded: true) == nil
+            let ownership = ownership(record, mutation)
+            guard record.order == nil, ownership.refusal(of: .order, on: -1, isRecorded: true) == nil,
+                !hosts.indices.contains(where: { hosts[$0].isUnheard && ownership.awaits($0) })
             else { return false }
             (record.order, record.orderToken) = (host, record.orderToken + 1)
             record.formerHosts &= ~(1 << host)
-        case .powerOff where onlyWitness != host:
+        case .powerOff where onlyWitness != host && !machine.isUnheard:
+            hosts[host].isMisdescribed = false
             (hosts[host].isOn, hosts[host].guest, hosts[host].runsRival) = (false, nil, false)
             (hosts[host].hasSent, hosts[host].changes) = (false, machine.report.changes)
             dropClaim(host)
         default: return false
         }
+        return true
+    }
+
+    /// The operator copies the disk of a VM that is off, and names the copy in a definition on this host.
+    private mutating func replaceDisk(on host: Int, moves: Bool, _ mutation: Mutation) -> Bool {
+        let known = followed(by: nil, mutation)
+        let home = known.owner
+        guard outside == nil, known.order == nil, !known.hasLeft, moves == (host != home), hosts[home].isOn,
+            hosts.allSatisfy({
+                $0.guest == nil && $0.claim == nil && !$0.hasSent && $0.changes == $0.report.changes
+            }),
+            hosts[home].token == known.token, var definition = hosts[home].stored,
+            definition.disk == newest.disk,
+            !moves || hosts[host].stored == nil
+        else { return false }
+        newest.disk += 1
+        definition.disk = newest.disk
+        (hosts[home].stored, hosts[home].isUnheard) = (nil, true)
+        (hosts[host].stored, hosts[host].isUnheard) = (definition, true)
+        if moves { (hosts[host].token, hosts[host].recorded) = (nil, nil) }
         return true
     }
 
@@ -116,7 +163,7 @@ extension OwnershipState {
             return hosts[host].guest != nil && step == .begin
         }
         hosts[host].guest = hosts[source].guest.take()
-        hosts[source].hasSent = true
+        (hosts[source].hasSent, hosts[source].isMisdescribed) = (true, false)
         guard step != .begin else { return true }
         let (carried, disk) = (hosts[source].stored, newest.disk)
         (hosts[host].stored, hosts[host].hasReceivedCopy) = (carried, true)
@@ -178,6 +225,10 @@ extension OwnershipState {
         (report.hasCarriedOut, report.hasCopy) = (
             machine.hasCarriedOut, known.owner != host && machine.stored != nil
         )
+        if report.hasCopy { report.copyDisk = machine.stored?.disk ?? 0 }
+        report.hasOutdatedDisk =
+            machine.isMisdescribed && !mutation.openFilesIgnored || machine.report.hasOutdatedDisk
+        hosts[host].isUnheard = false
         if let token = token(of: host, known) {
             var definition = (machine.token == token ? machine.stored : nil) ?? known.definition
             definition.disk = machine.guest?.disk ?? definition.disk
@@ -228,7 +279,10 @@ extension OwnershipState {
         guard hosts[host].claim == nil, !hosts[host].hasSent else { return false }
         let known = followed(by: host, mutation)
         if let token = token(of: host, known) {
-            guard hosts[host].token != token || hosts[host].stored == nil else { return false }
+            // A home that has lost its definition first hears every other host.
+            guard
+                hosts[host].token != token || hosts[host].stored == nil && !hosts.contains(where: \.isUnheard)
+            else { return false }
             let definition = Definition(
                 edit: known.definition.edit,
                 disk: hosts[host].guest?.disk ?? known.definition.disk

@@ -24,6 +24,10 @@ struct OwnershipState: Hashable {
         var definition: Definition?
         var isMissing = false
         var hasCopy = false
+        /// The disk of that copy.
+        var copyDisk: UInt8 = 0
+        /// Its guest writes another disk than `definition` has.
+        var hasOutdatedDisk = false
         var hasCarriedOut = false
         /// The first arrival elsewhere that is newer than this report; it stands for the beats.
         var outdatedBy: UInt8?
@@ -34,6 +38,10 @@ struct OwnershipState: Hashable {
     struct Machine: Hashable {
         var isOn = true
         var guest: Definition?
+        /// The guest writes the newest disk, although libvirt names the one in `guest`.
+        var isMisdescribed = false
+        /// It has not reported since the operator gave a stopped VM a new disk, there or after a move.
+        var isUnheard = false
         var runsRival = false
         var stored: Definition?
         /// Its log shows a migration that the manager has not dealt with.
@@ -56,6 +64,7 @@ struct OwnershipState: Hashable {
         var token: UInt8 = 0
         var definition = Definition()
         var hasLeft = false
+        var hasOutdatedDisk = false
         var order: Int?
         var orderToken: UInt8 = 100
         var arrivalNumber: UInt8 = 0
@@ -86,7 +95,9 @@ struct OwnershipState: Hashable {
     var violation: String? {
         let guests = hosts.compactMap(\.guest) + [outside].compactMap(\.self)
         if guests.count + hosts.count(where: \.runsRival) > 1 { return "a second writer" }
-        if guests.contains(where: { $0.disk != newest.disk }) { return "an old disk" }
+        if guests.contains(where: { $0.disk != newest.disk }), !hosts.contains(where: \.isMisdescribed) {
+            return "an old disk"
+        }
         return isEditKept || hosts.contains { $0.stored?.edit == newest.edit } ? nil : "a lost definition"
     }
 
@@ -115,12 +126,18 @@ struct OwnershipState: Hashable {
             (record.owner, record.token) = (host, record.orderToken)
         }
         record.definition = hosts[record.owner].report.definition ?? record.definition
+        if hosts.contains(where: \.report.hasOutdatedDisk) { record.hasOutdatedDisk = true }
         return record
     }
 
     /// What the decider is given; a host that is off is certified dead.
     func ownership(_ record: Record, countsOrder: Bool = true, _ mutation: Mutation) -> Ownership {
         var ownership = record.ownership(mutation)
+        ownership.ownerLacksDefinition = hosts[record.owner].report.isMissing
+        // A copy with an earlier disk is known to be old ([OWN-5]).
+        let hasNewerCopy = hosts.contains { $0.report.hasCopy && $0.report.copyDisk > record.definition.disk }
+        ownership.isHeld = record.hasOutdatedDisk || hasNewerCopy && ownership.doubtsCopy(isOvertaken: false)
+        ownership.hasOutdatedDisk = record.hasOutdatedDisk
         for (host, machine) in hosts.enumerated() where machine.isOn {
             let report = machine.report
             let isOutdated = report.outdatedBy.map { $0 <= record.arrivalNumber } == true

@@ -1,3 +1,4 @@
+import LivesetEngine
 import ManagerAPI
 import PoolModel
 
@@ -52,7 +53,7 @@ extension SimulatedHypervisor {
 
     /// `virsh blockcopy`, which switches the guest to the copy if it `pivots`.
     func copyDisk(_ name: String, pivots: Bool) {
-        guard let index = steadyIndex(of: name) else { return }
+        guard let index = steadyIndex(of: name), running[index].unlistedDisk == nil else { return }
         if running[index].mirror == nil {
             world.truth[name].diskCount += 1
             running[index].mirror = world.truth[name].diskCount
@@ -62,6 +63,45 @@ extension SimulatedHypervisor {
             host.libvirt.definitions[name]?.disk = target
         }
         (running[index].definition.disk, world.truth[name].disk) = (target, target)
+    }
+
+    /// libvirtd ends during a snapshot. The guest goes on to the overlay, and libvirt names the base.
+    func forgetSnapshot(of name: String) {
+        guard let index = steadyIndex(of: name), running[index].mirror == nil,
+            running[index].unlistedDisk == nil
+        else {
+            return
+        }
+        world.truth[name].diskCount += 1
+        world.truth[name].disk = world.truth[name].diskCount
+        running[index].unlistedDisk = world.truth[name].disk
+    }
+
+    /// `virsh create` for a domain that has the VM's disk under another name.
+    func startClone(of name: String) {
+        guard waitingClones[name] == nil else { return }
+        hookCalls.append(HookCall(name: name, kind: .clone))
+        let deadline = world.time + StartHook.limit.nanoseconds
+        waitingClones[name] = deadline
+        world.queue.schedule(.hypervisorAdvances, at: deadline, host: host.place)
+    }
+
+    /// The hook decides by itself about the clones for which no answer has come.
+    func endWaitsOfHook() {
+        for (name, deadline) in waitingClones.sorted(by: <) where deadline <= world.time {
+            let call = HookCall(name: name, kind: .clone)
+            waitingClones[name] = nil
+            hookCalls.removeAll { $0.name == name && $0.kind == .clone }
+            guard let clone = definition(for: call),
+                StartHook.admitsUnanswered(
+                    .sharesDisk(clone.diskName(clone.disk), vm: name),
+                    hasObjected: false,
+                    isAllowed: false,
+                    mutation: host.settings.mutation
+                )
+            else { continue }
+            begin(call, clone)
+        }
     }
 
     /// The XML that libvirt gives the hook; nil if the command fails before that.

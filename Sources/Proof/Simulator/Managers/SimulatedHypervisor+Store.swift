@@ -38,6 +38,10 @@ extension SimulatedHypervisor: DefinitionStore {
         next.disk = domain?.definition.disk ?? next.disk
         var live = described(next)
         live.openDisks = domain.flatMap { described($0.definition).openDisks }
+        if var actual = domain?.definition {
+            actual.disk = domain?.unlistedDisk ?? actual.disk
+            live.emulatorDisks = described(actual).openDisks
+        }
         if let target = domain?.mirror {
             live.holds = [.blockJob(from: next.diskName(next.disk), to: next.diskName(target))]
         }
@@ -93,7 +97,9 @@ extension SimulatedHypervisor: DefinitionStore {
         (running[index].guest.orderID, running[index].guest.incarnation) = (nil, .none)
     }
 
-    func guardStarts(of uuids: Set<String>, disks: Set<String>) { host.libvirt.guarded = uuids.union(disks) }
+    func guardStarts(of uuids: Set<String>, disks: GuardedDisks) {
+        host.libvirt.guarded = uuids.union(disks.all.map(\.key.name))
+    }
 
     func takeNews() -> [StoreNews] { exchange(&news, with: []) }
 }

@@ -19,6 +19,8 @@ final class SimulatedHypervisor: HypervisorDriver {
         var definition: SimulatedDefinition
         /// The generation of the disk that a block job copies to.
         var mirror: Int?
+        /// The generation of the disk that the guest writes, if `definition` still names the one before.
+        var unlistedDisk: Int?
         /// Nil unless its disk is an RBD image.
         var cephClient: String?
     }
@@ -32,6 +34,8 @@ final class SimulatedHypervisor: HypervisorDriver {
     var list: (files: LibvirtFiles, domains: [String: KnownDomain])?
     var descriptions: [SimulatedDefinition: LiveDefinition] = [:]
     var hookCalls: [HookCall] = []
+    /// By the VM's name: when the hook gives up waiting for the answer about its clone.
+    var waitingClones: [String: Int64] = [:]
     var news: [StoreNews] = []
     /// The migrations that a full disk has kept out of the log.
     var unloggedMigrations: Set<String> = []
@@ -146,6 +150,7 @@ final class SimulatedHypervisor: HypervisorDriver {
 
     /// Ends the stops and transfers whose time is over.
     func advance() {
+        endWaitsOfHook()
         for index in running.indices.reversed() where running[index].dueAt <= world.time {
             if running[index].guest.state == .stopping {
                 end(index, .stopped)
@@ -177,6 +182,12 @@ final class SimulatedHypervisor: HypervisorDriver {
             }),
             other.running[target].memoryOfRun == nil
         {
+            if orderID != nil, let disk = domain.unlistedDisk {
+                world.broken(
+                    "OLD-DISK",
+                    "the pool migrates \(domain.guest.name) without disk \(disk), which it writes"
+                )
+            }
             other.running[target].memoryOfRun = world.vmRuns[domain.vm]
             other.running[target].definition = domain.definition
             return orderID == nil ? handOver(index, to: other, target) : end(index, .migratedOut)

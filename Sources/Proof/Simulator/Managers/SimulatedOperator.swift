@@ -37,7 +37,8 @@ final class SimulatedOperator: OperatorPort {
     private unowned let host: SimulatedHost
     private var unanswered = 0
     /// The VMs that wait for the hook, by request.
-    private var hooked: [String: (call: HookCall, definition: SimulatedDefinition)] = [:]
+    private var hooked:
+        [String: (call: HookCall, definition: SimulatedDefinition, askedAt: MonotonicInstant)] = [:]
     /// The requests to protect or release.
     private var protections: Set<String> = []
     private var nextProtection = MonotonicInstant.distantPast
@@ -59,8 +60,12 @@ final class SimulatedOperator: OperatorPort {
     func takeWakeUp() -> Set<Int>? { host.wakeUp.take() }
 
     func settle(_ answer: HostAnswer) {
-        if let (call, definition) = hooked.removeValue(forKey: answer.id) {
-            if answer.isAccepted { host.hypervisor?.begin(call, definition) }
+        if let (call, definition, askedAt) = hooked.removeValue(forKey: answer.id) {
+            let isAwaited =
+                call.kind == .clone
+                ? host.hypervisor?.waitingClones.removeValue(forKey: call.name) != nil
+                : host.now - askedAt < StartHook.limit
+            if answer.isAccepted, isAwaited { host.hypervisor?.begin(call, definition) }
         } else if protections.remove(answer.id) == nil {
             unanswered -= 1
         }
@@ -91,7 +96,7 @@ final class SimulatedOperator: OperatorPort {
             let asked = request(
                 StartAttempt(definition: definition.text, isIncoming: isIncoming, isAllowed: false)
             )
-            hooked[asked.id] = (call, definition)
+            hooked[asked.id] = (call, definition, host.now)
             return asked
         }
     }
@@ -165,6 +170,7 @@ final class SimulatedOperator: OperatorPort {
             kinds.append(vm)
         }
         for vm in record.vms where !vm.isWantedOn && world.requests.stopped.contains(vm.name) {
+            world.replaceDisk(of: vm, besides: host)
             kinds.append(StartRequest(name: vm.name))
         }
         for vm in record.vms where world.attend(to: vm, in: record) {

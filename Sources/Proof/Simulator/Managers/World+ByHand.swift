@@ -17,6 +17,9 @@ package enum HandAction: String, CaseIterable, Sendable {
     case autostart = "set autostart of vms on"
     case beginCopy = "begin to copy disks of vms on"
     case copyDisk = "move disks of vms on"
+    case forgetSnapshot = "interrupt snapshots of vms on"
+    /// It stops them. Before it starts them again, it edits them or moves them, often while a manager hangs.
+    case replaceDisk = "give new disks to vms on"
     case clone = "start clones of vms on"
     /// They are protected again when the operator next looks.
     case release = "release vms of"
@@ -46,9 +49,14 @@ extension World {
         switch action {
         case .migrate: peer?.hookCalls.append(HookCall(name: name, kind: .migration(from: UInt8(host.place))))
         case .migrateBack: hypervisor.hookCalls.append(HookCall(name: name, kind: .migration(from: nil)))
-        case .clone: hypervisor.hookCalls.append(HookCall(name: name, kind: .clone))
+        case .clone: hypervisor.startClone(of: name)
+        case .forgetSnapshot: hypervisor.forgetSnapshot(of: name)
+        case .replaceDisk:
+            truth[name].wantsNewDisk = hypervisor.steadyIndex(of: name) != nil
+            hypervisor.destroy(name)
         case .migrateOut:
             guard let domain = hypervisor.steadyIndex(of: name), hypervisor.running[domain].mirror == nil,
+                hypervisor.running[domain].unlistedDisk == nil,
                 !hypervisor.hasHungWrite(name)
             else { return }
             (truth[name].outside, truth[name].leftAt) = (hypervisor.running[domain].definition, time)
@@ -68,7 +76,9 @@ extension World {
         case .destroy: [name, name + "+"].forEach(hypervisor.destroy)
         case .edit: hypervisor.edit(name)
         case .addDisk: hypervisor.edit(name) { $0.spareCount += 1 }
-        case .defineOld: hypervisor.edit(name) { $0.disk = 0 }
+        case .defineOld:
+            truth[name].awaited = []
+            hypervisor.edit(name) { $0.disk = 0 }
         case .autostart: if stored != nil { hypervisor.setAutostart(name, true) }
         case .beginCopy, .copyDisk: hypervisor.copyDisk(name, pivots: action == .copyDisk)
         case .release: if hypervisor.steadyIndex(of: name) != nil { hypervisor.releases.insert(name) }
@@ -78,6 +88,27 @@ extension World {
             for other in hosts + clones where other !== host { restartManager(other) }
             hypervisor.begin(HookCall(name: name), stored)
         }
+    }
+
+    /// Gives a stopped VM a copy of its disk: with `virsh edit`, or with a new definition on another host.
+    func replaceDisk(of vm: VMEntry, besides master: SimulatedHost) {
+        let name = vm.name
+        guard exchange(&truth[name].wantsNewDisk, with: false), requests.isAtWork, !isOverriding,
+            runsNowhere(name),
+            vm.startOrders.isEmpty, newestRecord?.vm(name) == vm, let row = vm.home?.host,
+            let home = hosts[row].hypervisor, isInPool(name, on: hosts[row]), !home.isDown,
+            !home.host.localCopy.isFull,
+            var definition = home.host.libvirt.definitions[name], isCurrent(definition)
+        else { return }
+        let peer = hosts.first { isInPool(name, on: $0) && $0.libvirt.definitions[name] == nil }?.hypervisor
+        let place = managerRandom.oneIn(2) ? peer ?? home : home
+        (definition.disk, definition.version) = (truth[name].diskCount + 1, truth[name].newestVersion + 1)
+        guard place.store(definition, as: name) else { return }
+        if place !== home { home.store(nil, as: name) }
+        (truth[name].disk, truth[name].diskCount) = (definition.disk, definition.disk)
+        truth[name].newestVersion = definition.version
+        truth[name].awaited = [home.host, place.host].map { ($0, $0.number) }
+        if place.host !== master, managerRandom.oneIn(2) { place.host.manager?.isStopped = true }
     }
 
     /// Holdfast promises nothing for a VM that is released, or on a host that has not learnt of it.

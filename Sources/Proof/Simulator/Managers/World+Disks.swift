@@ -21,6 +21,10 @@ struct VMTruth {
     var isTouched = false
     /// The hypervisor that ran it last; nil once that boot is over.
     weak var witness: SimulatedHypervisor?
+    /// The operator is going to give it a new disk, once it is off.
+    var wantsNewDisk = false
+    /// The lives of the hosts on which the operator has done that, until it runs again.
+    var awaited: [(host: SimulatedHost, number: IncarnationNumber)] = []
     var isDepartureReported = false
     /// The disks that a report has shown while the guest had them open.
     var seenDisks: Set<Int> = [0]
@@ -56,7 +60,12 @@ extension World {
         guard !definition.isClone else { return }
         if definition.disk != known.disk {
             let isStored = witness?.libvirt.definitions[definition.name]?.disk == known.disk
-            if known.seenDisks.isSuperset(of: [known.disk, definition.disk]) || isStored && witness === host {
+            let isKept =
+                !known.awaited.isEmpty && !known.isReleased
+                && known.awaited.allSatisfy { $0.number == $1 && $0.phase == .member && !isCertified($0) }
+            if known.seenDisks.isSuperset(of: [known.disk, definition.disk]) || isStored && witness === host
+                || isKept
+            {
                 broken(
                     "OLD-DISK",
                     "\(what) from disk \(definition.disk), and its data is on disk \(known.disk)"
@@ -68,7 +77,7 @@ extension World {
             broken("OUTDATED", "\(what) from an older definition than the one that it last ran with")
         }
         if isBoot, requests.override == nil { known.bootedVersion = definition.version }
-        (known.disk, known.witness) = (definition.disk, host.hypervisor)
+        (known.disk, known.witness, known.awaited) = (definition.disk, host.hypervisor, [])
     }
 
     private func isCertified(_ host: SimulatedHost) -> Bool {
@@ -89,11 +98,17 @@ extension World {
         if let forced = requests.override, forced.host === host, payload.report.runs(forced.name) {
             requests.override = nil
         }
+        let written = (report.edits + report.drifts.compactMap(\.definition)).flatMap {
+            $0.diskTrail?.written ?? []
+        }
         let candidates = report.drifts.flatMap(\.holds).flatMap(\.candidates)
         for domain in host.hypervisor?.running ?? [] {
             let (name, disk) = (domain.guest.name, domain.definition.disk)
             if definitions.contains(where: { $0.name == name && $0.disk == disk }) {
                 truth[name].seenDisks.insert(disk)
+            }
+            if let unlisted = domain.unlistedDisk, written.contains(domain.definition.diskName(unlisted)) {
+                truth[name].seenDisks.insert(unlisted)
             }
             if let target = domain.mirror, candidates.contains(domain.definition.diskName(target)) {
                 truth[name].seenDisks.insert(target)

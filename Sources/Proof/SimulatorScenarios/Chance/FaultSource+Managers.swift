@@ -97,6 +97,7 @@ extension FaultSource {
             [.copyDisk, .defineOld, .destroy],
             [.beginCopy, .copyDisk, .addDisk],
             [.clone, .destroy, .override],
+            [.replaceDisk, .forgetSnapshot, .migrate],
         ]
         return (0..<2).flatMap { _ in
             kinds[chance.below(kinds.count)] + [HandAction.allCases[chance.below(HandAction.allCases.count)]]

@@ -69,6 +69,8 @@ int hf_make_directory(const char *path, unsigned mode);
 int hf_remove_directory(const char *path);
 int hf_status_of_fd(int fd, struct hf_file_status *status);
 int hf_status_of_path(const char *path, struct hf_file_status *status);
+/* When the file was made, in nanoseconds since 1970; 0 if its file system does not say. statx(2). */
+int64_t hf_birth_time(const char *path);
 /* readlink. Returns the length; the text is not NUL-terminated. */
 long hf_read_link(const char *path, char *text, size_t size);
 /* The next name of a directory; 1 = a name, 0 = the end. `directory` comes from hf_directory_open; both

@@ -6,9 +6,14 @@ import Synchronization
 /// One image of a disk, in the format that the definition or the image above it states.
 ///
 /// No format is ever guessed, because a guest can write any header into a raw image. Every call may block.
-struct ImageLayer: Hashable, Sendable {
-    let path: String
-    let isQCOW2: Bool
+package struct ImageLayer: Hashable, Sendable {
+    package let path: String
+    package let isQCOW2: Bool
+
+    package init(path: String, isQCOW2: Bool) {
+        self.path = path
+        self.isQCOW2 = isQCOW2
+    }
 
     private struct Info: Decodable {
         enum CodingKeys: String, CodingKey {
@@ -27,7 +32,7 @@ struct ImageLayer: Hashable, Sendable {
     private static let cache = Mutex<[String: (header: [Int], info: Info)]>([:])
 
     /// The image that this one builds on; `formats` are those that the definition states, by path.
-    func below(formats: [String: String] = [:]) -> ImageLayer? {
+    package func below(formats: [String: String] = [:]) -> ImageLayer? {
         // Most images name no base, and need no run of a program.
         guard isQCOW2, let named = DiskImages.backing(of: path) else { return nil }
         let info = info(naming: named)
@@ -36,7 +41,7 @@ struct ImageLayer: Hashable, Sendable {
     }
 
     /// This image and those below it, as far as this host can read them.
-    func chain(formats: [String: String] = [:]) -> [ImageLayer] {
+    package func chain(formats: [String: String] = [:]) -> [ImageLayer] {
         Array(sequence(first: self) { $0.below(formats: formats) }.prefix(200))
     }
 
@@ -59,18 +64,5 @@ struct ImageLayer: Hashable, Sendable {
             cache[path] = (header, info)
         }
         return info
-    }
-}
-
-extension DomainDisk {
-    /// The formats that the definition states for its images, by path.
-    var formats: [String: String] {
-        layers.reduce(into: [:]) { formats, layer in if let path = layer.path { formats[path] = layer.format }
-        }
-    }
-
-    /// Its images on this host, where the top one is at `path`; it may block.
-    func images(at path: String) -> [ImageLayer] {
-        ImageLayer(path: path, isQCOW2: format == "qcow2").chain(formats: formats)
     }
 }

@@ -1,9 +1,9 @@
 import LinuxPlatform
-import PoolModel
+package import PoolModel
 import Synchronization
 
 /// Calls something that a dead file server can hang for ever, and waits for it only so long.
-enum BoundedCall {
+package enum BoundedCall {
     private final class Box<Value: Sendable>: Sendable {
         let value = Mutex<Value?>(nil)
     }
@@ -11,7 +11,8 @@ enum BoundedCall {
     /// The result of `body`; nil if it takes longer than `limit`.
     ///
     /// Its thread is then left behind.
-    static func within<Value: Sendable>(_ limit: TimeSpan, _ body: @escaping @Sendable () -> Value) -> Value?
+    package static func within<Value: Sendable>(_ limit: TimeSpan, _ body: @escaping @Sendable () -> Value)
+        -> Value?
     {
         let (box, clock) = (Box<Value>(), BootClock())
         guard let waker = try? Waker() else { return nil }

@@ -1,0 +1,29 @@
+import ManagerAPI
+
+/// Makes the `DiskKey` for a name in a definition, from what the hosts report about their local disks.
+struct DiskKeys {
+    let reports: [Int: AgentReport]
+
+    func key(_ name: String, on host: Int?) -> DiskKey {
+        DiskKey(name, on: host, file: host.flatMap { reports[$0]?.hypervisor?.inspection.localDisks?[name] })
+    }
+
+    func key(_ name: String, of vm: VMEntry) -> DiskKey {
+        var key = key(name, on: vm.place)
+        if key.file == nil, let file = vm.diskHomes?.files[name],
+            file.localDevice == nil || vm.diskHomes?.host == key.host
+        {
+            key.file = file
+        }
+        return key
+    }
+}
+
+extension VMEntry {
+    /// The host on which the paths of its definition count.
+    var place: Int? { startOrders.first?.host ?? home?.host ?? homeHost }
+}
+
+extension RecordTransaction {
+    var keys: DiskKeys { DiskKeys(reports: input.reports) }
+}

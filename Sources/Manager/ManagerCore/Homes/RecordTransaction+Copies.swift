@@ -1,0 +1,83 @@
+import ManagerAPI
+
+/// No start and no move passes over a definition that may be newer than the recorded one ([OWN-4]).
+extension RecordTransaction {
+    /// Holds each stopped VM of which another host has a definition with other disks, and ends those holds.
+    ///
+    /// The last report of a dead host counts too.
+    mutating func followCopies() {
+        let uuids = Set(input.reports.values.flatMap { ($0.homes?.otherDisks ?? [:]).keys })
+        for vm in record.vms where uuids.contains(vm.id) || vm.holds.contains(where: { $0.hostOfCopy != nil })
+        {
+            let ownership = evidence.ownership(of: vm, in: record)
+            let runs = input.reports.values.contains { report in
+                report.guest(of: vm)?.isExecuting == true && !vm.outdates(report)
+                    && evidence.counts(report, in: record)
+            }
+            var next = vm
+            next.holds.removeAll { $0.hostOfCopy.map(input.liveset.hosts.contains) == false }
+            for row in input.liveset.rows {
+                // A manager that has just begun does not know its copies yet.
+                guard let homes = input.reports[row]?.homes, homes.others != nil else { continue }
+                next.follow(homes.otherDisks?[vm.id], on: row, named: name(row), runs: runs, ownership)
+            }
+            amend(vm.name, next.holds.filter { !vm.holds.contains($0) }.reason) { $0 = next }
+        }
+    }
+
+    /// Whether a host that should be asked about the VM's definition lives, and cannot answer.
+    func isUnheard(_ host: Int) -> Bool {
+        let liveset = input.liveset
+        guard mayBeOn(host) else {
+            // An empty host that loses the statefile leaves the liveset, and still sends heartbeats.
+            return input.silent.contains(host)
+                && input.reports[liveset.own]?.facts?.unheard.contains(name(host)) == false
+        }
+        return input.reports[host] == nil || input.silent.contains(host)
+            || liveset.members[host] != nil && !liveset.canReport(host)
+    }
+
+    /// The hosts that may have a newer definition of a stopped VM than the pool record.
+    func awaitedHosts(of vm: VMEntry) -> [Int] {
+        guard vm.home != nil, vm.overrides?.trustsRecord != true else { return [] }
+        let ownership = evidence.ownership(of: vm, in: record)
+        return input.liveset.rows.filter { ownership.awaits($0) || $0 == vm.handovers?.formerHome }
+    }
+
+    /// Continues a sentence about a VM whose start or move waits for these hosts.
+    func wait(forHosts hosts: [Int]) -> String {
+        "waits for \(hosts.map(name).joined(separator: ", ")), which may have a newer definition of it and cannot"
+            + " report; repair that host, run 'holdfast host confirm-off' if it is off for maintenance, or start"
+            + " the recorded definition with 'holdfast vm start --force'"
+    }
+}
+
+extension VMEntry {
+    /// Whether this copy on `host` leaves in doubt which definition is the newest.
+    func doubts(_ copy: OtherDisks, on host: Int, _ ownership: Ownership) -> Bool {
+        overrides?.trustsRecord != true
+            && ownership.doubtsCopy(isOvertaken: handovers?.overtakenCopies?[host] == copy.digest)
+    }
+
+    fileprivate mutating func follow(
+        _ copy: OtherDisks?,
+        on host: Int,
+        named name: String,
+        runs: Bool,
+        _ ownership: Ownership
+    ) {
+        let recorded = needs?.writtenDisks ?? []
+        var doubt: [Hold] = []
+        if let copy, runs {
+            changeHandovers {
+                $0.overtakenCopies = ($0.overtakenCopies ?? [:]).merging([host: copy.digest]) { $1 }
+            }
+        } else if let copy, home?.host != host, Set(copy.disks) != recorded, doubts(copy, on: host, ownership)
+        {
+            handovers?.overtakenCopies?[host] = nil
+            let (new, old) = (copy.disks.filter { !recorded.contains($0) }, recorded.subtracting(copy.disks))
+            doubt = [.definitionInDoubt(host: name, disks: new, recorded: old.sorted())]
+        }
+        holds.replace(endedBy: .copyCompared(host: name), with: doubt)
+    }
+}
