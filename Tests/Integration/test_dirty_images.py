@@ -3,6 +3,7 @@
 import pytest
 
 from lab import run, within
+from lab.commands import shared_mount
 from lab.guest import Guest
 from lab.libvirt import LibvirtPool
 
@@ -13,7 +14,7 @@ class SlowPool(LibvirtPool):
     def before_boot(self):
         super().before_boot()
         (self.work / "slow").mkdir()
-        self.spawn("bindfs", "-f", "--multithreaded", "--read-rate=256k", self.work / "disks", self.work / "slow")
+        self.spawn(*shared_mount(self.work / "disks", self.work / "slow", "--multithreaded", "--read-rate=256k"))
         within(10, "bindfs is mounted", (self.work / "slow").is_mount)
 
 

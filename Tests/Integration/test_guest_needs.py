@@ -183,13 +183,6 @@ def test_backup_job(pool):
 
 def test_emulators_user(pool):
     """The emulator does not run as root. libvirt gives it a disk, but not the folder above it."""
-    with open(pool.root / "lab2/state/libvirt/etc/qemu.conf", "r+") as file:
-        text = file.read().replace('user = "root"', 'user = "nobody"')
-        file.seek(0)
-        file.write(text)
-    old = pool.pid("lab2", "libvirtd")
-    run("kill", old)
-    within(60, "libvirtd is back", lambda: pool.pid("lab2", "libvirtd") != old and pool.is_whole())
     folder, _ = resources.new_folder(pool, pool.work)
     guest = Guest(pool, "db", disk=folder / "disk")
     guest.disk.write_bytes(bytes(512 * 1024))

@@ -7,6 +7,7 @@ import time
 import pytest
 
 from lab import TREE, expect, run, within
+from lab.commands import shared_mount
 from lab.guest import Guest
 from lab.libvirt import LibvirtPool
 from lab.linux import Linux, make_initrd
@@ -54,7 +55,7 @@ def test_volume_disk(pool):
     guest.set_source("volume", f"<source pool='array' volume='{guest.disk.name}'/>")
     folder = pool.work / "array"
     folder.mkdir()
-    paths = [pool.spawn("nsenter", "-m", "-t", pool.pid("lab2", program), "bindfs", "-f", pool.work / "disks", folder)
+    paths = [pool.spawn("nsenter", "-m", "-t", pool.pid("lab2", program), *shared_mount(pool.work / "disks", folder))
              for program in ("libvirtd", "holdfast-manager")]
     within(10, "lab2 has the folder", lambda: not pool.inside("lab2", "test", "-e", folder / guest.disk.name))
     pool.virsh("lab2", "pool-create-as", "array", "dir", "--target", folder)

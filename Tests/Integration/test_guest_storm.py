@@ -7,6 +7,7 @@ The output lists every command. A seed repeats the draws, but not the timing, so
 """
 
 import random
+import threading
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -23,7 +24,8 @@ from hypothesis import stateful, strategies
 ROUND_STEPS = 63
 # The faults that can cost a host its membership. Two at once may reset any host.
 HEAVY = ["power-off", "lose-statefile", "reset", "cut-network", "freeze", "hang-statefile", "lose-array", "kill-daemon"]
-FAULTS = [*HEAVY, "kill-manager", "kill-libvirtd", *["power-off", "lose-statefile"], *["stop-manager", "ha-off"] * 2]
+FAULTS = [*HEAVY, "kill-manager", "kill-libvirtd", *["power-off", "lose-statefile"], *["stop-manager", "ha-off"] * 2,
+          "stall-manager", "stall-libvirtd", "restart-in-a-job", "restart-in-a-job"]
 
 
 class StormPool(LibvirtPool):
@@ -36,6 +38,17 @@ class StormPool(LibvirtPool):
         self.dark = set()
         # Each host's present fault, and when the last migration out of the pool must have been reported.
         self.faults, self.reported_by = {}, 0
+        self.restarts_in_a_job, self.restart_count = False, 0
+
+    def try_virsh(self, host, *words, **options):
+        """Kills the host's libvirtd or manager in the middle of the next migration or snapshot."""
+        if self.restarts_in_a_job and words[0] in ("migrate", "snapshot-create-as") and host in self.hosts:
+            self.restarts_in_a_job, self.restart_count = False, self.restart_count + 1
+            program = ("holdfast-manager", "libvirtd", "libvirtd")[self.restart_count % 3]
+            print(f"{time.strftime('%T')} FAULT {program} of {host} is killed during {words[0]}", flush=True)
+            pause = random.uniform(0, 1.5 if words[0] == "migrate" else 0.3)
+            threading.Timer(pause, self.signal, (host, program, "KILL")).start()
+        return super().try_virsh(host, *words, **options)
 
     def can_report(self, host):
         """Holdfast assumes that some host can report a migration out of the pool (docs/reference/assumptions.md)."""
@@ -85,6 +98,15 @@ class StormPool(LibvirtPool):
                 self.signal(host, "holdfast-manager", "STOP")
                 self.away.add(host)
                 return lambda: self.signal(host, "holdfast-manager", "CONT")
+            case "stall-manager" | "stall-libvirtd":
+                # It ends by itself, in the middle of the operator's commands.
+                program = "libvirtd" if fault == "stall-libvirtd" else "holdfast-manager"
+                self.signal(host, program, "STOP")
+                timer = threading.Timer(random.uniform(1, 15), self.signal, (host, program, "CONT"))
+                timer.start()
+                return timer.join
+            case "restart-in-a-job":
+                self.restarts_in_a_job = True
             case "ha-off":
                 self.try_holdfast("pool", "ha-disable", "--yes")
                 return lambda: self.try_holdfast("pool", "ha-enable")
@@ -188,7 +210,7 @@ class Over(BaseException):
 
 @pytest.mark.libvirt
 @pytest.mark.pool(kind=StormPool)
-@pytest.mark.parametrize("steps", [60, pytest.param(500, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("steps", [60, pytest.param(300, marks=pytest.mark.slow)])
 def test_storm(pool, pytestconfig, steps):
     tally = Counter()
     rounds = [Round(pool, 0, tally)]

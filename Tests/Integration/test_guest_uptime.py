@@ -11,6 +11,7 @@ import pytest
 
 from lab import TREE, Failed, expect, happens, run, within
 from lab.bare import BarePool
+from lab.commands import shared_mount
 from lab.guest import Guest
 from lab.libvirt import LibvirtPool
 from lab.linux import linux_kernel, make_initrd
@@ -140,8 +141,8 @@ def test_lost_disks(pool):
     folder = pool.shared / "array"
     folder.mkdir()
     (folder / "disk").write_bytes(bytes(512 * 1024))
-    paths = [pool.spawn("nsenter", "-m", "-t", pool.pid("lab2", program), "bindfs", "-f", "-o", "nonempty", pool.work / "disks/array",
-                       folder) for program in ("libvirtd", "holdfast-manager")]
+    paths = [pool.spawn("nsenter", "-m", "-t", pool.pid("lab2", program),
+                        *shared_mount(pool.work / "disks/array", folder, "-o", "nonempty")) for program in ("libvirtd", "holdfast-manager")]
     time.sleep(1)
     guest = Guest(pool, "stranded", disk=folder / "disk").start("lab2")
     guest.counts_on()

@@ -9,6 +9,7 @@ import time
 import pytest
 
 from lab import Broken, expect, run, within
+from lab.commands import shared_mount
 from lab.guest import Guest
 from lab.libvirt import LibvirtPool
 
@@ -70,7 +71,7 @@ def guest_on_lun(pool, io):
 
     guest, folder, devices = Guest(pool, "on-lun"), pool.work / "path", []
     folder.mkdir()
-    path = pool.spawn("bindfs", "-f", "-o", "direct_io", pool.work / "disks", folder)
+    path = pool.spawn(*shared_mount(pool.work / "disks", folder, "-o", "direct_io"))
     within(10, "lab3's path is there", folder.is_mount)
     try:
         lun = attach(pool.work / "disks" / guest.disk.name)

@@ -1,10 +1,12 @@
 """VMs return after work on a host, and `pool reboot` does that work. test_systemd.py has it with real reboots."""
 
+import os
+import signal
 import time
 
 import pytest
 
-from lab import expect, within
+from lab import expect, happens, within
 
 
 def places(pool):
@@ -71,6 +73,33 @@ def test_the_reboots_stop_at_a_power_loss(pool):
     expect(job.returncode == 1 and "lab3 is not rebooted" in text, text)
     assert not is_told_to_reboot(pool, "lab1")
     pool.heal()
+
+
+def test_a_reboot_is_checked_until_its_host_goes(pool):
+    """The pause of lab2's manager stands for a migration that takes a minute."""
+    spread(pool)
+    manager = pool.pid("lab2", "holdfast-manager")
+    os.kill(manager, signal.SIGSTOP)
+    pool.holdfast("pool", "reboot", "lab2", "--yes", "--no-wait")
+    within(30, "it is the turn of lab2", lambda: "in maintenance" in pool.holdfast("host", "list").stdout, every=0.1)
+    pool.refuses("is in maintenance for 'pool reboot'", "host", "maintenance", "on", "lab2", "--by", "bob")
+    pool.power_off("lab3")
+    pool.refuses("lab2 is not rebooted: lab3", "pool", "reboot", "--status")
+    os.kill(manager, signal.SIGCONT)
+    pool.heal()
+    assert not is_told_to_reboot(pool, "lab2")
+
+
+def test_the_reboots_end_when_high_availability_is_switched_off(pool):
+    spread(pool)
+    pool.holdfast("pool", "reboot", "lab2", "lab3", "--yes", "--no-wait")
+    within(90, "it is the turn of lab2", lambda: is_told_to_reboot(pool, "lab2"))
+    pool.holdfast("pool", "ha-disable", "--yes")
+    within(20, "they have ended", lambda: "high availability was switched off" in pool.holdfast("pool", "reboot", "--cancel").stdout)
+    cycle(pool, "lab2")
+    within(180, "high availability is on", lambda: pool.holdfast("pool", "ha-enable"))
+    pool.wait_until_whole()
+    assert not happens(20, lambda: is_told_to_reboot(pool, "lab3"))
 
 
 @pytest.mark.pool(profile="fast")

@@ -6,6 +6,8 @@ import pytest
 
 from lab import expect, run, within
 from lab.bare import BarePool
+from lab.guest import Guest
+from lab.libvirt import LibvirtPool
 
 # The default place is outside the folders that each host has for itself.
 SOCKET = "/run/gluster/glusterd.socket"
@@ -99,3 +101,32 @@ def test_a_death_on_a_real_glusterfs(pool):
     pool.expect_untouched(before, besides=[victim])
     expect("storage-stall" in warnings and of_two.returncode == 3 and "GlusterFS" in of_two.stdout, "a pool of two is warned")
     expect("storage-stall" not in audit and of_three.returncode == 0 and "GlusterFS" in of_three.stdout, "a pool of three is not")
+
+
+class GlusterGuestPool(LibvirtPool):
+    needs = LibvirtPool.needs + GlusterPool.needs
+    on_network = GlusterPool.on_network
+
+    def after_boot(self):
+        GlusterPool.after_boot(self)
+        # These two have their own mounts, and get the new one at their next start.
+        for host in self.hosts:
+            run("kill", self.pid(host, "libvirtd"), self.pid(host, "holdfast-manager"))
+        super().after_boot()
+
+
+@pytest.mark.slow
+@pytest.mark.libvirt
+@pytest.mark.pool(kind=GlusterGuestPool, profile="default")
+def test_guests_on_a_real_glusterfs(pool):
+    """The other hosts probe the disk, and the guest still migrates, fails over and loses nothing."""
+    run(*pool.on_network("lab1"), "dd", "if=/dev/zero", f"of={pool.work}/mount/db", "bs=512k", "count=1")
+    guest = Guest(pool, "db", disk=pool.work / "mount/db")
+    # This machine has no client, so it reads a brick.
+    guest.disk = pool.work / "lab1/brick/db"
+    guest.at_work("lab2").ask("migrate", "--host", "lab3")
+    guest.counts_on()
+    pool.fault("cut-network", "lab3", "--link", "stor", "--silent")
+    pool.power_off("lab3")
+    print(f"restarted after {guest.wait_until_running(besides='lab3', seconds=240):.0f} s")
+    guest.counts_on(120)

@@ -31,12 +31,12 @@ def run(*words, check=True, timeout=400, **options):
     return result
 
 
-def shared_mount(source, target):
+def shared_mount(source, target, *options, kind="glusterfs"):
     """The command that shows a folder as a file system that libvirt takes for shared. bindfs 1.18 uses its own name as the type.
 
     Like NFS, it has no place for the attributes in which libvirt would remember a file's owner.
     """
-    return "bash", "-c", 'exec -a glusterfs bindfs -f --xattr-none -o subtype=glusterfs "$@"', "bash", source, target
+    return "bash", "-c", f'exec -a {kind} bindfs -f --xattr-none -o subtype={kind} "$@"', "bash", *options, source, target
 
 
 def expect(condition, sentence):

@@ -4,12 +4,16 @@ The guests' disks are in one folder that all hosts share. It is a FUSE mount (bi
 if its disks are on a file system that it knows as shared.
 """
 
+import os
 import re
 import shutil
 import time
 
 from lab import TREE, Pool, expect, run, within
 from lab.commands import shared_mount
+
+# The user and group of the emulators: Debian's libvirt-qemu.
+EMULATOR = 64055
 
 
 class LibvirtPool(Pool):
@@ -29,6 +33,8 @@ class LibvirtPool(Pool):
         return copy if copy.exists() else shutil.copy(TREE / "Tests/Integration/lab/qemu-without-locks", copy)
 
     def before_boot(self):
+        # Emulators make their sockets here. The disks' folder belongs to root, as on a real host.
+        os.chown(self.work, EMULATOR, EMULATOR)
         for folder in self.work / "disks", self.shared:
             folder.mkdir()
         self.spawn(*shared_mount(self.work / "disks", self.shared))

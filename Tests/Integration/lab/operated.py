@@ -63,11 +63,21 @@ class OperatedGuest(Guest):
                 disks = self.pool.virsh(self.place, "domblklist", self.uuid, check=False)
                 for target in [one for one in self.targets if str(one) in disks]:
                     self.moved_to(target)
+        # libvirt may have forgotten a snapshot that the guest writes to.
+        for target in [one for one in self.targets if one.exists() and self.has_only_overlay_open(one)]:
+            self.moved_to(target)
         for disk, content in self.stale.items():
             if disk.read_bytes() != content:
                 raise Broken(f"old disk: {self.name} has written to {disk} on {self.place}, but its disk is {self.disk}")
         self.count()
         return bool(hosts)
+
+    def has_only_overlay_open(self, target):
+        written = set()
+        for pid in self.emulators():
+            with suppress(OSError):
+                written |= {link.readlink() for link in Path(f"/proc/{pid}/fd").iterdir() if link.lstat().st_mode & 0o200}
+        return target in written and self.disk not in written
 
     def moved_to(self, target):
         self.targets.remove(target)

@@ -1,0 +1,59 @@
+"""A stopped VM gets a new image. No start and no move boots the old one."""
+
+import shutil
+
+import pytest
+
+from lab import expect, within
+from lab.guest import Guest
+from lab.libvirt import LibvirtPool
+
+pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool, profile="default")]
+
+
+def with_a_new_image(pool, guest, home, host):
+    """Defines it on `host` with a copy of its disk, and returns the old disk."""
+    stale, guest.disk = guest.disk, guest.new_path()
+    shutil.copy(stale, guest.disk)
+    pool.virsh(host, "define", "/dev/stdin", input=pool.virsh(home, "dumpxml", guest.uuid).replace(str(stale), str(guest.disk)))
+    return stale
+
+
+@pytest.mark.ci
+@pytest.mark.pool(hosts=2)
+def test_a_definition_with_another_disk_on_another_host_holds_the_vm(pool):
+    guest = Guest(pool, "db").define("lab1")
+    pool.protect(guest)
+    stale = with_a_new_image(pool, guest, "lab1", "lab2")
+    pool.virsh("lab1", "undefine", "db")
+    guest.says("in doubt which definition is the newest")
+    for said in (pool.virsh("lab2", "start", "db", check=False), guest.ask("migrate", "--host", "lab2", check=False),
+                 guest.ask("start", "--host", "lab2", check=False), pool.holdfast("status", check=False).stdout):
+        expect(str(stale) in said and str(guest.disk) in said, f"it names both disks: {said}")
+    guest.keeps_off(stale, 15)
+    pool.virsh("lab1", "define", "/dev/stdin", input=pool.virsh("lab2", "dumpxml", "db"))
+    guest.keeps_off(stale, 60)
+    guest.counts_on()
+
+
+@pytest.mark.parametrize("trouble", ["statefile", "manager", "withdrawal"])
+def test_an_edit_on_a_silent_home_is_not_passed_over(pool, trouble):
+    """A host without VMs that loses the network too leaves the liveset. When its network is back, it is known to live."""
+    guest = Guest(pool, "db").at_work("lab2")
+    guest.stop()
+    if trouble == "manager":
+        pool.stop_manager("lab2")
+    else:
+        pool.lose_statefile("lab2")
+    if trouble == "withdrawal":
+        pool.fault("cut-network", "lab2")
+        within(90, "lab2 has left", lambda: "lab2" not in pool.status("lab1")["liveset"])
+        pool.fault("restore-network", "lab2")
+        within(30, "lab2 is heard", lambda: pool.status("lab1")["hosts"][1]["isHeard"])
+    stale = with_a_new_image(pool, guest, "lab2", "lab2")
+    guest.ask("start", "--wait", 0)
+    guest.says("waits for lab2, which may have a newer definition")
+    guest.keeps_off(stale, 10)
+    pool.heal()
+    guest.keeps_off(stale, 60)
+    guest.counts_on()
