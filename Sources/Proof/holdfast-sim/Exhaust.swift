@@ -110,6 +110,7 @@ struct Exhaust: ParsableCommand {
 
     private func sum(up report: ExplorerReport) {
         let count = report.rows.count
+        guard !report.isBroken else { return print("BROKEN: a search did not end as it must; see above") }
         guard !report.unfinished.isEmpty else {
             return print("all \(count) searches saw everything within bounds, or found what they must")
         }

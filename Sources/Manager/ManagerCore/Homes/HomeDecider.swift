@@ -26,6 +26,11 @@ struct HomeDecider {
         /// The other hosts that have not reported their domains since that instant.
         var unlistedHosts: (MonotonicInstant) -> [Int]
         var liveset: Set<Int> = []
+
+        /// Whether another host is the VM's home, and reports that its definition is gone.
+        func homeLacksDefinition(of uuid: String) -> Bool {
+            vms[uuid]?.home.flatMap { reports[$0.host] }?.homes?.missing.contains(uuid) == true
+        }
     }
 
     enum Chore: Equatable {
@@ -52,8 +57,8 @@ struct HomeDecider {
     var undefined: Set<String> = []
     /// As in `HomeReport`.
     private(set) var otherDisks: [String: OtherDisks] = [:]
-    /// When each of this host's definitions vanished.
-    private var missingSince: [String: MonotonicInstant] = [:]
+    /// When this host saw that a VM's definition has vanished from its home.
+    private(set) var missingSince: [String: MonotonicInstant] = [:]
     private var hasLooked = false
 
     /// How long a home leaves a missing definition alone, for a tool that undefines and then defines.
@@ -97,7 +102,10 @@ struct HomeDecider {
             }
         }
         hasLooked = true
-        missingSince = missingSince.filter { seen.domains[$0.key] == nil && seen.ownVMs.contains($0.key) }
+        missingSince = missingSince.filter { uuid, _ in
+            seen.ownVMs.contains(uuid)
+                ? seen.domains[uuid] == nil : seen.domains[uuid] != nil && seen.homeLacksDefinition(of: uuid)
+        }
         undefined.formIntersection(seen.ownVMs)
         return chores
     }
@@ -187,9 +195,15 @@ struct HomeDecider {
         }
         // A forced start asks for the recorded definition; the home's may have left with the guest.
         let isForced = vm.isWantedOn && vm.overrides?.trustsRecord == true
-        let isLast =
-            !isForced && seen.reports[home]?.homes?.missing.contains(vm.id) == true
-            && seen.reports.values.allSatisfy { $0.copy(of: vm) == nil }
+        var isLast = !isForced && seen.homeLacksDefinition(of: vm.id)
+        if isLast {
+            // The definition may have gone to a third host that has not said so yet.
+            let since = missingSince[vm.id] ?? seen.now
+            missingSince[vm.id] = since
+            isLast =
+                seen.liveset.subtracting([home]).isDisjoint(with: seen.unlistedHosts(since))
+                && seen.reports.values.allSatisfy { $0.copy(of: vm) == nil }
+        }
         return switch ownership.fate(of: copy, on: seen.own, isLast: isLast) {
         case .keep: []
         case .remove: [.undefine(uuid: vm.id)]

@@ -153,7 +153,8 @@ package struct Ownership: Sendable {
 
     /// What becomes of a definition on `host`, which is not the owner ([OWN-4]).
     ///
-    /// `isLast` says that the owner reports its own definition as gone, and no third host reports one.
+    /// `isLast` says that the owner reports its own definition as gone, and that each living third
+    /// host has since reported that it has none.
     package func fate(of copy: Copy, on host: Int, isLast: Bool) -> Fate {
         if copy == .leftBehind || mutation.unknownCopyRemoved { return .remove }
         guard isLast, !hasLeft, isUnused(besides: host), copy != .unknown(hasSameDisks: false) else {

@@ -140,7 +140,7 @@ final class HomeController: LoopPart {
         report.unsettled = followed.ownVMs.filter { followed.vms[$0].map(isSettled) == false }.sorted()
         autostart(followed, domains)
         followRecord()
-        return chores.isEmpty && report.missing.isEmpty
+        return chores.isEmpty && report.missing.isEmpty && self.decider.missingSince.isEmpty
     }
 
     /// The other hosts that have not said since `instant` which domains they have.

@@ -202,7 +202,10 @@ final class StartGate: LoopPart {
         if start.attempt.isAllowed, !isRecorded { return nil }
         for var vm in ([claim.uuid] + claim.sharesWith).compactMap({ followed.vms[$0] }) {
             let entry = vm.id == claim.uuid ? claim.entry : claim.sharing
-            if entry == .start || entry == .arrival { vm.holds = vm.holds(booting: start.needs) }
+            // Only the home's definition can start; another host's says nothing about the VM.
+            if entry == .arrival || entry == .start && followed.ownVMs.contains(vm.id) {
+                vm.holds = vm.holds(booting: start.needs)
+            }
             guard var ownership = homes.ownership(of: vm) else { return .wait("the daemon does not answer") }
             // A forced start needs no claim, so this host's last report may lack it.
             if entry.isOtherDomain, driver.guests().contains(where: { $0.uuid == vm.id }) {

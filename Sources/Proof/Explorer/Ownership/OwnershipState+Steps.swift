@@ -271,7 +271,7 @@ extension OwnershipState {
         }
         let isLast =
             hosts[known.owner].report.isMissing
-            && !hosts.indices.contains { $0 != host && hosts[$0].report.hasCopy }
+            && !hosts.indices.contains { $0 != host && (hosts[$0].report.hasCopy || hosts[$0].isUnheard) }
         return ownership(known, mutation).fate(of: copy, on: host, isLast: isLast)
     }
 
