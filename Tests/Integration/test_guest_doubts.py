@@ -1,6 +1,7 @@
 """A stopped VM gets a new image. No start and no move boots the old one."""
 
 import shutil
+import time
 
 import pytest
 
@@ -34,6 +35,20 @@ def test_a_definition_with_another_disk_on_another_host_holds_the_vm(pool):
     pool.virsh("lab1", "define", "/dev/stdin", input=pool.virsh("lab2", "dumpxml", "db"))
     guest.keeps_off(stale, 60)
     guest.counts_on()
+
+
+@pytest.mark.pool(hosts=2)
+def test_an_old_report_of_the_guest_does_not_end_the_doubt(pool):
+    guest = Guest(pool, "db").at_work("lab2")
+    pool.stop_manager("lab2")
+    guest.virsh("destroy")
+    stale = with_a_new_image(pool, guest, "lab2", "lab1")
+    time.sleep(5)
+    pool.heal()
+    guest.says("in doubt which definition is the newest")
+    guest.ask("start", "--wait", 0, check=False)
+    guest.keeps_off(stale, 10)
+    expect("db" in pool.virsh("lab1", "list", "--all", "--name"), "the new definition is kept")
 
 
 @pytest.mark.parametrize("trouble", ["statefile", "manager", "withdrawal"])

@@ -90,5 +90,7 @@ def test_a_disk_that_is_plugged_into_a_rescue_domain_holds_the_start(pool, how):
     guest.ask("start", "--force", "--wait", 0)
     guest.says("'rescue' on lab2 uses its disk")
     assert not guest.emulators() and not pool.try_virsh("lab1", "start", "db")
+    pool.allow_start("lab1", guest)
+    assert not pool.try_virsh("lab1", "start", "db")
     pool.virsh("lab2", "destroy", "rescue")
     guest.counts_on()

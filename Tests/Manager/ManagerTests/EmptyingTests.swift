@@ -82,6 +82,16 @@ struct EmptyingTests {
         #expect(lab.pool.record.maintenance(of: 1)?.mayReboot == false)
     }
 
+    @Test("a reboot whose step has timed out does not happen later")
+    func timedOut() {
+        var lab = RunningPool(["a": (0, 100)])
+        reboot(0, &lab)
+        lab.pool.seconds += 3600
+        lab.wait(2)
+        #expect(lab.pool.record.sequence?.outcome?.state == .failed)
+        #expect(lab.pool.record.maintenance(of: 0)?.rebootsFrom == nil)
+    }
+
     @Test("a second operator cannot take over the maintenance of a reboot")
     func secondOperator() {
         var lab = RunningPool(["a": (0, 100)])

@@ -62,16 +62,33 @@ struct NewerDefinitionTests {
         #expect(starts())
     }
 
+    private mutating func runOn(beats: Int) {
+        for _ in 0..<beats {
+            lab.pool.reports[1]?.beat += 100
+            lab.wait(1)
+        }
+    }
+
     @Test("a copy that the VM has overtaken keeps no failover waiting")
     mutating func overtaken() {
         defineCopy()
+        runOn(beats: CopyMonitor.beatsNeeded)
         lab.lose(1)
         #expect(db?.holds == [] && lab.pool.place("db") != nil)
+    }
+
+    @Test("the last report of a home that hangs overtakes no copy")
+    mutating func oldReport() {
+        defineCopy()
+        runOn(beats: 2)
+        stop()
+        #expect(db?.holds.count == 1 && starts() == false)
     }
 
     @Test("an overtaken copy counts again once it is the only definition")
     mutating func lastCopy() {
         defineCopy()
+        runOn(beats: CopyMonitor.beatsNeeded)
         stop()
         lab.pool.reports[1]?.hypervisor?.homes?.missing = ["db"]
         lab.wait(1)
@@ -96,6 +113,27 @@ struct NewerDefinitionTests {
         #expect(starts() == false && lab.note("db").contains("waits for lab2"))
         lab.lose(1)
         #expect(lab.pool.place("db") != nil)
+    }
+
+    @Test("it does not wait for a former home that has reported since")
+    mutating func formerHomeHeard() {
+        stop()
+        lab.ask(MigrateRequest(name: "db", host: 0))
+        lab.pool.reports[1]?.hypervisor?.checked = lab.pool.record.version
+        lab.wait(1)
+        lab.pool.silent = [1]
+        #expect(starts())
+    }
+
+    @Test("one path is two disks if the block devices differ", arguments: ["LVM-a", "LVM-b"])
+    mutating func equalDevicePaths(id: String) {
+        stop()
+        lab.inspect(1) { $0.localDisks = ["/old": DiskHomes.File(device: .named(id: "LVM-a"))] }
+        lab.inspect(2) {
+            $0.unmanaged = [UnmanagedGuest(name: "router", uuid: "r", disks: ["/old": .write])]
+            $0.localDisks = ["/old": DiskHomes.File(device: .named(id: id))]
+        }
+        #expect(starts() == (id == "LVM-b"))
     }
 
     @Test("not even --force starts a VM whose disk is plugged into a domain on a host that works")

@@ -91,7 +91,7 @@ struct HookLists: Sendable {
         return placed.first { disk, path in
             own.contains { own in
                 guard own.file.use.conflicts(with: disk.use) else { return false }
-                if case .named(let id) = disk.key.file?.device, own.file.key == .device(id: id) {
+                if let id = disk.key.file?.deviceID, own.file.key == .device(id: id) {
                     return true
                 }
                 guard let path else {

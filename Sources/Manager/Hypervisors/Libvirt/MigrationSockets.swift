@@ -39,6 +39,9 @@ struct MigrationSockets: Sendable {
             guard words.count > 5, let inode = words.first(where: { $0.hasPrefix("ino:") })?.dropFirst(4),
                 own.contains("socket:[\(inode)]"), !ports.contains(where: { words[4].hasSuffix(":\($0)") })
             else { return nil }
+            // A host of a hyperconverged pool also runs Ceph's OSDs, which no definition names.
+            let port = words[4].split(separator: ":").last.flatMap { Int($0) } ?? 0
+            guard !hasNetworkDisk || !(6800...7568).contains(port) else { return nil }
             return Connection(own: String(words[3]), peer: String(words[4]), hasUnsentData: words[2] != "0")
         }
     }

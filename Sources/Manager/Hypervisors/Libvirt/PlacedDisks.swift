@@ -49,7 +49,7 @@ struct PlacedDisks {
     }
 
     /// As in `Inspection.localDisks`.
-    var local: [String: DiskHomes.File] { found.filter { $0.value.localDevice != nil } }
+    var local: [String: DiskHomes.File] { found.filter { $1.localDevice != nil || $1.deviceID != nil } }
 
     /// The files that only this VM writes, and all of its devices, by their names in `GuestNeeds.disks`.
     var homes: [String: DiskHomes.File] {

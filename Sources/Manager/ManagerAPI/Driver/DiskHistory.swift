@@ -27,6 +27,9 @@ package struct DiskHomes: Codable, Hashable, Sendable {
         /// Nil for a regular file.
         package var device: Device?
 
+        /// The WWID or UUID of a block device, if it has one.
+        package var deviceID: String? { if case .named(let id) = device { id } else { nil } }
+
         package init(device: Device) {
             inode = 0
             self.device = device

@@ -1,7 +1,8 @@
 /// One disk, as the pool tells it from all others.
 ///
-/// A disk on shared storage is known by its name. A local disk is known by its host too, because equal
-/// servers have equal paths. A host that opens a disk also compares identities, to find its other names.
+/// A disk on shared storage is known by its name. A local file is known by its host too, and a block
+/// device by its WWID or UUID, because equal servers have equal paths.
+/// A host that opens a disk also compares identities, to find its other names.
 package struct DiskKey: Codable, Hashable, Sendable {
     /// As in `GuestNeeds.disks`.
     package var name: String
@@ -21,6 +22,7 @@ package struct DiskKey: Codable, Hashable, Sendable {
     /// A file that is local on only one of the hosts may be exported to the other one.
     package func mayBe(_ other: DiskKey) -> Bool {
         let areLocal = file?.localDevice != nil && other.file?.localDevice != nil
-        return name == other.name && (!areLocal || host == other.host || file == other.file)
+        let areNamed = file?.deviceID != nil && other.file?.deviceID != nil
+        return name == other.name && (!areLocal && !areNamed || host == other.host || file == other.file)
     }
 }

@@ -47,7 +47,7 @@ package protocol GuestTracker: DefinitionStore {
     /// Aborts an outgoing migration.
     ///
     /// One that the pool has ordered is then reported as failed, unless it completes first. The caller
-    /// repeats the call until the migration is over. `address` is that of the destination's hypervisor, if known.
+    /// repeats the call until the migration is over. `address` is that of the destination's hypervisor.
     func cancelMigration(_ uuid: String, to address: String?)
     /// Asks the guest's agent, and returns when it last answered; nil for never.
     func askAgent(_ uuid: String) -> MonotonicInstant?
@@ -170,7 +170,7 @@ package struct Inspection: Codable, Hashable, Sendable {
     /// By UUID: the files that the VMs on this host write.
     package var homes: [String: DiskHomes]?
     package var unmanaged: [UnmanagedGuest]?
-    /// By their names in `GuestNeeds.disks`: the files of this host's domains on its own file systems.
+    /// By their names in `GuestNeeds.disks`: its domains' local files, and their named block devices.
     package var localDisks: [String: DiskHomes.File]?
     /// The UUIDs of the VMs whose memory the hypervisor has saved, to resume them later.
     package var saved: [String]?

@@ -289,7 +289,7 @@ package struct ManagerState: Sendable {
         let decision = decider.decide(input)
         hasDecided =
             decision.changes.isEmpty && !decider.failback.isWaiting && !decider.defersRequests
-            && part.sequence?.step == nil
+            && part.sequence?.step == nil && !decider.copies.isWaiting
         guard !decision.changes.isEmpty else { return }
         self.part = decision.record
         journal += decision.changes

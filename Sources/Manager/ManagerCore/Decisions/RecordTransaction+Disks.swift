@@ -32,7 +32,7 @@ extension RecordTransaction {
         else { return }
         var homes = vm.diskHomes ?? DiskHomes(host: home, order: 0)
         for name in vm.needs?.writtenDisks ?? []
-        where homes.files[name] == nil && vm.needs?.disks?[name] == .write {
+        where homes.files[name] == nil && vm.needs?.disks?[name] == .write && local[name]?.device == nil {
             homes.files[name] = local[name]
         }
         if !homes.files.isEmpty, homes != vm.diskHomes { amend(vm.name) { $0.diskHomes = homes } }
@@ -124,7 +124,8 @@ struct DiskUsers {
                 $0.id != vm.id && $0.use.conflicts(with: use) && $0.key.mayBe(keys.key(disk, of: vm))
             }
             guard let other else { continue }
-            return "\(other.words) uses its disk \(disk), and two users would destroy it; stop one of them"
+            return "\(other.words) uses its disk \(disk), and two users would destroy it; stop one of them,"
+                + " or detach the disk"
         }
         return nil
     }

@@ -52,6 +52,7 @@ package struct RestartDecider: Sendable {
     var room = KeptRoom()
     /// When this master first saw the shutdown of each host.
     var shutdownSince: [Int: MonotonicInstant] = [:]
+    private(set) var copies = CopyMonitor()
     var failback = FailbackSchedule()
     /// When this master first decided in its view.
     private(set) var begunAt: MonotonicInstant?
@@ -89,7 +90,9 @@ package struct RestartDecider: Sendable {
         transaction.endInterruptedSequence()
         transaction.guardReboots()
         advanceSequence(&transaction)
+        copies.follow(&transaction)
         transaction.followDefinitions()
+        transaction.followFormerHomes()
         for case .redefine(let name, _) in transaction.changes
         where transaction.record.vm(name)?.startOrders.isEmpty == true { pacing.forgive(name) }
         transaction.followFirmware()

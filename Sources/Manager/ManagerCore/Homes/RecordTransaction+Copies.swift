@@ -10,10 +10,7 @@ extension RecordTransaction {
         for vm in record.vms where uuids.contains(vm.id) || vm.holds.contains(where: { $0.hostOfCopy != nil })
         {
             let ownership = evidence.ownership(of: vm, in: record)
-            let runs = input.reports.values.contains { report in
-                report.guest(of: vm)?.isExecuting == true && !vm.outdates(report)
-                    && evidence.counts(report, in: record)
-            }
+            let runs = runner(of: vm) != nil
             var next = vm
             next.holds.removeAll { $0.hostOfCopy.map(input.liveset.hosts.contains) == false }
             for row in input.liveset.rows {
@@ -22,6 +19,24 @@ extension RecordTransaction {
                 next.follow(homes.otherDisks?[vm.id], on: row, named: name(row), runs: runs, ownership)
             }
             amend(vm.name, next.holds.filter { !vm.holds.contains($0) }.reason) { $0 = next }
+        }
+    }
+
+    /// The report that shows the VM running; it may be old.
+    fileprivate func runner(of vm: VMEntry) -> AgentReport? {
+        input.liveset.rows.compactMap { input.reports[$0] }.first {
+            $0.guest(of: vm)?.isExecuting == true && !vm.outdates($0) && evidence.counts($0, in: record)
+        }
+    }
+
+    /// Stops waiting for the former home of a moved VM, once that host has checked and has no copy.
+    mutating func followFormerHomes() {
+        for vm in record.vms {
+            guard let report = vm.handovers?.formerHome.flatMap({ input.reports[$0] }),
+                report.checked >= vm.checkedFrom ?? .zero, report.homes?.others != nil,
+                report.copy(of: vm) == nil
+            else { continue }
+            amend(vm.name) { $0.handovers?.formerHome = nil }
         }
     }
 
@@ -68,16 +83,53 @@ extension VMEntry {
     ) {
         let recorded = needs?.writtenDisks ?? []
         var doubt: [Hold] = []
-        if let copy, runs {
-            changeHandovers {
-                $0.overtakenCopies = ($0.overtakenCopies ?? [:]).merging([host: copy.digest]) { $1 }
-            }
-        } else if let copy, home?.host != host, Set(copy.disks) != recorded, doubts(copy, on: host, ownership)
+        if let copy, !runs, home?.host != host, Set(copy.disks) != recorded, doubts(copy, on: host, ownership)
         {
             handovers?.overtakenCopies?[host] = nil
             let (new, old) = (copy.disks.filter { !recorded.contains($0) }, recorded.subtracting(copy.disks))
             doubt = [.definitionInDoubt(host: name, disks: new, recorded: old.sorted())]
         }
         holds.replace(endedBy: .copyCompared(host: name), with: doubt)
+    }
+}
+
+/// Finds the copies with other disks that a VM has overtaken, by running on after they were reported.
+///
+/// A report can show a guest that has ended, for as long as its host's manager hangs. So only new beats count.
+struct CopyMonitor: Sendable {
+    private struct Copy: Hashable {
+        let uuid: String
+        let host: Int
+        let digest: String
+    }
+
+    /// The beats of the VM's host since each copy was seen.
+    private var beats: [Copy: Set<UInt64>] = [:]
+    /// They are at least a second apart, and a working manager reports a guest's end within three.
+    static let beatsNeeded = 8
+
+    var isWaiting: Bool { !beats.isEmpty }
+
+    mutating func follow(_ transaction: inout RecordTransaction) {
+        let former = exchange(&beats, with: [:])
+        for (host, report) in transaction.input.reports.sorted(by: { $0.key < $1.key }) {
+            for (uuid, other) in (report.homes?.otherDisks ?? [:]).sorted(by: { $0.key < $1.key }) {
+                guard let vm = transaction.record.vms.first(where: { $0.id == uuid }),
+                    vm.handovers?.overtakenCopies?[host] != other.digest,
+                    let runner = transaction.runner(of: vm), runner.hypervisor?.isDown != true
+                else { continue }
+                let copy = Copy(uuid: uuid, host: host, digest: other.digest)
+                let seen = (former[copy] ?? []).union([runner.beat])
+                guard seen.count >= CopyMonitor.beatsNeeded else {
+                    beats[copy] = seen
+                    continue
+                }
+                transaction.amend(vm.name) { entry in
+                    entry.changeHandovers {
+                        $0.overtakenCopies = ($0.overtakenCopies ?? [:]).merging([host: other.digest]) { $1 }
+                    }
+                }
+            }
+        }
     }
 }

@@ -159,8 +159,9 @@ final class StartGate: LoopPart {
         {
             return nil
         }
-        return storage
-            ?? vm.flatMap { start.attempt.isAllowed ? nil : hostsVerdict(on: start, $0, followed) } ?? .admit
+        // The reports that this host has may be old.
+        if start.attempt.isAllowed, !isRecorded { return storage ?? .admit }
+        return storage ?? vm.flatMap { hostsVerdict(on: start, $0, followed) } ?? .admit
     }
 
     /// Makes the start's claim, unless it has the right one.
@@ -249,8 +250,16 @@ final class StartGate: LoopPart {
 
     /// Whether this host is fit for the VM; nil if it is.
     private func hostsVerdict(on start: HandStart, _ vm: VMEntry, _ followed: FollowedRecord) -> Verdict? {
-        guard let core, let liveset = view.liveset else { return .wait("the daemon does not answer") }
+        let isAllowed = start.attempt.isAllowed
+        guard let core, let liveset = view.liveset else {
+            return isAllowed ? nil : .wait("the daemon does not answer")
+        }
         let own = core.agent.host
+        let transaction = ReportBuilder(view).transaction(followed.record, budget: core.budget)
+        // A disk that is plugged into a running domain has no claim.
+        let users = DiskUsers(transaction, vms: [], besides: isAllowed ? core.silentHosts : [])
+        if !start.attempt.isIncoming, let rival = users.rival(of: vm) { return .wait(rival) }
+        guard !isAllowed else { return nil }
         if !start.attempt.isIncoming {
             guard homes.isSettled(vm) else {
                 return .wait("'\(vm.name)' is being defined on this host; try again")
@@ -261,8 +270,6 @@ final class StartGate: LoopPart {
                         + " start it with 'holdfast vm start'"
                 )
             }
-            let transaction = ReportBuilder(view).transaction(followed.record, budget: core.budget)
-            if let rival = DiskUsers(transaction, vms: []).rival(of: vm) { return .wait(rival) }
             if liveset.hasHost(own), let obstacle = transaction.fitness.firmwareObstacle(vm, on: own) {
                 return .refuse("this host \(obstacle)")
             }

@@ -150,6 +150,14 @@ extension RestartDecider {
                 guard isCleanup || now - begunAt > RunningSequence.stepSeconds else { return }
                 result = RequestProgress(.failed, "a step has not ended within an hour: \(result.message)")
             }
+            // Otherwise the host would reboot whenever it becomes empty, long after the failure.
+            if result.state == .failed, running.failure == nil,
+                let entry = transaction.record.maintenance?.first(where: {
+                    $0.host == transaction.record.rebootingHost
+                }), entry.rebootsFrom == transaction.input.reports[entry.host]?.boot
+            {
+                transaction.callOffReboot(entry)
+            }
             running.finishStep(result)
         } else if !transaction.hasHeardAllMembers {
             // After a new view, every host is ruled out for a moment.

@@ -298,7 +298,7 @@ extension MigrateRequest: MasterRequest {
     }
 
     private func move(_ name: String, _ record: inout PoolRecord) {
-        record.update(name) { [token = "\(record.version)"] entry in
+        record.update(name) { [version = record.version] entry in
             guard let host, entry.home != nil, entry.startOrders.isEmpty else {
                 entry.moveTo = MoveRequest(host: host)
                 entry.movedFrom = nil
@@ -306,7 +306,8 @@ extension MigrateRequest: MasterRequest {
                 return
             }
             entry.changeHandovers { [home = entry.home] in $0.formerHome = home?.host }
-            entry.home = Home(host: host, token: token)
+            entry.checkedFrom = version
+            entry.home = Home(host: host, token: "\(version)")
             entry.homeHost = nil
         }
     }

@@ -105,7 +105,7 @@ extension OwnershipState {
         case .undefine where machine.stored != nil && machine.guest == nil && machine.claim == nil:
             // An operator who deletes the only trace of a change has lost it without the pool's help.
             hosts[host].stored = nil
-            let isDiskKept = record.definition.disk >= machine.stored?.disk ?? 0 || hosts[host].report.runs
+            let isDiskKept = followed(by: nil, mutation).definition.disk >= machine.stored?.disk ?? 0
             return violation == nil && onlyWitness != host && isDiskKept
         case .order:
             actAsMaster(mutation)
