@@ -176,13 +176,28 @@ class Round:
     def look(self):
         return [guest.look() for guest in self.guests]
 
+    def spared_guest_runs(self):
+        """It needs no operator, with one exception (decision 0102).
+
+        While its host dies, a host outside the pool may make a disk of the same size. Nothing shows whose copy that is.
+        """
+        guest, unseen = self.guests[3], [path for other in self.guests for path in other.made_outside]
+
+        def writes():
+            if any(f"{path} has the size of its disk" in guest.entry["note"] for path in unseen):
+                self.tally["held for a copy outside the pool"] += 1
+                guest.by_pool("start", "--force", "--wait", 0)
+            return guest.counts_on(5)
+
+        within(120, f"{guest.name} writes again", writes, every=3)
+
     def end(self):
         pool = self.pool
         for host in list(self.repairs):
             self.repair(host)
         within(240, "the pool is whole", every=2,
                condition=lambda: self.look() and pool.try_holdfast("pool", "ha-enable") and pool.are_members())
-        self.guests[3].counts_on(120)
+        self.spared_guest_runs()
         for guest in self.guests:
             self.tally[guest.bring_back()] += 1
         for guest in self.guests:

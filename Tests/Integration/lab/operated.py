@@ -23,6 +23,8 @@ class OperatedGuest(Guest):
         self.place = host
         # The disks that it has left, with their last content; and the targets of changes whose answer was an error.
         self.stale, self.targets, self.first_disk = {}, [], self.disk
+        # The disks that it has got on a host outside the pool, which the pool may never see.
+        self.made_outside = []
         # Its last `virsh save`: the file, and the disk and counter of that moment.
         self.saved = None
         self.title = ""
@@ -246,6 +248,8 @@ class OperatedGuest(Guest):
 
     def change_disk(self, words):
         self.targets.append(target := self.new_path())
+        if self.place not in self.pool.hosts:
+            self.made_outside.append(target)
         if has_worked := self.by_hand(*words.format(target).split()):
             self.moved_to(target)
         return has_worked

@@ -95,7 +95,7 @@ extension VMEntry {
 
 /// Finds the copies with other disks that a VM has overtaken, by running on after they were reported.
 ///
-/// A report can show a guest that has ended, for as long as its host's manager hangs. So only new beats count.
+/// A report can show a guest that has ended, while its host's manager hangs. So only new beats count.
 struct CopyMonitor: Sendable {
     private struct Copy: Hashable {
         let uuid: String

@@ -149,14 +149,13 @@ extension RestartDecider {
                 let isCleanup = running.failure != nil
                 guard isCleanup || now - begunAt > RunningSequence.stepSeconds else { return }
                 result = RequestProgress(.failed, "a step has not ended within an hour: \(result.message)")
-            }
-            // Otherwise the host would reboot whenever it becomes empty, long after the failure.
-            if result.state == .failed, running.failure == nil,
-                let entry = transaction.record.maintenance?.first(where: {
-                    $0.host == transaction.record.rebootingHost
-                }), entry.rebootsFrom == transaction.input.reports[entry.host]?.boot
-            {
-                transaction.callOffReboot(entry)
+                // Otherwise the host would reboot whenever it becomes empty, long after this failure.
+                if !isCleanup, let host = transaction.record.rebootingHost,
+                    let entry = transaction.record.maintenance(of: host),
+                    entry.rebootsFrom == transaction.input.reports[host]?.boot
+                {
+                    transaction.callOffReboot(entry)
+                }
             }
             running.finishStep(result)
         } else if !transaction.hasHeardAllMembers {
