@@ -9,7 +9,7 @@ import pytest
 from lab import expect, run, within
 from lab import resources
 from lab.guest import Guest, disk_xml
-from lab.libvirt import LibvirtPool
+from lab.libvirt import EMULATOR, LibvirtPool
 from lab.resources import CARD, guest_with, ip, lost_with, run_all
 
 pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool, hosts=2)]
@@ -191,7 +191,7 @@ def test_emulators_user(pool):
     within(90, "lab2 has checked it", lambda: "has not checked" not in check(pool))
     assert "does not let" not in check(pool)
     folder.chmod(0o700)
-    finds(pool, f"lab2 does not let the emulator (user 65534) write {guest.disk}: Permission denied")
+    finds(pool, f"lab2 does not let the emulator (user {EMULATOR}) write {guest.disk}: Permission denied")
     assert "Permission denied" in pool.virsh("lab2", "create", "/dev/stdin", input=guest.xml.replace(guest.uuid[:8], "00000000").replace(">db<", ">x<"), check=False)
     folder.chmod(0o755)
     within(20, "the repair is noticed", lambda: "does not let" not in check(pool))

@@ -14,7 +14,9 @@ struct HookLists: Sendable {
 
     /// A domain whose own storage does not answer could not start anyway.
     private static let ownLimit = TimeSpan.seconds(4)
-    /// For each mount with disks of the pool. A dead server must not keep other domains from starting.
+    /// For each mount with disks of the pool.
+    ///
+    /// A dead server must not keep other domains from starting.
     private static let mountLimit = TimeSpan.seconds(0.5)
 
     init(folder: String) {

@@ -20,7 +20,9 @@ struct VMAdmit: ParsableCommand {
     @Option(help: "The folder with the manager's lists.") var lists = StartHook.folder
     @OptionGroup var connection: Connection
 
-    /// Exit status 0 admits the emulator. Only a domain that is unrelated to the pool needs no yes.
+    /// Exit status 0 admits the emulator.
+    ///
+    /// Only a domain that is unrelated to the pool needs no yes.
     func run() throws {
         let deadline = BootClock().now() + StartHook.limit - .seconds(0.5)
         let domain = HookDomain.fromStandardInput()

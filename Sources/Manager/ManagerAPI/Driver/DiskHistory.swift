@@ -2,7 +2,9 @@
 ///
 /// All times are seconds since 1970, because they are compared with the times of files.
 package struct DiskHistory: Codable, Hashable, Sendable {
-    /// When its last run was known to use the recorded disks. Older files hold no newer data.
+    /// When its last run was known to use the recorded disks.
+    ///
+    /// Older files hold no newer data.
     package var runningSince: Int64?
     /// When its last run may have changed disks without a manager's notice.
     package var unwatched: ClosedRange<Int64>?

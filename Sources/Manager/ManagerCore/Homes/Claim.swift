@@ -81,7 +81,9 @@ package struct Handovers: Codable, Hashable, Sendable {
     var isDepartureLate: Bool?
     /// By row: the `OtherDisks.digest` of a copy that the VM has overtaken, by running on its recorded disks.
     var overtakenCopies: [Int: String]?
-    /// Its home before it was moved while off. That host may have had an edit that it had not reported yet.
+    /// Its home before it was moved while off.
+    ///
+    /// That host may have had an edit that it had not reported yet.
     var formerHome: Int?
 }
 

@@ -65,7 +65,9 @@ extension SimulatedHypervisor {
         (running[index].definition.disk, world.truth[name].disk) = (target, target)
     }
 
-    /// libvirtd ends during a snapshot. The guest goes on to the overlay, and libvirt names the base.
+    /// libvirtd ends during a snapshot.
+    ///
+    /// The guest goes on to the overlay, and libvirt names the base.
     func forgetSnapshot(of name: String) {
         guard let index = steadyIndex(of: name), running[index].mirror == nil,
             running[index].unlistedDisk == nil
