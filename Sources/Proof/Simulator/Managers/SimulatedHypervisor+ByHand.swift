@@ -77,6 +77,7 @@ extension SimulatedHypervisor {
         world.truth[name].diskCount += 1
         world.truth[name].disk = world.truth[name].diskCount
         running[index].unlistedDisk = world.truth[name].disk
+        for other in world.hosts { other.hypervisor?.failedArrivals.insert(name) }
     }
 
     /// `virsh create` for a domain that has the VM's disk under another name.
@@ -138,6 +139,7 @@ extension SimulatedHypervisor {
             incarnation: .none
         )
         guard self.definition(for: call) == definition, !world.isLocked(spec) else { return }
+        if case .migration(_?) = call.kind, failedArrivals.contains(call.name) { return }
         defer { world.wakeManagers() }
         if case .migration(let place?) = call.kind, let source = world.machine(place).hypervisor,
             let index = source.index(of: call.name)

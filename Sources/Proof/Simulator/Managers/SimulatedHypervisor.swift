@@ -36,6 +36,8 @@ final class SimulatedHypervisor: HypervisorDriver {
     var hookCalls: [HookCall] = []
     /// By the VM's name: when the hook gives up waiting for the answer about its clone.
     var waitingClones: [String: Int64] = [:]
+    /// The VMs whose migration has waited for the hook here when the source's libvirtd ended.
+    var failedArrivals: Set<String> = []
     var news: [StoreNews] = []
     /// The migrations that a full disk has kept out of the log.
     var unloggedMigrations: Set<String> = []
@@ -132,6 +134,11 @@ final class SimulatedHypervisor: HypervisorDriver {
             running[index].mirror == nil
         else {
             throw .failed(name: name, reason: "it does not run here, or has a job")
+        }
+        // As the libvirt driver, it compares the emulator's open files just before it sends.
+        let mutation = host.settings.mutation
+        guard running[index].unlistedDisk == nil || mutation.openFilesIgnored || mutation.leftDiskBoots else {
+            throw .failed(name: name, reason: "it writes another disk than libvirt names")
         }
         running[index].destination = (place, String(parts[1]))
         begin(.leaving, index, within: .seconds(8))

@@ -96,6 +96,7 @@ final class SimulatedOperator: OperatorPort {
             let asked = request(
                 StartAttempt(definition: definition.text, isIncoming: isIncoming, isAllowed: false)
             )
+            host.hypervisor?.failedArrivals.remove(call.name)
             hooked[asked.id] = (call, definition, host.now)
             return asked
         }
