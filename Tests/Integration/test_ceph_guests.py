@@ -74,7 +74,9 @@ def test_dead_clients(pool):
     guest.ask("test-failover", "--host", "lab3")
     expect(blocklist(pool) - before == {crashed}, "a migration and a trial blocklist nobody")
     print("  writes after a power loss:", restarts(guest, lambda: pool.power_off("lab1")))
-    expect(pool.events("locks-released") and blocklist(pool) - before == {crashed, lost}, "the new master blocklists it")
+    # The start does not wait for the master, and has Ceph make the same entry.
+    within(20, "the new master blocklists it", lambda: pool.events("locks-released"))
+    expect(blocklist(pool) - before == {crashed, lost}, "and no other client")
     pool.heal()
     guest.ask("migrate", "--host", "lab1")
     guest.says("runs on lab1")
