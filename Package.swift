@@ -417,7 +417,8 @@ let package = Package(
             [
                 "ByteFormat", "Config", "Control", "DaemonAPI", "DaemonRules", "DaemonRuntime",
                 "FlightFormat", "LinuxPlatform", "LivesetEngine", "MessageAuthentication", "NodeRuntime",
-                "PoolChange", "PoolModel", "RuntimeFakes", "Statefile", "StatefileLayout",
+                "Health", "PoolChange", "PoolModel", "PortGate", "RuntimeFakes", "Statefile",
+                "StatefileLayout",
                 "holdfast-rehearse",
             ]
         ),

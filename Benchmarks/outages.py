@@ -1,15 +1,18 @@
 #!/usr/bin/env python3
 """Measures what a cut and a power loss cost three hosts with one cable each: this build, an earlier one, and Pacemaker with sbd.
 
-usage: Benchmarks/outages.py [--former PROGRAMS] [--plot FILE.svg] [--throughput] PROGRAMS      (root)
+usage: Benchmarks/outages.py [--former PROGRAMS] [--plot FILE.svg] [--throughput | --wake-up nbd|nfs] PROGRAMS      (root)
 
 The free cut grows in steps of 1 s, each tried twice, until a host is reset. The restart time is the median of three power losses.
 Holdfast's statefile is on NFS. sbd's disk is a block device, which stalls with the cable. --throughput needs iperf3.
+--wake-up takes the switch away for 100 s and for 200 s, and measures from its return to a guest's next write. The disk is on NBD through
+QEMU's client, or on the kernel's NFS in two emulated machines.
 """
 
 import argparse
 import json
 import statistics
+import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -17,8 +20,11 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 from lab.bare import BarePool
-from lab.cables import GatedCable
-from lab.commands import happens, run, within
+from lab.boards import ADDRESS
+from lab.cables import GatedCable, cables
+from lab.commands import expect, happens, run, within
+from lab.gated_machines import Host, make_pool, wait_for_gates
+from lab.machines import Bench, start_ganesha
 from pacemaker import start_cluster
 
 
@@ -106,6 +112,57 @@ def throughput(programs):
           f" {statistics.median(other for _, other in pairs):.1f} Gbit/s")
 
 
+def times_to_write(disk, switch):
+    def writes():
+        since = time.time()
+        return within(300, "the guest writes", lambda: disk.stat().st_mtime > since, every=0.05)
+
+    times = []
+    for seconds in 100, 200:
+        writes()
+        time.sleep(10)
+        switch("down")
+        time.sleep(seconds)
+        switch("up")
+        times.append(writes())
+    return times
+
+
+def wake_up_nbd(name, programs):
+    with Holdfast(programs, name) as pool:
+        disk = pool.work / "disk"
+        disk.write_bytes(bytes(1 << 20))
+        pool.spawn("ip", "netns", "exec", pool.switch, "qemu-nbd", "--persistent", "-f", "raw", disk, stderr=subprocess.DEVNULL)
+        pool.register("writer", "/bin/sh", "-c", "while sleep 0.2; do echo write 0 512; done | qemu-io -f raw nbd://10.77.1.254 >/dev/null")
+        times = times_to_write(disk, lambda state: cables(pool, state, *pool.hosts))
+        expect(not pool.resets(), "nobody is reset")
+        return times
+
+
+def wake_up_nfs(name, programs):
+    with Bench(programs, name) as pool:
+        hosts, export = [Host(pool, f"host{number}", number) for number in (1, 2)], start_ganesha(pool)
+        (export / "statefile").mkdir()
+        (export / "disk").touch()
+        for host in hosts:
+            host.mount()
+        make_pool(hosts, f"nfs://{ADDRESS}{export}/statefile")
+        hosts[0].register("writer", "/bin/sh", "-c", "while sleep 0.5; do echo | dd of=/mnt/disk conv=notrunc,fsync; done")
+        hosts[1].register("sleeper", "/bin/sleep", "99999")
+        wait_for_gates(hosts)
+        times = times_to_write(export / "disk", lambda state: [host.cable(state) for host in hosts])
+        expect(all(host.is_on() for host in hosts), "nobody is reset")
+        return times
+
+
+def wake_up(storage, builds):
+    with ThreadPoolExecutor(len(builds)) as threads:
+        times = threads.map({"nbd": wake_up_nbd, "nfs": wake_up_nfs}[storage], (f"{storage}new", f"{storage}old"), builds)
+        print(f"| {storage} | after 100 s | after 200 s |\n|---|---|---|")
+        for name, (short, long) in zip(("this build", "earlier build"), times):
+            print(f"| {name} | {short:.1f} s | {long:.1f} s |")
+
+
 def plot(figures, path):
     import matplotlib.pyplot as pyplot
     pyplot.rcParams["svg.fonttype"] = "none"
@@ -121,7 +178,10 @@ parser = argparse.ArgumentParser(usage=__doc__)
 for option in "--former", "--plot", "programs":
     parser.add_argument(option)
 parser.add_argument("--throughput", action="store_true")
+parser.add_argument("--wake-up", choices=["nbd", "nfs"])
 arguments = parser.parse_args()
+if arguments.wake_up:
+    sys.exit(wake_up(arguments.wake_up, [arguments.programs, *filter(None, [arguments.former])]))
 if arguments.throughput:
     sys.exit(throughput(arguments.programs))
 systems = {"Holdfast, default": (Holdfast, arguments.programs, "default", 10), "Holdfast, fast": (Holdfast, arguments.programs, "fast", 2),

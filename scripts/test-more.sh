@@ -23,9 +23,8 @@ step 10 "optimised simulator" "${build[@]}" holdfast-sim
 step 4 "swarm of work by hand" "${swarm[@]}" --managers --seeds 1..60 --hosts 3..3 --profile fast --faults byHand
 step 10 "every mutant is caught" scripts/mutants.sh "$scratch"
 step 4 "swarm, seeds 1 to 400" "${swarm[@]}" --seeds 1..400
-step 3 "swarm with gates" "${swarm[@]}" --seeds 2000001..2000200
-step 3 "swarm with gates and managers" "${swarm[@]}" --managers --seeds 2000001..2000020
-step 2 "swarm with the statefile in RADOS" "${swarm[@]}" --managers --seeds 1000001..1000012
+step 3 "swarm with gates and each kind of statefile" "${swarm[@]}" --seeds 1001..1300
+step 4 "the same with managers" "${swarm[@]}" --managers --seeds 1001..1030
 step 4 "swarm of clones and lost files" "${swarm[@]}" --managers --seeds 1..200 --profile fast \
     --faults clone lostTraces ownFile array storage network disable unguarded power
 # The manager's mutants are caught by these runs, so they have to hold without a mutant.

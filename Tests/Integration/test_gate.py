@@ -1,4 +1,4 @@
-"""A host that is cut off waits behind its gate, and nothing of its VMs leaves it [GATE-1] to [GATE-5].
+"""A host that is cut off waits behind its gate, and nothing of its VMs leaves it [GATE-1] to [GATE-6].
 
 The lab's FUSE disks bypass a gate. So these guests send over the cable, or have their disks on servers at the switch.
 """
@@ -12,26 +12,13 @@ import pytest
 
 from lab import Broken, expect, happens, run, within
 from lab.boards import ADDRESS
-from lab.cables import GatedCable, are_gated
+from lab.cables import GatedCable, are_gated, cables, is_isolated, screen
 from lab.ceph import CephPool, RbdGuest
 from lab.guest import Guest
 from lab.libvirt import LibvirtPool
 
 pytestmark = pytest.mark.pool(kind=GatedCable)
 WITH_QEMU = pytest.mark.pool(kind=LibvirtPool, gate=True, statefile="nfs", profile="default")
-
-
-def cables(pool, state, *hosts):
-    lines = "".join(f"link set {link}{host[3:]} {state}\n" for host in hosts for link in ("mgmt", "stor"))
-    run("ip", "-n", pool.switch, "-force", "-batch", "-", input=lines, check=False)
-
-
-def is_isolated(pool, host):
-    return "isolatedMilliseconds" in pool.status(host)["gate"]
-
-
-def screen(pool, host):
-    return " ".join(pool.holdfast("status", on=host, check=False).stdout.split())
 
 
 @pytest.mark.ci

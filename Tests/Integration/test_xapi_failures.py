@@ -237,31 +237,55 @@ def test_short_cuts(pool):
     expect(pool.boots() == boots, "no host was reset")
 
 
-def test_a_host_without_storage_gets_no_vm(pool):
-    """It is disabled until its storage is back. A host that the operator has disabled stays so."""
-    def disabled():
-        return snapshot(pool.root).get("disabled", [])
+def lose_storage(pool, host):
+    (pool.root / host / "run/no-storage").touch()
+    pool.fault("cut-storage", host)
 
+
+def failed_starts(pool):
+    return [one["text"] for one in pool.xapi_events("message") if "RESTART_FAILED" in one["text"]]
+
+
+def test_a_host_without_storage_gets_no_vm(pool):
+    """No host is changed in XAPI. When another one dies, XAPI learns of both ends together [XAPI-6]."""
     pool.enable(60)
     pool.wait_until_whole()
+    pool.survives(30, "cut-storage", "lab2")
     pool.evacuate("lab2")
-    (pool.root / "lab2/run/no-storage").touch()
-    pool.fault("cut-storage", "lab2")
-    within(25, "lab2 is disabled", lambda: disabled() == ["lab2"])
-    pool.fault("restore-storage", "lab2")
-    within(25, "lab2 is enabled", lambda: not disabled() and not snapshot(pool.root)["host_config"]["lab2"])
-    pool.xe("host.disable", "lab2")
-    pool.fault("cut-storage", "lab2")
-    time.sleep(15)
-    pool.fault("restore-storage", "lab2")
-    time.sleep(10)
-    expect(disabled() == ["lab2"], "the operator's choice stands")
-    pool.xe("host.enable", "lab2")
-    pool.fault("cut-storage", "lab2")
-    pool.fault("power-off", "lab3")
-    within(55, "the VM of lab3 runs on lab1", lambda: set(pool.homes().values()) == {"lab1"})
-    expect(not [one for one in pool.xapi_events("message") if "RESTART_FAILED" in one["text"]], "no start was tried on lab2")
     pool.may_reset("lab2")
+    lose_storage(pool, "lab2")
+    pool.fault("power-off", "lab3")
+    within(75, "the VM of lab3 runs on lab1", lambda: set(pool.homes().values()) == {"lab1"})
+    expect(not failed_starts(pool) and not snapshot(pool.root).get("disabled"), failed_starts(pool))
+
+
+CABLE_TESTS = {"power": lambda pool: pool.fault("power-off", "lab2"), "storage": lambda pool: lose_storage(pool, "lab2"),
+               "network": lambda pool: pool.fault("cut-network", "lab2")}
+
+
+@pytest.mark.parametrize("cable", CABLE_TESTS)
+@pytest.mark.parametrize("hosts", [pytest.param(count, marks=pytest.mark.pool(hosts=count, speed=1, boot_delay=120_000)) for count in (2, 3)])
+def test_the_manual_of_xcp_ng(pool, cable, hosts):
+    """Its three tests, with XAPI's own delays and a server that boots slowly. docs/how-to/xcp-ng.md has the times."""
+    pool.enable(60)
+    pool.wait_until_whole()
+    boots = pool.boots()
+    pool.may_reset("lab2")
+    CABLE_TESTS[cable](pool)
+    seconds = within(115, "the VM of lab2 runs elsewhere", lambda: pool.homes()["vm-web"] not in ("lab2", None))
+    print(f"  {cable}, {hosts} hosts: {seconds:.0f} s")
+    expect(not failed_starts(pool) and all(pool.boots()[host] == boots[host] for host in pool.hosts if host != "lab2"), "only lab2 is hit")
+    pool.expect_messages("HOST_FENCED", "Host lab2 is fenced")
+    expect(cable != "power" or "keep running" not in str(pool.xapi_events("message")), "nobody says that its VMs run")
+
+
+@pytest.mark.pool(hosts=2)
+def test_a_hold_is_reported(pool):
+    """Two hosts lose each other, and both keep their link. Both stay, and XAPI shows both as live."""
+    pool.enable()
+    pool.wait_until_whole()
+    pool.fault("cut-network", "lab2", "--silent")
+    within(60, "XAPI gets a message", lambda: any("no host hears another" in body for body in pool.messages("PROTECTION_REDUCED")))
 
 
 def test_dead_host_is_not_blamed_for_the_stall(pool):

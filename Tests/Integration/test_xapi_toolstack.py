@@ -158,10 +158,24 @@ def test_a_dead_toolstack_is_reported(pool):
 
 def test_a_dead_toolstack_blocks_no_restart(pool):
     """A new coordinator restarts no VM for 30 minutes while a live host does not report to it."""
-    pool.enable(XapiHealthCheckInterval=2, XapiHealthCheckTimeout=8, XapiRestartAttempts=0, XapiRestartTimeout=15)
-    pool.wait_until_whole()
+    pool.enable(XapiHealthCheckInterval=60, XapiHealthCheckTimeout=40, XapiRestartAttempts=0)
     pool.signal("STOP", pool.pids("lab3", r"xapi\.py"))
-    time.sleep(15)
+    within(120, "its check has failed", lambda: pool.cli("lab3", "status", code=3, says="XAPI does not answer"))
     pool.may_reset("lab3")
     pool.fault("power-off", "lab1")
-    within(100, "the VM of lab1 runs elsewhere", lambda: pool.homes()["vm-db"] not in ("lab1", None))
+    within(70, "the VM of lab1 runs elsewhere", lambda: pool.homes()["vm-db"] not in ("lab1", None))
+
+
+def test_a_disabled_host_that_blocks_restarts_is_reported(pool):
+    """It does so only if the coordinator's XAPI starts while it is disabled."""
+    pool.enable(XapiHealthCheckInterval=2)
+    pool.wait_until_whole()
+    pool.evacuate("lab3")
+    pool.xe("host.disable", "lab3")
+    time.sleep(10)
+    pool.cli("lab1", "status")
+    pool.xe("toolstack-restart")
+    pool.expect_messages("CRITICAL_CONDITION", "waits up to 30 minutes for each disabled host: Host lab3")
+    pool.cli("lab1", "status", code=3, says="xe host-enable")
+    pool.xe("host.enable", "lab3")
+    within(20, "the condition ends", lambda: pool.cli("lab1", "status"))

@@ -15,8 +15,8 @@ package protocol GateBarriers: GatePort {
     /// Puts the filter on each port that lacks it; false if a port that had it has lost it.
     func cover() throws(GateObstacle) -> Bool
     func uncover()
-    /// Whether a packet of the daemon has passed the filter with its mark.
-    var hasSeenMark: Bool { get }
+    /// Whether the heartbeats leave in a way that a closed gate allows.
+    var passesHeartbeats: Bool { get }
     var hasSeal: Bool { get }
     func seal() throws(GateObstacle)
     func unseal() throws(GateObstacle)
@@ -104,10 +104,30 @@ package struct GateMonitor {
         if case .bypasses(let reason) = passage {
             obstacle = reason
         } else {
-            let isUnproved = barriers.isInPlace && !barriers.hasSeenMark
+            let isUnproved = barriers.isInPlace && !barriers.passesHeartbeats
             obstacle = failure?.obstacle ?? (isUnproved ? GateObstacle(.markUnseen) : nil)
         }
         let isInForce = obstacle == nil && barriers.isInPlace && !isBreached
         holds = passage == .unknown && isInForce ? nil : isInForce
+    }
+}
+
+/// Judges whether a closed gate would let this host's heartbeats out ([GATE-1]).
+///
+/// The filter must have counted one. While a link is down it counts none, and that proves nothing. But if
+/// peers go on hearing this host without a count, the heartbeats take a way that a closed gate cuts.
+package struct HeartbeatProof {
+    private var count: UInt64 = 0
+    private var heardUncountedSince: MonotonicInstant?
+    private var isProved = false
+
+    package init() {}
+
+    /// `count` is the filter's; `isHeard` is the peers' word, which can be as old as `lag`.
+    package mutating func holds(count: UInt64, isHeard: Bool, lag: TimeSpan, now: MonotonicInstant) -> Bool {
+        let hasGrown = exchange(&self.count, with: count) != count
+        heardUncountedSince = isHeard && !hasGrown ? heardUncountedSince ?? now : nil
+        isProved = hasGrown || isProved && now - (heardUncountedSince ?? now) <= lag
+        return isProved
     }
 }

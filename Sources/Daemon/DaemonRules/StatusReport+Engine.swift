@@ -60,6 +60,7 @@ extension GateReport {
     fileprivate init(_ engine: EngineStatus, now: MonotonicInstant) {
         self.init()
         isolatedMilliseconds = now.milliseconds(since: engine.isolatedSince.map { $0 - engine.timing.grace })
+        isOpen = isolatedMilliseconds != nil && engine.peers[engine.own].mayWithdraw ? true : nil
         guard engine.cutOffAt != .distantPast else { return }
         lastIsolation = now.milliseconds(since: engine.returnedAt).map {
             Isolation(
@@ -90,7 +91,8 @@ extension HostReport {
         isHeard = row.isHeard
         isStorageLive = row.isStorageLive
         cannotPromise = row.cannotPromise ? true : nil
-        isGated = entry.isGated ? true : nil
+        isGated = entry.isGated && row.isGateInForce ? true : nil
+        mayBeOff = row.mayBeOff && row.isStorageLive ? true : nil
         netOK = row.netOK
         hasGuests = row.hasGuests
         hears = table.names(row.hears)

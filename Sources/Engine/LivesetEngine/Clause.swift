@@ -240,6 +240,8 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case gate5Awaited
     /// A host that is heard, but stays isolated, is proposed for removal.
     case gate5InVain
+    /// An empty host waits with an open gate.
+    case gate6Open
     /// [DEAD-1] (a): E is when the slot's last change was seen.
     case dead1Sight
     /// (a): E is the end of a gap between good rounds.

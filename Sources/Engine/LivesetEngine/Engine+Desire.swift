@@ -63,7 +63,8 @@ extension Engine {
 
     /// The next view with all needed changes; nil if there are none.
     private mutating func desiredView(_ verdict: PartitionVerdict, now: MonotonicInstant) -> Desire? {
-        var view = nextView()
+        let showsDeaths = !holdsDeathsBack(at: now)
+        var view = nextView(showsDeaths: showsDeaths)
         var change = ViewChange()
         if adopted.state != .disabled {
             for host in members where host != own { considerRemoval(host, now: now, &change) }
@@ -80,7 +81,7 @@ extension Engine {
             }
         }
         let staying = members.subtracting(change.out)
-        apply(change, to: &view)
+        apply(change, to: &view, showsDeaths: showsDeaths)
         let isReconfigured = changeConfiguration(&view)
         let joined = isReconfigured ? HostSet() : admit(into: &view, staying: staying, now: now)
         let stateChanged = chooseState(&view, now: now)
@@ -103,10 +104,10 @@ extension Engine {
     }
 
     /// The base of the next view, without the removed hosts that are certified dead.
-    func nextView() -> View {
+    func nextView(showsDeaths: Bool = true) -> View {
         var view = known
         view.epoch = known.epoch.next
-        for host in others where view.entries[host].standing == .removed {
+        for host in others where view.entries[host].standing == .removed && showsDeaths {
             if peers[host.row].isCertified(view.entries[host].number) || mutation.removedForgotten {
                 view.entries[host].standing = .absent
             }
@@ -137,6 +138,8 @@ extension Engine {
             change.remove(host, .silent)
         } else if isIsolatedInVain(host, at: now) {
             mark(.gate5InVain)
+            change.remove(host, .storageLost)
+        } else if isInTheWayOfRestarts(host, at: now) {
             change.remove(host, .storageLost)
         } else if !isFresh && stillness(of: host, at: now) >= storageLossLimit {
             // The holder of a lock can be the host without storage, so there any member proposes this.
@@ -201,7 +204,7 @@ extension Engine {
         return false
     }
 
-    private func apply(_ change: ViewChange, to view: inout View) {
+    private func apply(_ change: ViewChange, to view: inout View, showsDeaths: Bool) {
         for host in change.out {
             let record = peers[host.row]
             let number = view.entries[host].number
@@ -210,7 +213,7 @@ extension Engine {
                 record.isCertified(number) || CertificateRule.immediate(record, number: number) != nil
             view.entries[host] = ViewEntry(
                 number: number,
-                standing: isDead ? .absent : .removed,
+                standing: isDead && (showsDeaths || change.reasons[host] == .left) ? .absent : .removed,
                 reason: change.reasons[host],
                 removedIn: view.epoch
             )

@@ -235,7 +235,7 @@ extension Engine {
     private mutating func forgetMembership() {
         fence = FenceProgress()
         lease.reset()
-        gate.isolatedSince = nil
+        (gate.isolatedSince, gate.openUntil) = (nil, .distantPast)
         firstAdoptedAt = .distantPast
         partition.reset()
     }

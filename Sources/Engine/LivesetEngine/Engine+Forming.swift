@@ -50,7 +50,7 @@ extension Engine {
         guard !isLetIn, now >= nextArmingAt else { return }
         guard proposer.stage == .idle || proposer.stage == .flagging else { return }
         certifyForForming(now: now, into: &orders)
-        guard let desire = formingView(now: now) else {
+        guard let desire = formingView(now: now), !awaitsMember(outside: desire.view, at: now) else {
             formableSince = nil
             if proposer.stage == .idle { proposer.finish() }
             return

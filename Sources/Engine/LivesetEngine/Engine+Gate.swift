@@ -15,6 +15,8 @@ struct GateState: BitwiseCopyable, StateCodable {
     var cutOffAt = MonotonicInstant.distantPast
     /// Until when the fence loop may feed without a lease.
     var permitUntil = MonotonicInstant.distantPast
+    /// Until when the gate is open without a lease, because this host is empty ([GATE-6]).
+    var openUntil = MonotonicInstant.distantPast
 
     mutating func code(in coder: inout StateCoder) {
         coder.code(&proof)
@@ -23,6 +25,7 @@ struct GateState: BitwiseCopyable, StateCodable {
         coder.code(&returnedAt)
         coder.code(&cutOffAt)
         coder.code(&permitUntil)
+        coder.code(&openUntil)
     }
 }
 
@@ -34,7 +37,7 @@ extension Slot {
     }
 }
 
-// A fence that can be taken back ([GATE-1] to [GATE-5], decision 0240).
+// A fence that can be taken back ([GATE-1] to [GATE-6], decision 0240).
 extension Engine {
     // MARK: The mark
 
@@ -101,8 +104,9 @@ extension Engine {
     func mayIsolate(at now: MonotonicInstant) -> Bool {
         guard gate.proof == .holds, life == .member, adopted.state == .active, watchdog.isOpen,
             adopted.entries[own].isGated && !isMarkInDoubt || mutation.isolatedUnmarked,
-            round.hadGoodAfterQuarantine, !mayWithdraw, !fence.isUnguarding, !givesWayToStorage(at: now)
+            round.hadGoodAfterQuarantine, !fence.isUnguarding, !givesWayToStorage(at: now)
         else { return false }
+        if mayWithdraw, isLeaving || mutation.spareWithdraws { return false }
         return now - (gate.isolatedSince ?? now) < settings.isolationLimit
     }
 
@@ -115,7 +119,8 @@ extension Engine {
         guard gate.isolatedSince == nil else { return true }
         mark(.gate2Isolated)
         gate.isolatedSince = lease.until
-        orders.append(.announce(.isolated(until: lease.until + settings.isolationLimit)))
+        let end = lease.until + settings.isolationLimit
+        orders.append(.announce(.isolated(until: end, isEmpty: mayWithdraw)))
         return true
     }
 
@@ -136,6 +141,18 @@ extension Engine {
         orders.append(.permitIsolation(until: gate.permitUntil))
     }
 
+    /// Keeps the gate of an isolated host open while it is empty, for its other VMs and its statefile.
+    ///
+    /// The lease is over by then, so no VM of the pool can start ([GATE-6]).
+    mutating func keepGateOpen(now: MonotonicInstant, into orders: inout Orders) {
+        guard gate.isolatedSince != nil, gate.openUntil < gate.permitUntil,
+            mayWithdraw || mutation.openWithGuests, mayIsolate(at: now)
+        else { return }
+        mark(.gate6Open)
+        gate.openUntil = gate.permitUntil
+        orders.append(.keepGateOpen(until: gate.openUntil))
+    }
+
     // MARK: The others
 
     /// Whether the life that `entry` names has the shorter D: it is marked, and has no slower times.
@@ -153,6 +170,14 @@ extension Engine {
         return gate.isolatedSince != nil
             || now - gate.returnedAt < settings.returnWait
                 && (peers[host.row].heardAt <= gate.returnedAt || peers[host.row].isolatedSince != nil)
+    }
+
+    /// Whether this host has just come back from a withdrawal, and `view` would leave a gated member out.
+    func awaitsMember(outside view: View, at now: MonotonicInstant) -> Bool {
+        guard now - gate.returnedAt < settings.returnWait, formsByForceAfter != known.epoch,
+            !mutation.returnersNotAwaited
+        else { return false }
+        return known.members.intersection(view.removed).contains { known.entries[$0].isGated }
     }
 
     /// Whether `host` is heard, but has said for long that it gets no lease.

@@ -12,7 +12,7 @@ extension Engine {
             }
             return
         }
-        let before = lease.until
+        let before = lease
         // If this host reads an old copy of the statefile, its peers get Ts to say so.
         let isSteady =
             gate.isolatedSince == nil
@@ -22,6 +22,8 @@ extension Engine {
         }
         takePeersProofs(now: now)
         guard lease.until > now else { return }
+        // A VM could start under this lease, and the gate must close at its end ([GATE-6]).
+        guard lease.until >= gate.openUntil || mutation.leaseWithinOpening else { return lease = before }
         noteReturn(now: now, into: &orders)
         if watchdog == .closed && now >= nextArmingAt {
             // [LEASE-2]: a member's restarted daemon opens the device only while it holds a lease.
@@ -29,7 +31,7 @@ extension Engine {
             watchdog = .opening
             orders.append(.openWatchdog(timeout: settings.timing.watchdog))
         }
-        if watchdog.isOpen && (lease.until > before || !fence.hasHandedLease) {
+        if watchdog.isOpen && (lease.until > before.until || !fence.hasHandedLease) {
             if !fence.hasHandedLease { markFirstLease() }
             fence.hasHandedLease = true
             orders.append(.renewLease(until: lease.until))

@@ -45,6 +45,32 @@ extension Engine {
         return settings.hasMasterLock || configuration != 0 && !members.allSatisfy { hasSettled($0) }
     }
 
+    /// Whether XAPI could choose `host` for a VM, although it lives without the storage that this host has.
+    private func lacksStorage(_ host: HostIndex, at now: MonotonicInstant) -> Bool {
+        settings.hasMasterLock && settings.storageLossLimit != .forever && hearsMember(host, at: now)
+            && !isStorageLive(host, at: now)
+    }
+
+    /// Whether `host` is removed for its storage before its limit, because another host was lost ([XAPI-6]).
+    ///
+    /// If this host's storage has stalled too, the death may be the cause of both. Then the limit applies.
+    func isInTheWayOfRestarts(_ host: HostIndex, at now: MonotonicInstant) -> Bool {
+        lacksStorage(host, at: now) && !removed.isEmpty && stillness(of: host, at: now) >= timing.grace
+            && peers[host.row].freshAt > round.gapEndedAt + timing.storageTimeout
+    }
+
+    /// Whether no view may record a death yet, because XAPI would start its VMs on a host without storage.
+    func holdsDeathsBack(at now: MonotonicInstant) -> Bool {
+        guard settings.hasMasterLock, life == .member, adopted.state == .active else { return false }
+        let living = members.without(own).filter { !peers[$0.row].isCertified(adopted.entries[$0].number) }
+        return living.contains { lacksStorage($0, at: now) }
+            || uncertified.contains { host in
+                let entry = adopted.entries[host]
+                // No time certifies a host that is disarmed.
+                return entry.reason == .storageLost && peers[host.row].unguarded != entry.number
+            }
+    }
+
     /// Makes joins wait if `view` records a death, and a coordinator is there to see it ([XAPI-5]).
     mutating func noteDeaths(in view: View, now: MonotonicInstant) {
         guard settings.hasMasterLock else { return }

@@ -17,9 +17,12 @@ extension Engine {
             reported.hold = partition.isHolding
             orders.append(.announce(.holdChanged(reported.hold)))
         }
-        if life == .member && lease.ground != reported.ground {
-            reported.ground = lease.ground
-            switch lease.ground {
+        // The only peer says all-lost as soon as it has lost the storage, and that echo can be the newest proof.
+        let hasStorage = members.count > 1 && now - round.lastGood <= timing.freshRoundAge
+        let ground = lease.ground == .allLost && hasStorage ? .storage : lease.ground
+        if life == .member && ground != reported.ground {
+            reported.ground = ground
+            switch ground {
             case .vouched: orders.append(.announce(.livingOnVouches))
             case .allLost: orders.append(.announce(.livingOnAllLost))
             case .majority:
@@ -195,6 +198,7 @@ extension Engine {
         row.netOK = health.isPublishedOK
         row.hasGuests = hasGuests
         row.mayWithdraw = mayWithdraw
+        row.isGateInForce = gate.proof == .holds
         row.cannotPromise = life == .member && !round.hadGoodAfterQuarantine && now - startedAt > timing.grace
         for host in others where peers[host.row].isHeard(at: now, timing) { row.hears.insert(host) }
         for host in others where round.acknowledgedVouches[host] != .none { row.vouches.insert(host) }
@@ -207,6 +211,15 @@ extension Engine {
         (row.featureLevel, row.release) = (settings.featureLevel, settings.release)
         (row.configuration, row.hasSettled) = (configuration, life == .member && hasSettled(own))
         return row
+    }
+
+    /// Whether the last write of `host` is too new to be that of a host which died at its last heartbeat.
+    ///
+    /// After a gap in this host's rounds, an old write looks new.
+    private func hasWrittenUnheard(_ host: HostIndex) -> Bool {
+        let record = peers[host.row]
+        let silentSince = max(record.heardAt + timing.heartbeatInterval, round.gapEndedAt)
+        return record.freshAt > silentSince + timing.storageTimeout
     }
 
     private func status(of host: HostIndex, now: MonotonicInstant) -> PeerStatus {
@@ -230,6 +243,8 @@ extension Engine {
         }
         (row.gaveNotice, row.hasNoLinks) = (record.gaveNotice, record.slot.hears[host] != .none)
         row.mayWithdraw = record.slot.vouches[host] != .none
+        row.isGateInForce = record.slot.isGateInForce
+        row.mayBeOff = !row.isHeard && !hasWrittenUnheard(host)
         row.cannotPromise =
             record.slot.phase == .member && !record.slot.quarantineOver
             && record.freshAt - record.runSeenAt > timing.grace

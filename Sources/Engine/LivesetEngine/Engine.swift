@@ -201,6 +201,7 @@ public struct Engine: ~Copyable {
         advanceDeparture(now: now, into: &orders)
         advanceRestart(now: now, into: &orders)
         permitIsolation(now: now, into: &orders)
+        keepGateOpen(now: now, into: &orders)
         recordUnguarded(into: &orders)
         advanceUnguarded(now: now, into: &orders)
         noticeRowChanges(now: now)

@@ -52,6 +52,10 @@ public struct PeerStatus: BitwiseCopyable, Sendable {
     public var majorityWaitEnd: MonotonicInstant?
     /// Its slot says that it has no VM of the pool, so it may withdraw and keep running ([LEAVE-5]).
     public var mayWithdraw = false
+    /// Its slot says that it would wait behind its gate, if a view marks it ([GATE-1]).
+    public var isGateInForce = false
+    /// It is unheard, and no write shows that it has lived since.
+    public var mayBeOff = false
     /// Removals within the last hour, as its slot says.
     public var recentRemovals: UInt8 = 0
     /// Self-fences in a row, as its slot says.

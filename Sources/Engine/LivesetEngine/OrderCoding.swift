@@ -16,6 +16,9 @@ extension Orders {
         case .permitIsolation(let end):
             coder.takeOut(10)
             coder.takeOut(end)
+        case .keepGateOpen(let end):
+            coder.takeOut(11)
+            coder.takeOut(end)
         case .broadcastHeartbeat:
             coder.takeOut(2)
             coder.takeOut(heartbeat)
@@ -156,8 +159,8 @@ extension Announcement {
             coder.takeOut(other)
         case .formerEndForgiven: coder.takeOut(23)
         case .holdOutGaveWay: coder.takeOut(24)
-        case .isolated(let end):
-            coder.takeOut(27)
+        case .isolated(let end, let isEmpty):
+            coder.takeOut(isEmpty ? 29 : 27)
             coder.takeOut(end)
         case .isolationEnded(let length):
             coder.takeOut(28)

@@ -31,6 +31,8 @@ public enum Order: BitwiseCopyable, Sendable {
     case renewLease(until: MonotonicInstant)
     /// Until then the fence loop may feed without a lease, while nothing can leave the host ([GATE-2]).
     case permitIsolation(until: MonotonicInstant)
+    /// Until then the fence loop feeds and keeps the gate open, although no VM of the pool may run ([GATE-6]).
+    case keepGateOpen(until: MonotonicInstant)
     /// Send `Orders.heartbeat` to every peer over every network.
     case broadcastHeartbeat
     /// Hand `Orders.round` to the storage loop, which is idle.
@@ -108,7 +110,7 @@ public enum Announcement: BitwiseCopyable, Sendable {
     /// This host would have fenced itself for that reason, but has no VM of the pool ([LEAVE-5]).
     case withdrawing(SelfFenceReason)
     /// The lease has ended, and this host waits behind its gate until that instant at most ([GATE-2]).
-    case isolated(until: MonotonicInstant)
+    case isolated(until: MonotonicInstant, isEmpty: Bool)
     /// This host has a lease again, after being cut off for so long ([GATE-3]).
     case isolationEnded(TimeSpan)
 }

@@ -358,6 +358,7 @@ public struct EngineLoop<
         switch orders.list[place] {
         case .renewLease(let end): sink.renewLease(until: end)
         case .permitIsolation(let end): sink.permitIsolation(until: end)
+        case .keepGateOpen(let end): sink.keepGateOpen(until: end)
         case .broadcastHeartbeat: broadcast()
         case .startRound: rounds.start(orders.round)
         case .persist(let record): if !sink.persist(record) { unpersisted = record }

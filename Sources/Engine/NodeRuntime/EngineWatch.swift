@@ -97,7 +97,8 @@ struct EngineWatch {
         case .renewLease(let end): renewed(until: end, now: now)
         case .disarm: disarmed()
         case .announce(let announcement): take(announcement, now: now)
-        case .permitIsolation, .broadcastHeartbeat, .startRound, .persist, .openWatchdog, .selfFence, .fire:
+        case .permitIsolation, .keepGateOpen, .broadcastHeartbeat, .startRound, .persist, .openWatchdog,
+            .selfFence, .fire:
             break
         }
     }

@@ -10,6 +10,8 @@ public protocol OrderSink: ~Copyable {
     mutating func renewLease(until end: MonotonicInstant)
     /// Until then it may feed without a lease, while nothing can leave the host.
     mutating func permitIsolation(until end: MonotonicInstant)
+    /// Until then it feeds and keeps the gate open without a lease, because the host is empty.
+    mutating func keepGateOpen(until end: MonotonicInstant)
     /// Write this to the host's own file, sync, and answer; false if the request could not be queued.
     mutating func persist(_ record: PersistedIncarnation) -> Bool
     /// Open and arm the watchdog, and answer.
@@ -39,6 +41,8 @@ public struct ThreadedOrderSink: OrderSink, Sendable {
     public mutating func renewLease(until end: MonotonicInstant) { fence.renew(until: end) }
     /// Stores the second word of the fence loop.
     public mutating func permitIsolation(until end: MonotonicInstant) { fence.permitIsolation(until: end) }
+    /// Stores the lease word too: the fence loop needs no difference, and permits come from the engine's lease.
+    public mutating func keepGateOpen(until end: MonotonicInstant) { fence.renew(until: end) }
     /// Queues the record for the persister; false, and counted, if its ring is full.
     public mutating func persist(_ record: PersistedIncarnation) -> Bool { engine.handToPersister(record) }
     /// Queues the open command for the fence loop.

@@ -290,6 +290,12 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case returnersNotAwaited
         /// [GATE-5] An isolated host stays a member for as long as it is heard.
         case isolatedHeardStays
+        /// [GATE-6] An empty gated host withdraws when its lease ends, and so helps nobody back.
+        case spareWithdraws
+        /// [GATE-6] An isolated host opens its gate although it runs VMs of the pool.
+        case openWithGuests
+        /// [GATE-6] A host takes a lease that ends before its open gate would close.
+        case leaseWithinOpening
 
         // MARK: Managers
 

@@ -54,7 +54,9 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
     public static let standardMajorityLease = TimeSpan.seconds(120)
 
     /// L, unless the operator sets another: how long a host may lack one of its two channels ([FAULT-2]).
-    public static let standardChannelLimit = TimeSpan.seconds(90)
+    ///
+    /// It outlasts the 90 s for which slow LACP uses a dead link.
+    public static let standardChannelLimit = TimeSpan.seconds(100)
 
     /// A: how much longer the watchdog waits during a planned restart of the daemon ([RESTART-1]).
     public static let standardRestartAllowance = TimeSpan.seconds(60)

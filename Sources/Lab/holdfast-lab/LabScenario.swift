@@ -85,7 +85,7 @@ struct LabScenario {
             let limit = LabSetup.fastLimitSeconds
             timeline.note(
                 "·",
-                "lab1 has its other path, so the pool waits \(limit) s for a repair (by default 90 s)"
+                "lab1 has its other path, so the pool waits \(limit) s for a repair (by default 100 s)"
             )
         }
         for fault in faults { try drill.session.apply(fault) }

@@ -5,6 +5,7 @@ import LinuxPlatform
 package import ManagerAPI
 package import Mounts
 package import PoolModel
+package import Statefile
 import Synchronization
 
 /// One kind of storage for the disks of VMs.
@@ -22,6 +23,8 @@ package protocol DiskBackend: Sendable {
     func deactivate(_ place: String) throws(DiskError)
     /// What makes a failover unsafe there; nil if nothing is known.
     func condition(of place: String) -> Condition.Code?
+    /// When a write fails while the storage is away; nil if it waits for ever, or nothing limits it here.
+    func writeLimit(of place: String) -> WriteLimit?
     /// Whether writes to the place pass this host's gate ([GATE-1]); `unknown` while it cannot be reached.
     func passage(of place: String) -> GatePassage
     /// Makes the storage drop a dead host's locks; false if the client is of another kind.
@@ -34,6 +37,7 @@ extension DiskBackend {
     package func activate(_ place: String) {}
     package func deactivate(_ place: String) {}
     package func condition(of place: String) -> Condition.Code? { nil }
+    package func writeLimit(of place: String) -> WriteLimit? { nil }
     package func evict(_ client: DiskClient, unless obstacle: () -> String?) -> Bool { false }
 }
 
@@ -87,6 +91,19 @@ package struct DiskBackends: Sendable {
     package func passage(of place: String) -> GatePassage {
         if place.hasPrefix("/") { return FileBackend().passage(of: place) }
         return (try? backend(of: place))?.passage(of: place) ?? .bypasses(GateObstacle(.vmDisk, place))
+    }
+
+    package func condition(of place: String, named disk: String, vm: String) -> Condition? {
+        guard let backend = try? backend(of: place) else { return nil }
+        if let code = backend.condition(of: place) { return Condition(code, .vm(vm), ["disk": disk]) }
+        guard let limit = backend.writeLimit(of: place), limit.seconds < WriteLimit.switchRebootSeconds else {
+            return nil
+        }
+        return Condition(
+            .shortDiskWait,
+            .vm(vm),
+            ["disk": disk, "seconds": "\(limit.seconds)", "setting": limit.setting]
+        )
     }
 
     package func evict(_ client: DiskClient, unless obstacle: () -> String?) throws(DiskError) {

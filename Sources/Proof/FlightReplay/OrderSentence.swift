@@ -28,6 +28,11 @@ extension StepSentence {
                     text: "may wait behind its closed gate until \(at(end)) [GATE-2]",
                     decides: false
                 )
+            case .keepGateOpen(let end):
+                return OrderSentence(
+                    text: "is empty, and may wait with an open gate until \(at(end)) [GATE-6]",
+                    decides: false
+                )
             case .renewLease(let end):
                 let clause = StepSentence.clause(status.leaseGround)
                 let proof =

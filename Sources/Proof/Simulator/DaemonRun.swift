@@ -51,6 +51,8 @@ final class DaemonRun {
     /// What the monitor said last, and what the engine was told.
     var gateHolds: Bool?
     var shownGate: Bool?
+    /// The end of the fence loop's word while that is no lease ([GATE-6]).
+    var openUntil: MonotonicInstant?
     /// An operator or a change of the configuration has asked for a restart.
     var isRestartPlanned = false
     /// The manager has reported to this run.

@@ -63,7 +63,7 @@ package struct Interruption: Sendable {
         case .openWatchdog: moment == .openWatchdog
         case .announce(let announcement):
             if case .viewAdopted = announcement { moment == .adoption } else { false }
-        case .renewLease, .permitIsolation, .disarm, .selfFence, .fire: false
+        case .renewLease, .permitIsolation, .keepGateOpen, .disarm, .selfFence, .fire: false
         }
     }
 

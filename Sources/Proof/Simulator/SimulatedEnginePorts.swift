@@ -77,6 +77,11 @@ struct SimulatedSink: OrderSink {
 
     mutating func permitIsolation(until end: MonotonicInstant) { sink.permitIsolation(until: end) }
 
+    mutating func keepGateOpen(until end: MonotonicInstant) {
+        unsafe world.noteOpenGate(host, until: end)
+        sink.keepGateOpen(until: end)
+    }
+
     mutating func persist(_ record: PersistedIncarnation) -> Bool { sink.persist(record) }
 
     mutating func openWatchdog(timeout: TimeSpan) { sink.openWatchdog(timeout: timeout) }

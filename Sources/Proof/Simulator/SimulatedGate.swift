@@ -11,8 +11,9 @@ final class SimulatedGate: GateBarriers {
     private(set) var deadline: MonotonicInstant?
     var sealedAt = MonotonicInstant.distantPast
     private(set) var isInPlace = false
-    fileprivate var hasFilter = false { didSet { world.checkGate(of: host) } }
-    fileprivate(set) var hasSeal = false { didSet { world.checkGate(of: host) } }
+    fileprivate var hasFilter = false { didSet { changed() } }
+    fileprivate(set) var hasSeal = false { didSet { changed() } }
+    private(set) var cutsPath = false
     /// A port holds old packets, which may leave at any time.
     fileprivate var isQueueStuck = false
     /// A VM that started now would write past the gate.
@@ -25,7 +26,20 @@ final class SimulatedGate: GateBarriers {
     func open(until end: MonotonicInstant) {
         let wasClosed = isClosed
         deadline = end
-        if wasClosed { world.checkGate(of: host) }
+        if wasClosed { changed() }
+    }
+
+    private func changed() {
+        world.checkGate(of: host)
+        followPath()
+    }
+
+    /// The kernel's own packets have no mark, so a closed gate cuts a statefile that lies behind it.
+    fileprivate func followPath() {
+        guard world.settings.storage.isBehindKernel, exchange(&cutsPath, with: isClosed) != cutsPath else {
+            return
+        }
+        world.setPath(host, host.cable)
     }
 
     func cover() -> Bool {
@@ -34,7 +48,7 @@ final class SimulatedGate: GateBarriers {
     }
 
     func uncover() { (isInPlace, hasFilter) = (false, false) }
-    var hasSeenMark: Bool { true }
+    var passesHeartbeats: Bool { true }
     func seal() { hasSeal = true }
     func unseal() { hasSeal = false }
     func arePortsDrained() -> Bool { !isQueueStuck }
@@ -42,11 +56,12 @@ final class SimulatedGate: GateBarriers {
     var isClosed: Bool { hasSeal || hasFilter && host.now >= deadline ?? .distantFuture }
 }
 
-/// The gate's monitor, its faults and its oracles ([GATE-1] to [GATE-5]).
+/// The gate's monitor, its faults and its oracles ([GATE-1] to [GATE-6]).
 extension World {
     /// Runs the shipped monitor; it stands still with the engine.
     func gateTurn(_ host: SimulatedHost) {
         guard let gate = host.gate, let run = host.run else { return }
+        gate.followPath()
         var next = host.now + .milliseconds(100)
         if !run.isFrozen(.engine, at: time), !run.isStoppedAtOrder {
             if !hasManagers { run.guestLedger.take(gate.passage) }
@@ -121,6 +136,12 @@ extension World {
         guard host.dangerous != nil || host.guests != 0 || host.hypervisor?.hung.places.isEmpty == false
         else { return }
         broken("SAFE-1", "the gate of \(host.index) opens, although its peers take it for dead")
+    }
+
+    /// Without a lease no VM starts, so a host that has none is no danger until its next lease ([GATE-6]).
+    func noteOpenGate(_ host: SimulatedHost, until end: MonotonicInstant) {
+        host.run?.openUntil = end
+        if guestsSeen(on: host).isEmpty { host.dangerous = nil }
     }
 
     /// [GATE-2]: a feed without a lease needs both barriers; the monitor sees the loss of one within a turn.

@@ -48,7 +48,8 @@ extension World {
     /// The state of a host's path changes.
     func setPath(_ host: SimulatedHost, _ cable: PathState) {
         host.cable = cable
-        let state = pool?.isStatefileLost == true ? .erroring : reachesPortal(host) ? cable : .stalled
+        let isOpen = reachesPortal(host) && host.gate?.cutsPath != true
+        let state = pool?.isStatefileLost == true ? .erroring : isOpen ? cable : .stalled
         guard host.path != state else { return }
         host.path = state
         let word: FaultWord =

@@ -72,6 +72,9 @@ extension World {
     func checkRenewal(_ host: SimulatedHost, until: MonotonicInstant) {
         guard let run = host.run, !run.isFencing else { return }
         if run.leaseEnd == nil { note(.firstLease, on: host) }
+        if let end = run.openUntil.take(), until < end {
+            broken("GATE-6", "the gate of \(host.index) may stay open until \(end), beyond its lease")
+        }
         let now = host.now
         let grace = host.timing.grace
         if until > now + grace { broken("I7", "\(host.index) renewed its lease beyond now + G") }
@@ -146,6 +149,7 @@ extension World {
     /// Checks that the reason for a disarm permit is true.
     func checkDisarm(_ host: SimulatedHost, _ permit: DisarmPermit) {
         host.run?.shared.permits += 1
+        host.run?.openUntil = nil
         switch permit.ground {
         case .left:
             if host.guests != 0 { broken("LEAVE-1", "\(host.index) disarmed as left while guests run") }

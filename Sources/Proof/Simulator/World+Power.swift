@@ -25,6 +25,7 @@ extension World {
         host.clock.partsPerMillion = settings.hosts.clocksDiffer ? Int64(random.below(1001)) - 500 : 0
         note(.booted, on: host)
         if settings.hosts.gated.contains(host.index) { host.gate = SimulatedGate(of: host, in: self) }
+        if settings.storage.isBehindKernel { setPath(host, host.cable) }
         dropStaleLocks(of: host.index.row)
         daemonStarts(host)
         if hasManagers { host.hypervisor = SimulatedHypervisor(of: host, in: self) }

@@ -27,6 +27,8 @@ package struct StorageManners: Sendable {
     package var portals = 1
     /// It is RADOS: a run blocklists its predecessors instead of waiting for their writes.
     package var blocklists = false
+    /// The kernel reaches it, as with a LUN or a mount, so a closed gate cuts it.
+    package var isBehindKernel = false
     /// How long the monitors may take for that.
     package var latestBlocklisting = TimeSpan.seconds(10)
     /// False breaks the rule: the run does not wait for the map, and the OSD learns of the entry too late.

@@ -11,15 +11,19 @@ package struct ToolstackRule: Sendable {
     /// The view in which XAPI last answered, and since when another life holds the master lock.
     private var answeredIn: View?
     private var lockMovedAt: MonotonicInstant?
+    /// XAPI has failed its last check, and no restart is left.
+    package private(set) var isDead = false
 
     /// How long a new coordinator waits for a live host, and restarts no VM: `ha_monitor_startup_timeout`.
-    private static let coordinatorWait = TimeSpan.seconds(1800)
+    package static let coordinatorWait = TimeSpan.seconds(1800)
 
     /// `attempts` restarts are allowed within a day; after that, `fences` selects xhad's behaviour.
     package init(attempts: Int, fences: Bool) { (self.attempts, self.fences) = (attempts, fences) }
 
     /// XAPI has answered a check that began in `view`.
-    package mutating func checkPassed(in view: View) { (answeredIn, lockMovedAt) = (view, nil) }
+    package mutating func checkPassed(in view: View) {
+        (answeredIn, lockMovedAt, isDead) = (view, nil, false)
+    }
 
     /// Whether a new coordinator waits for this host's dead XAPI, while the VMs of a lost host are down.
     package mutating func blocksCoordinator(own: HostIndex, in view: View, now: MonotonicInstant) -> Bool {
@@ -38,7 +42,8 @@ package struct ToolstackRule: Sendable {
     /// `hasSuccessor` means that another member could take the lock now.
     package mutating func checkFailed(isMaster: Bool, hasSuccessor: Bool, now: MonotonicInstant) -> Remedy {
         restarts.removeAll { now - $0 >= .seconds(86_400) }
-        if restarts.count < attempts {
+        isDead = restarts.count >= attempts
+        if !isDead {
             restarts.append(now)
             return .restart
         }

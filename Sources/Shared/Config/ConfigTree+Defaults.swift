@@ -6,7 +6,7 @@ extension ConfigTree {
         "timing.profile": "default", "timing.storage-stall-tolerance": "", "timing.majority-lease": "120s",
         "heartbeat.port": "7694", "heartbeat.network": "",
         "policy.on-storage-loss": "stay", "policy.on-even-partition": "hold",
-        "policy.storage-loss-limit": "never", "policy.path-loss-limit": "90s", "policy.removal-limit": "3",
+        "policy.storage-loss-limit": "never", "policy.path-loss-limit": "100s", "policy.removal-limit": "3",
         "policy.self-fence-limit": "3", "policy.isolation-limit": "10min",
         "policy.crash-limit": "3",
         "fencing.watchdog": "/dev/watchdog", "fencing.allow-softdog": "false",

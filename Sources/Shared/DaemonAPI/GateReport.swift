@@ -12,6 +12,8 @@ package struct GateObstacle: Error, Codable, Hashable, Sendable, CustomStringCon
         /// The kernel or a program does not provide a barrier.
         case unavailable
         case markUnseen = "mark-unseen"
+        /// The route to a peer would end in an outage, and not come back behind a closed gate.
+        case routingDaemon = "routing-daemon"
         case vmDevice = "vm-device"
         case vmDisk = "vm-disk"
         /// The server of a disk is this host itself.
@@ -19,7 +21,7 @@ package struct GateObstacle: Error, Codable, Hashable, Sendable, CustomStringCon
     }
 
     package var kind: Kind
-    /// The card, port, VM or disk; for `unavailable`, the error.
+    /// The card, port, host, VM or disk; for `unavailable`, the error.
     package var subject: String
 
     package init(_ kind: Kind, _ subject: String = "") {
@@ -36,7 +38,9 @@ package struct GateObstacle: Error, Codable, Hashable, Sendable, CustomStringCon
         case .shapingQueue: "port \(subject) can hold packets back"
         case .loopback: "the heartbeats use no network port"
         case .unavailable: "it cannot be set up: \(subject)"
-        case .markUnseen: "no heartbeat has been seen to pass it yet; a tunnel can prevent that"
+        case .markUnseen: "no heartbeat is seen to pass it; a tunnel or a router VM can prevent that"
+        case .routingDaemon:
+            "the route to \(subject) comes from a routing daemon, which a closed gate would cut off"
         case .vmDevice: "\(subject), which could write or send past it"
         case .vmDisk: "the writes to \(subject) are not known to pass it"
         case .ownServer: "this host itself serves \(subject)"
@@ -64,6 +68,8 @@ package struct GateReport: Codable, Equatable, Sendable {
     package var obstacle: GateObstacle?
     /// For how long the host has been cut off; nil unless it waits behind its closed gate.
     package var isolatedMilliseconds: Int?
+    /// It is cut off, but runs no VM of the pool, so its gate is open; nil for false.
+    package var isOpen: Bool?
     /// The last such time of this run of the daemon that has ended.
     package var lastIsolation: Isolation?
 

@@ -27,17 +27,23 @@ package enum Dom0 {
         running program: String,
         _ arguments: [String] = [],
         within limit: TimeSpan,
-        output: Int32? = nil
+        output: Int32? = nil,
+        isWanted: () -> Bool = { true }
     ) -> String? {
         do throws(SystemError) {
             let child = try ChildProcess.start(program, arguments, output: output)
-            switch child.ending(deadline: BootClock().now() + limit) {
+            let begun = BootClock().now()
+            var ending: ChildProcess.Ending?
+            repeat {
+                ending = child.ending(deadline: min(begun + limit, BootClock().now() + .seconds(1)))
+            } while ending == nil && BootClock().now() < begun + limit && isWanted()
+            switch ending {
             case .exited(let status): return status == 0 ? nil : "\(program) exited with \(status)"
             case .signalled(let signal): return "\(program) was ended by signal \(signal)"
             case nil:
                 kill(-child.pid, SIGKILL)
                 _ = child.ending(deadline: BootClock().now() + .seconds(1))
-                return "\(program) did not finish within \(limit)"
+                return "\(program) did not finish within \(Int((BootClock().now() - begun).inSeconds)) s"
             }
         } catch { return "\(error)" }
     }

@@ -7,6 +7,7 @@ package struct XAPIMessage: Sendable {
         case statefileLost = "HOLDFAST_STATEFILE_LOST"
         case coordinatorChanged = "HOLDFAST_COORDINATOR_CHANGED"
         case condition = "HOLDFAST_CRITICAL_CONDITION"
+        case protectionReduced = "HOLDFAST_PROTECTION_REDUCED"
         case haIsOff = "HOLDFAST_HA_IS_OFF"
         case notInUse = "HOLDFAST_NOT_IN_USE"
     }

@@ -19,8 +19,10 @@ package struct AlertTimer: Sendable {
 
     private var entries: [Key: Entry] = [:]
     private var count = 0
+    private let reportsErrors: Bool
 
-    package init() {}
+    /// With `reportsErrors`, every error that lasts is reported, and not only the conditions that have an alert.
+    package init(reportsErrors: Bool = false) { self.reportsErrors = reportsErrors }
 
     /// The conditions that were reported and have not ended, oldest first.
     package var standing: [Condition] { AlertTimer.reported(entries.values) }
@@ -32,7 +34,7 @@ package struct AlertTimer: Sendable {
         var former = exchange(&entries, with: [:])
         var begun: [Condition] = []
         for condition in conditions {
-            guard let alert = condition.kind.alert else { continue }
+            guard let alert = alert(for: condition) else { continue }
             let name = alert.event == .condition ? condition.code.rawValue : alert.event.rawValue
             let key = Key(name: name, subject: condition.subject)
             guard entries[key] == nil else { continue }
@@ -48,12 +50,16 @@ package struct AlertTimer: Sendable {
         }
         for (key, var entry) in former where entry.number != nil {
             let goneSince = entry.goneSince ?? now
-            guard now - goneSince < entry.condition.kind.alert?.endDelay ?? .zero else { continue }
+            guard now - goneSince < alert(for: entry.condition)?.endDelay ?? .zero else { continue }
             entry.goneSince = goneSince
             entries[key] = entry
             former[key] = nil
         }
         return (begun, AlertTimer.reported(former.values))
+    }
+
+    private func alert(for condition: Condition) -> Condition.Alert? {
+        condition.kind.alert ?? (reportsErrors && condition.severity == .error ? .general : nil)
     }
 
     private static func reported(_ entries: some Sequence<Entry>) -> [Condition] {

@@ -17,6 +17,7 @@ extension Condition {
         case cannotFailOver = "cannot-fail-over"
         case watchdogNotArmed = "watchdog-not-armed"
         case isolated
+        case isolatedEmpty = "isolated-empty"
         case noLease = "no-lease"
         case noLeaseHelp = "no-lease-help"
         case oneHost = "one-host"
@@ -40,6 +41,7 @@ extension Condition {
         case noCoordinator = "no-coordinator"
         case coordinatorGone = "coordinator-gone"
         case xapiFailed = "xapi-failed"
+        case xapiWaits = "xapi-waits"
         case xapiUnreachable = "xapi-unreachable"
         case fenceAgentLied = "fence-agent-lied"
         case agentNotVerified = "agent-not-verified"
@@ -78,6 +80,7 @@ extension Condition {
         case bridgeSTP = "bridge-stp"
         case slowLACP = "slow-lacp"
         case bondUnmonitored = "bond-unmonitored"
+        case leasedAddress = "leased-address"
         case smallMTU = "small-mtu"
         case smallPathMTU = "small-path-mtu"
         case mtuNotMeasured = "mtu-not-measured"
@@ -148,6 +151,7 @@ extension Condition {
         case localNetwork = "local-network"
         case duplicateMAC = "duplicate-mac"
         case nfsMount = "nfs-mount"
+        case shortDiskWait = "short-disk-wait"
         case diskOnDRBD = "disk-on-drbd"
         case untriedStorage = "untried-storage"
         case vmNotChecked = "vm-not-checked"
@@ -255,10 +259,20 @@ extension Condition.Kind {
         Self(
             .isolated,
             .critical,
-            "{host} has been cut off for {seconds} s. Its VMs run, without disks and network",
+            "{host} has been cut off for {seconds} s. Its VMs run, without disks and network. {cause}",
             consequence:
                 "They go on if the network returns before the pool removes the host. Otherwise it resets.",
-            remedy: "Repair its network. It waits for policy.isolation-limit at most.",
+            remedy:
+                "Repair its network. It waits for policy.isolation-limit at most. To reset it now, run 'holdfast"
+                + " host fence {host}' there.",
+            headline: Headline("Cut off", .bad)
+        ),
+        Self(
+            .isolatedEmpty,
+            .error,
+            "{host} has been cut off for {seconds} s. It runs no VM of the pool, and its gate is open. {cause}",
+            consequence: "It takes no VMs, and is not reset.",
+            remedy: "Repair its network.",
             headline: Headline("Cut off", .bad)
         ),
         Self(
@@ -425,6 +439,12 @@ extension Condition.Kind {
             .critical,
             consequence: "XAPI cannot start or stop VMs on that host.",
             remedy: "Run 'xe-toolstack-restart' there."
+        ),
+        Self(
+            .xapiWaits,
+            .critical,
+            consequence: "No VM is restarted when its host fails.",
+            remedy: "Enable that host with 'xe host-enable', or shut it down."
         ),
         Self(
             .xapiUnreachable,
@@ -697,7 +717,8 @@ extension Condition.Kind {
         Self(
             .slowLACP,
             .warning,
-            consequence: "A member that stops forwarding is used for up to 90 s, which can fence the host.",
+            consequence:
+                "A member that stops forwarding is used for up to 90 s, and the VMs on it wait that long.",
             remedy: "Set lacp_rate=fast on the bond and on the switch."
         ),
         Self(
@@ -705,6 +726,13 @@ extension Condition.Kind {
             .warning,
             consequence: "The bond keeps using a card that has lost its link, which can fence the host.",
             remedy: "Set miimon=100 on the bond."
+        ),
+        Self(
+            .leasedAddress,
+            .warning,
+            consequence:
+                "If its lease ends during an outage, the host can stay cut off for minutes afterwards.",
+            remedy: "Make the address static."
         ),
         Self(
             .smallMTU,
@@ -1192,6 +1220,15 @@ extension Condition.Kind {
             consequence:
                 "No other host opens the disk, so the VM is neither restarted elsewhere nor migrated.",
             remedy: "Move the disk to NFS, GlusterFS, a LUN or Ceph RBD, or run 'holdfast vm release {vm}'."
+        ),
+        Self(
+            .shortDiskWait,
+            .warning,
+            "a write of {vm} to {disk} fails after {seconds} s without the storage, because of {setting}",
+            consequence: "A switch's reboot can take 180 s. The VM then gets I/O errors, or is paused.",
+            remedy:
+                "Let writes wait for 300 s on each host: replacement_timeout for iSCSI, no_path_retry for multipath,"
+                + " a hard mount for NFS. multipathd cuts the timeout of all LUNs of a target, so put each under it."
         ),
         Self(
             .nfsMount,

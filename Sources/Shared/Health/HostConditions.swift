@@ -13,7 +13,8 @@ extension StatusReport {
         }
         // All else that such a host knows follows from this, or is old.
         if let length = gate?.isolatedMilliseconds {
-            return [Condition(.isolated, .host(host), ["seconds": "\(length / 1000)"])]
+            let details = ["seconds": "\(length / 1000)", "cause": isolationCause]
+            return [Condition(gate?.isOpen == true ? .isolatedEmpty : .isolated, .host(host), details)]
         }
         let hosts = HostConditions(report: self, managers: managers).all
         // While high availability is off, nothing is promised that could be checked.
@@ -21,6 +22,28 @@ extension StatusReport {
         // The manager of a host outside the pool has an old picture.
         let all = hosts + own + (phase == .member || isHAOff ? managers : [])
         return (isUnderXAPI == true ? all.map(\.underXAPI) : all).ranked
+    }
+
+    /// Why an isolated host has no lease, as sentences without the last full stop.
+    private var isolationCause: String {
+        guard !statefile.isLive else { return "The statefile has just come back" }
+        let peers = hosts.filter { $0.standing == .member && !$0.isOwn }
+        let (heard, unheard) = (peers.filter(\.isHeard), peers.filter { !$0.isHeard })
+        let isBehindGate = statefile.path.hasPrefix("/") && gate?.isOpen != true
+        let storage =
+            isBehindGate
+            ? "Its closed gate cuts its path to the statefile" : "It does not reach the statefile"
+        guard !heard.isEmpty else { return "\(storage), and it hears no other host" }
+        let restarted = heard.filter { $0.phase != .member }
+        let obstacle =
+            if !unheard.isEmpty {
+                "it hears \(PlainWords.list(heard.map(\.name))), but not \(PlainWords.list(unheard.map(\.name)))"
+            } else if !restarted.isEmpty {
+                "\(PlainWords.list(restarted.map(\.name))) left the pool meanwhile"
+            } else {
+                "they do not answer its heartbeats; check its routes and its firewall"
+            }
+        return "\(storage), so it needs the word of the other hosts: \(obstacle)"
     }
 }
 
@@ -147,7 +170,8 @@ private struct HostConditions {
             let subject = Condition.Subject.host(host.name)
             if host.phase == .unguarded { return Condition(.hostUnguarded, subject) }
             if host.phase == .left, report.isHAOff { return nil }
-            if !host.isHeard, host.isStorageLive, !report.hold, !report.isHAOff, report.phase == .member {
+            let isRunning = host.isStorageLive && host.mayBeOff != true
+            if !host.isHeard, isRunning, !report.hold, !report.isHAOff, report.phase == .member {
                 return Condition(.heartbeatsLost, subject)
             }
             if !host.isHeard { return Condition(.hostUnheard, subject) }

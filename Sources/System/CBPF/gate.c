@@ -18,22 +18,52 @@ static const char name[] = "holdfast_gate";
 /* libbpf would print each expected failure, such as a port without a filter. */
 __attribute__((constructor)) static void silence(void) { libbpf_set_print(NULL); }
 
-static int describe(int program, struct bpf_prog_info *info, uint32_t *map) {
-    *info = (struct bpf_prog_info){.nr_map_ids = 1, .map_ids = (uintptr_t)map};
+static int describe(int program, struct bpf_prog_info *info, uint32_t maps[2]) {
+    *info = (struct bpf_prog_info){.nr_map_ids = 2, .map_ids = (uintptr_t)maps};
     uint32_t size = sizeof *info;
     return bpf_obj_get_info_by_fd(program, info, &size);
 }
 
+/* Opens the map of this type among the program's two. */
+static int open_map(const uint32_t ids[2], enum bpf_map_type type) {
+    for (int i = 0; i < 2; i++) {
+        struct bpf_map_info info = {0};
+        uint32_t size = sizeof info;
+        int map = bpf_map_get_fd_by_id(ids[i]);
+        if (map < 0 || (bpf_obj_get_info_by_fd(map, &info, &size) == 0 && info.type == type)) return map;
+        close(map);
+    }
+    return -ENOENT;
+}
+
 static int take(int program, struct hf_gate *gate) {
     struct bpf_prog_info info;
-    uint32_t id = 0;
-    int map = describe(program, &info, &id) ?: bpf_map_get_fd_by_id(id);
-    if (map < 0) return map;
+    uint32_t ids[2] = {0};
+    int owners = describe(program, &info, ids) ?: open_map(ids, BPF_MAP_TYPE_HASH);
+    if (owners < 0) return owners;
+    int map = open_map(ids, BPF_MAP_TYPE_ARRAY);
     void *state = mmap(NULL, sizeof *gate->state, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_POPULATE, map, 0);
     int error = state == MAP_FAILED ? -errno : 0;
     close(map);
-    if (!error) *gate = (struct hf_gate){program, info.id, state};
+    if (error) close(owners);
+    if (!error) *gate = (struct hf_gate){program, info.id, owners, state};
     return error;
+}
+
+int hf_gate_set_owners(int owners, const struct hf_owner *items, int count) {
+    for (int i = 0; i < count; i++) {
+        int error = bpf_map_update_elem(owners, &items[i].address, &items[i].owner, BPF_ANY);
+        if (error) return error;
+    }
+    struct hf_gate_address kept, next;
+    for (void *after = NULL; bpf_map_get_next_key(owners, after, &next) == 0;) {
+        int i = 0;
+        while (i < count && memcmp(&items[i].address, &next, sizeof next) != 0) i++;
+        int error = i < count ? 0 : bpf_map_delete_elem(owners, &next);
+        if (error) return error;
+        if (i < count) kept = next, after = &kept;
+    }
+    return 0;
 }
 
 int hf_gate_load(const void *bytes, size_t size, struct hf_gate *gate) {
@@ -54,10 +84,10 @@ int hf_gate_adopt(uint32_t id, struct hf_gate *gate) {
 
 static bool is_gate(uint32_t id) {
     struct bpf_prog_info info;
-    uint32_t map;
+    uint32_t maps[2];
     int program = bpf_prog_get_fd_by_id(id);
     if (program < 0) return false;
-    bool found = describe(program, &info, &map) == 0 && strcmp(info.name, name) == 0;
+    bool found = describe(program, &info, maps) == 0 && strcmp(info.name, name) == 0;
     close(program);
     return found;
 }

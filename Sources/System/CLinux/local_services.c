@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <ifaddrs.h>
 #include <malloc.h>
 #include <netdb.h>
 #include <poll.h>
@@ -240,18 +241,28 @@ bool ls_may_write(const char *path) { return access(path, W_OK) == 0; }
 void ls_trim_heap(void) { malloc_trim(0); }
 void ls_share_heap(void) { mallopt(M_ARENA_MAX, 1); }
 
+/* The bytes of an IP address, and their count; 0 for another family. */
+static size_t address_bytes(const struct sockaddr *address, const uint8_t **bytes) {
+    int family = address ? address->sa_family : AF_UNSPEC;
+    if (family == AF_INET) *bytes = (const uint8_t *)&((const struct sockaddr_in *)address)->sin_addr;
+    if (family == AF_INET6) *bytes = (const uint8_t *)&((const struct sockaddr_in6 *)address)->sin6_addr;
+    return family == AF_INET ? 4 : family == AF_INET6 ? 16 : 0;
+}
+
+/* A bind would prove nothing: with ip_nonlocal_bind, it succeeds for every address. */
 int ls_is_own_host(const char *host) {
     struct addrinfo hints = {.ai_socktype = SOCK_DGRAM}, *found;
+    struct ifaddrs *list;
     if (getaddrinfo(host, "9", &hints, &found) != 0) return -1;
-    bool is_own = false;
+    int is_own = getifaddrs(&list) == 0 ? 0 : -1;
     for (struct addrinfo *address = found; address && !is_own; address = address->ai_next) {
-        int fd = socket(address->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-        if (fd < 0) continue;
-        /* The port is at the same offset in IPv4 and IPv6 addresses. */
-        ((struct sockaddr_in *)address->ai_addr)->sin_port = 0;
-        is_own = bind(fd, address->ai_addr, address->ai_addrlen) == 0;
-        close(fd);
+        const uint8_t *wanted, *bytes;
+        size_t size = address_bytes(address->ai_addr, &wanted);
+        is_own = size == 4 && (wanted[0] == 127 || wanted[0] == 0);
+        for (struct ifaddrs *own = list; own && size && !is_own; own = own->ifa_next)
+            is_own = address_bytes(own->ifa_addr, &bytes) == size && memcmp(bytes, wanted, size) == 0;
     }
+    if (is_own >= 0) freeifaddrs(list);
     freeaddrinfo(found);
     return is_own;
 }

@@ -13,7 +13,9 @@ package final class GateFilter: Sendable {
 
     /// The address of the program's state, which stays mapped for ever; 0 before `load` or `adopt`.
     private let address = Atomic<UInt>(0)
-    private let program = Mutex<(descriptor: Int32, id: UInt32)?>(nil)
+    private let program = Mutex<(descriptor: Int32, id: UInt32, owners: Int32)?>(nil)
+    /// What its map of owners holds; true stands for the host, and false for a guest.
+    private let owners = Mutex<[UInt128: Bool]>([:])
     private let newest = Atomic<Int64>(.min)
 
     /// Adopts the program that an earlier daemon has left on one of `ports`, with its deadline.
@@ -43,7 +45,7 @@ package final class GateFilter: Sendable {
     }
 
     private func take(_ gate: hf_gate) {
-        let known = unsafe (gate.program, gate.id)
+        let known = unsafe (gate.program, gate.id, gate.owners)
         program.withLock { $0 = known }
         address.store(unsafe UInt(bitPattern: gate.state), ordering: .releasing)
     }
@@ -79,44 +81,56 @@ package final class GateFilter: Sendable {
         unsafe state?.pointee.test_end = BootClock().kernelTime(notAfter: end)
     }
 
-    /// Whether a marked packet has reached a port.
-    package var hasSeenMark: Bool { unsafe state?.pointee.has_seen_mark ?? 0 != 0 }
+    /// It grows with each heartbeat that leaves in a way that a closed gate allows.
+    package var heartbeatCount: UInt64 { unsafe state?.pointee.heartbeat_count ?? 0 }
 
     // MARK: Ports
 
-    /// Lets out link traffic from the first 32 MAC addresses, and replies from the first 4 ports.
-    package func exempt(addresses: [UInt64], sshPorts: [UInt16]) {
-        guard let state = unsafe state else { return }
-        func fill<Word: FixedWidthInteger>(_ bytes: UnsafeMutableRawBufferPointer, _ words: [Word]) {
-            let room = unsafe bytes.bindMemory(to: Word.self)
-            for index in room.indices { unsafe room[index] = index < words.count ? words[index] : 0 }
+    /// Tells the program the addresses of this host and of its guests, and the first 8 ports of its sshd.
+    package func exempt(_ links: Links, sshPorts: [UInt16]) throws(SystemError) {
+        guard let state = unsafe state, let map = program.withLock({ $0?.owners }) else { return }
+        unsafe withUnsafeMutableBytes(of: &state.pointee.ssh_ports) { bytes in
+            let room = unsafe bytes.bindMemory(to: UInt32.self)
+            for index in room.indices {
+                unsafe room[index] = index < sshPorts.count ? UInt32(sshPorts[index]) : 0
+            }
         }
-        unsafe withUnsafeMutableBytes(of: &state.pointee.addresses) { unsafe fill($0, addresses) }
-        unsafe withUnsafeMutableBytes(of: &state.pointee.ssh_ports) {
-            unsafe fill($0, sshPorts.map(UInt32.init))
+        var known: [UInt128: Bool] = [:]
+        for (address, isOwn) in links.macAddresses { known[UInt128.max << 64 | UInt128(address)] = isOwn }
+        for address in try OwnAddress.all() { known[address.bits] = true }
+        guard owners.withLock({ $0 != known }) else { return }
+        let items = known.map { bits, isOwn in
+            let address = hf_gate_address(high: UInt64(bits >> 64), low: UInt64(truncatingIfNeeded: bits))
+            return hf_owner(address: address, owner: UInt8(isOwn ? HF_OF_HOST : HF_OF_GUEST))
         }
+        let result = unsafe hf_gate_set_owners(map, items, Int32(items.count))
+        guard result == 0 else {
+            throw SystemError(call: "bpf", subject: "the host's addresses", code: -result)
+        }
+        owners.withLock { [known] in $0 = known }
     }
 
     /// Attaches the loaded program to `port`, and returns whether it was there already.
     package func cover(_ port: Port) throws(SystemError) -> Bool {
-        guard let (descriptor, id) = program.withLock({ $0 }) else {
+        guard let (descriptor, id, owners) = program.withLock({ $0 }) else {
             preconditionFailure("it is loaded first")
         }
+        unsafe state?.pointee.is_retired = 0
         let present = hf_gate_on(port.index)
         guard present != id else { return true }
         if present != 0 { hf_gate_detach(present, port.index) }
-        var gate = unsafe hf_gate(program: descriptor, id: id, state: nil)
-        let error = SystemError(
-            call: "attach",
-            subject: port.name,
-            code: unsafe -hf_gate_attach(&gate, port.index)
-        )
-        guard error.code == 0 || error.name == "ENODEV" else { throw error }
+        var gate = unsafe hf_gate(program: descriptor, id: id, owners: owners, state: nil)
+        let result = unsafe hf_gate_attach(&gate, port.index)
+        guard result == 0 else { throw SystemError(call: "attach", subject: port.name, code: -result) }
         return false
     }
 
-    package func uncover(_ port: Port) {
-        let present = hf_gate_on(port.index)
-        if present != 0 { hf_gate_detach(present, port.index) }
+    /// Removes the program from these interfaces. A copy on a port that a container has taken closes no more.
+    package func uncover(_ interfaces: [Port]) {
+        unsafe state?.pointee.is_retired = 1
+        for port in interfaces {
+            let present = hf_gate_on(port.index)
+            if present != 0 { hf_gate_detach(present, port.index) }
+        }
     }
 }

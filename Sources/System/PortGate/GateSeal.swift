@@ -5,6 +5,8 @@ import PoolModel
 /// The gate's second barrier: nftables chains that drop what the host sends or forwards ([GATE-2]).
 ///
 /// It depends on no port. Its chains drop by their policy, so they stay closed if their rules are flushed.
+/// The host's TCP learns that its peers are unreachable, as behind a pulled cable. So it does not back off
+/// (RFC 6069).
 package enum GateSeal {
     /// `nft` is missing, or has refused.
     package struct Failure: Error, CustomStringConvertible { package let description: String }
@@ -35,6 +37,8 @@ package enum GateSeal {
                     udp sport 68 udp dport 67 accept
                     icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept
                     ip6 daddr ff02::/16 accept
+                    meta nfproto ipv4 meta l4proto tcp reject with icmp type host-unreachable
+                    meta nfproto ipv6 meta l4proto tcp reject with icmpv6 type no-route
                 }
                 chain forward { type filter hook forward priority -450; policy drop; }
             }

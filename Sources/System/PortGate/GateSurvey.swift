@@ -45,19 +45,34 @@ package struct GateSurvey: Sendable {
         return found.lazy.compactMap { kind, names in names.min().map { "\(kind) \($0)" } }.first
     }
 
-    /// The ports on which the host's sshd listens, by its configuration in `folder`.
-    package static func sshPorts(in folder: String = "/etc/ssh") -> [UInt16] {
-        let parts = ((try? Folder.names(in: folder + "/sshd_config.d")) ?? []).filter {
-            $0.hasSuffix(".conf")
-        }
-        let ports = (["sshd_config"] + parts.sorted().map { "sshd_config.d/" + $0 }).flatMap { file in
-            let text = String(decoding: (try? SmallFile.read("\(folder)/\(file)")) ?? [], as: UTF8.self)
-            return text.split(separator: "\n").compactMap { line -> UInt16? in
-                let words = line.split { $0.isWhitespace || $0 == "=" }
-                return words.count > 1 && words[0].lowercased() == "port" ? UInt16(words[1]) : nil
+    /// The ports on which the host's sshd listens, by its configuration and that of its socket unit.
+    package static func sshPorts(etc: String = "/etc") -> [UInt16] {
+        let folders = ["ssh/sshd_config.d", "systemd/system/ssh.socket.d", "systemd/system/sshd.socket.d"]
+        let parts = folders.flatMap { folder in
+            ((try? Folder.names(in: "\(etc)/\(folder)")) ?? []).filter { $0.hasSuffix(".conf") }.sorted().map
+            {
+                "\(folder)/\($0)"
             }
         }
-        return ports.isEmpty ? [22] : ports
+        let files = ["ssh/sshd_config", "systemd/system/ssh.socket", "systemd/system/sshd.socket"] + parts
+        let lines = files.flatMap { file in
+            String(decoding: (try? SmallFile.read("\(etc)/\(file)")) ?? [], as: UTF8.self).split(
+                separator: "\n"
+            )
+            .map { $0.lowercased().split { $0.isWhitespace || $0 == "=" } }.filter { $0.count > 1 }
+        }
+        func ports(_ keys: String...) -> [UInt16] {
+            lines.filter { keys.contains(String($0[0])) }.compactMap { words in
+                // A bare IPv6 address has several colons, and no port.
+                let pieces = words[1].split(
+                    separator: words[1].hasPrefix("[") ? "]" : ":",
+                    omittingEmptySubsequences: false
+                )
+                return pieces.count > 2 ? nil : pieces.last.flatMap { UInt16($0.drop { $0 == ":" }) }
+            }
+        }
+        let usual = ports("port")
+        return Set((usual.isEmpty ? [22] : usual) + ports("listenaddress", "listenstream")).sorted()
     }
 
     private func names(_ folder: String) -> [String] { (try? Folder.names(in: "\(sysfs)/\(folder)")) ?? [] }

@@ -13,18 +13,8 @@ package struct Port: Hashable, Sendable {
         "ingress",
     ]
 
-    /// All ports, and the MAC addresses of the host itself with those of the ports first.
-    package static func survey() throws(SystemError) -> (ports: [Port], addresses: [UInt64]) {
-        let links = try unsafe list(hf_link()) { unsafe hf_links($0, $1) }
-        let ports = links.filter {
-            !$0.is_loopback && ($0.leads_elsewhere || ["", "veth"].contains(text($0.kind)))
-        }
-        let others = links.filter { !["tun", "macvtap", "ipvtap"].contains(text($0.kind)) }
-        let addresses = (ports + others).map(\.address).reduce(into: [UInt64]()) {
-            if $1 != 0, !$0.contains($1) { $0.append($1) }
-        }
-        return (ports.map { Port(index: $0.index, name: text($0.name)) }, addresses)
-    }
+    /// All ports; the cable to a container is none.
+    package static func all() throws(SystemError) -> [Port] { try Links().ports }
 
     /// Those of `ports` that have a queue which can hold packets back, behind the gate.
     package static func shaping(among ports: [Port]) throws(SystemError) -> [Port] {
@@ -47,28 +37,6 @@ package struct Port: Hashable, Sendable {
     }
 
     private static func queues() throws(SystemError) -> [hf_queue] {
-        try unsafe list(hf_queue()) { unsafe hf_queues($0, $1) }
-    }
-
-    /// `read` fills in at most as many items as it is given room for.
-    private static func list<Item>(_ blank: Item, _ read: (UnsafeMutablePointer<Item>, Int32) -> Int32)
-        throws(SystemError) -> [Item]
-    {
-        var count: Int32 = 64
-        while true {
-            let room = count + 16
-            var items = Array(repeating: blank, count: Int(room))
-            count = unsafe read(&items, room)
-            guard count >= 0 else {
-                throw SystemError(call: "netlink", subject: "the list of ports", code: -count)
-            }
-            if count <= room { return Array(items.prefix(Int(count))) }
-        }
-    }
-
-    private static func text(_ characters: some BitwiseCopyable) -> String {
-        unsafe withUnsafeBytes(of: characters) {
-            unsafe String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self)
-        }
+        try unsafe kernelList(of: hf_queue()) { unsafe hf_queues($0, $1) }
     }
 }

@@ -183,3 +183,16 @@ def are_gated(pool):
     status = pool.status()
     expect(all(host.get("isGated") for host in status["hosts"]), f"every host uses the gate: {status['gate']}")
     return True
+
+
+def cables(pool, state, *hosts):
+    lines = "".join(f"link set {link}{host[3:]} {state}\n" for host in hosts for link in ("mgmt", "stor"))
+    run("ip", "-n", pool.switch, "-force", "-batch", "-", input=lines, check=False)
+
+
+def is_isolated(pool, host):
+    return "isolatedMilliseconds" in pool.status(host)["gate"]
+
+
+def screen(pool, host):
+    return " ".join(pool.holdfast("status", on=host, check=False).stdout.split())

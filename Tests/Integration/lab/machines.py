@@ -155,3 +155,23 @@ class Bench(Pool):
         finally:
             self.take_down()
             run("ip", "netns", "delete", self.switch, check=False)
+
+
+def start_ganesha(pool):
+    """Serves NFSv3 with locks, and NFSv4. Returns the exported folder."""
+    folder = pool.work / "export"
+    folder.mkdir()
+    (pool.work / "ganesha.conf").write_text(f"""
+        NFS_CORE_PARAM {{ Protocols = 3, 4; Enable_RQUOTA = false; Allow_Set_Io_Flusher_Fail = true; }}
+        NFSV4 {{ Graceless = true; RecoveryRoot = {pool.work}/recovery; }}
+        NFS_KRB5 {{ Active_krb5 = false; }}
+        EXPORT {{ Export_Id = 1; Path = {folder}; Pseudo = /disks; Protocols = 3, 4; Access_Type = RW; Squash = None;
+                  SecType = sys; FSAL {{ Name = VFS; }} }}""")
+    # The PID namespace ends all three programs together. The empty folders hide this machine's own portmapper and statd.
+    pool.spawn("ip", "netns", "exec", pool.switch, "unshare", "-mpf", "--kill-child", "sh", "-ec", f"""
+        mount -t tmpfs none /run; mount -t tmpfs none /var/lib/nfs; mkdir /run/rpcbind /var/lib/nfs/sm /var/lib/nfs/sm.bak
+        echo 'hosts: files' >/run/nsswitch.conf; mount --bind /run/nsswitch.conf /etc/nsswitch.conf
+        rpcbind; rpc.statd --no-notify 2>/dev/null
+        ganesha.nfsd -F -f {pool.work}/ganesha.conf -L {pool.work}/ganesha.log -p /run/ganesha.pid""")
+    within(60, "ganesha listens", lambda: ":2049 " in run("ip", "netns", "exec", pool.switch, "ss", "-lnt").stdout)
+    return folder

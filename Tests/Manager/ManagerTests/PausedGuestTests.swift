@@ -44,6 +44,14 @@ struct PausedGuestTests {
         #expect(steps(12) == [.abortMigration])
     }
 
+    @Test("a migration by hand is aborted if libvirt names a disk that the guest has left")
+    mutating func oldDisk() {
+        (seen.guest.state, seen.hasPartner) = (.running, true)
+        #expect(steps(60).isEmpty)
+        seen.vm.holds = [.leftDisk(disk: "base", successors: ["overlay"])]
+        #expect(steps(1) == [.abortMigration])
+    }
+
     @Test("a source that stays paused after the VM has arrived elsewhere is ended")
     mutating func oldCopy() {
         (seen.guest.migration, seen.hasPartner) = (.paused, true)

@@ -48,7 +48,7 @@ struct SwarmTests {
         (plan.faultTime, plan.hasManagers) = (.seconds(200), true)
         for fault in SwarmFault.allCases {
             plan.without = Set(SwarmFault.allCases).subtracting([fault])
-            // Keys are rotated in the worlds of some seeds only, and gates have seeds of their own.
+            // Keys are rotated in the worlds of some seeds only, and the first seeds have no gates.
             let struck = (Array(UInt64(1)...8) + Array(2_000_001...2_000_008)).contains { seed in
                 plan.seed = seed
                 let acts = Swarm.scenario(of: plan).acts.drop { $0.time == .zero }

@@ -66,6 +66,33 @@ struct XAPIOutageTests {
         #expect(pool.world.view(of: 1).liveness == HostSet(first: given.hosts).subtracting(victims))
     }
 
+    /// XAPI would start the dead host's VMs on the other one, and then wait two minutes ([XAPI-6]).
+    @Test(arguments: [-40.0, -5, 0, 10], UInt64(1)...3)
+    func aDeathIsShownWithThatOfAHostWithoutStorage(storageLostAfter delay: Double, seed: UInt64) throws {
+        let pool = try settledPool(hosts: 4, seed: seed)
+        if delay <= 0 { pool.world.cutStorage(of: 1) }
+        pool.run(for: .seconds(max(0, -delay)))
+        pool.world.powerOff(0)
+        pool.run(for: .seconds(max(0, delay)))
+        pool.world.cutStorage(of: 1)
+        let begun = pool.world.now
+        #expect(pool.run(for: .seconds(300)) { $0.world.view(of: 2).liveness.count < 4 })
+        #expect(pool.world.view(of: 2).liveness.count == 2 && pool.violation == nil)
+        #expect(pool.world.now - begun < .seconds(60))
+    }
+
+    @Test(arguments: UInt64(1)...3)
+    func aDeathIsShownWhenAShortLossOfStorageEnds(seed: UInt64) throws {
+        let pool = try settledPool(seed: seed)
+        pool.world.powerOff(0)
+        pool.run(for: .seconds(22))
+        pool.world.cutStorage(of: 1)
+        pool.run(for: .seconds(15))
+        pool.world.healStorage(of: 1)
+        pool.run(for: .seconds(10))
+        #expect(pool.world.view(of: 2).liveness.count == 2 && pool.world.fenceCount == 0)
+    }
+
     /// The times in docs/how-to/xcp-ng.md.
     @Test(arguments: [(isPowerLoss: true, seconds: 95.0...110), (false, 145...160)], UInt64(1)...3)
     func twoOfThreeAreReportedTLater(given: (isPowerLoss: Bool, seconds: ClosedRange<Double>), seed: UInt64)

@@ -45,6 +45,22 @@ import Testing
         try Data(text.utf8).write(to: URL(filePath: "\(root)/proc/\(folder)/\(name)"))
     }
 
+    @Test(arguments: [("off", 5), ("12 chk", 65), ("on", nil)])
+    func writesWaitAsLongAsTheKernelSays(queueing: String, seconds: Int?) throws {
+        defer { try? FileManager.default.removeItem(atPath: root) }
+        let disk = "host2/session1/target2/lun1/block/sda"
+        try add("8:0", disk, files: ["../../../../iscsi_session/session1/recovery_tmo": "5"])
+        try link("\(root)/devices/\(disk)/device", to: "../../../lun1")
+        try add(
+            "253:0",
+            "virtual/block/dm-0",
+            files: ["dm/uuid": "mpath-36001", "dm/name": "ha"],
+            on: [disk]
+        )
+        #expect(stack.writeLimit(below: (8, 0)) { _ in queueing }?.seconds == 5)
+        #expect(stack.writeLimit(below: (253, 0)) { $0 == "ha" ? queueing : nil }?.seconds == seconds)
+    }
+
     @Test func clusterFileSystemsAreFoundByTheirNumbers() throws {
         defer { try? FileManager.default.removeItem(atPath: root) }
         let table = """

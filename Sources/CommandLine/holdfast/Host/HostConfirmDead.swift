@@ -9,7 +9,7 @@ struct HostConfirmDead: OrderCommand {
         discussion: """
             Use this only when the pool cannot prove that the host is dead, for example after an emergency \
             disable or a full outage. If the host is not dead, its VMs will run twice and their disks will be \
-            destroyed. Pull its power cord first. Your name and the time are recorded with every restart that \
+            destroyed. An isolated host answers no ping, so pull its power cord first. Your name and the time are recorded with every restart that \
             relies on this.
 
             If this host waits because it may have a clone, give its own name. You then confirm that no other \
@@ -32,6 +32,7 @@ struct HostConfirmDead: OrderCommand {
         try confirmation.ask(
             """
             You confirm that \(host) has no power, runs nothing and writes to no disk.
+            An isolated host answers no ping, and its VMs still run.
             If it is this host, you confirm that no other host has its name and no earlier life of it runs anything.
             If that is wrong, its VMs run twice and their disks are destroyed. On record: \(name).
             """

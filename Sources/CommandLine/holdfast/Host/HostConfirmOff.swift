@@ -31,6 +31,7 @@ struct HostConfirmOff: OrderCommand, RequestCommand {
     func run() throws {
         try confirmation.ask(
             "You confirm that \(host) is off. Its VMs will be restarted at once."
+                + "\nAn isolated host answers no ping, and its VMs still run."
         )
         let word = ConfirmOffRequest(name: host)
         if (try? connection.ask(.manager, VMListCommand()))?.awaitedHosts?.contains(host) == true {

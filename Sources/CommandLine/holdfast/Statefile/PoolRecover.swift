@@ -34,7 +34,7 @@ struct PoolRecover: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "A host that you have switched off; repeat it. If it runs, its VMs run twice.",
+            "A host that you have switched off; repeat it. If it runs, its VMs run twice. An isolated host answers no ping.",
             valueName: "host"
         )
     )
@@ -99,6 +99,7 @@ struct PoolRecover: ParsableCommand {
         return text
             + "\nYou confirm that \(off.joined(separator: ", ")) has no power, and stays off until it can reach"
             + " the other hosts.\nIf that is wrong, its VMs run twice and their disks are destroyed."
+            + "\nAn isolated host answers no ping, and its VMs still run."
     }
 
     /// Waits until the pool is armed, and a master has taken the hosts' copies of the record over.

@@ -18,7 +18,8 @@ struct GateTest: ParsableCommand {
             "Close this host's gate for a moment, and see whether its packets still reach another host.",
         discussion: """
             The command pings another host over each heartbeat network, and closes the gate for up \
-            to 2 s each time. No ping of that time may be answered, and the heartbeats must go on. Nothing is \
+            to 2 s each time. No ping of that time may be answered. The heartbeats must go on, \
+            although the host forgets its neighbours. Nothing is \
             reset, but this host's VMs are without disks and network meanwhile.
 
             EXAMPLE: holdfast gate test --yes

@@ -11,7 +11,7 @@ struct XAPI: ParsableCommand {
         abstract: "Use Holdfast in place of xhad on XCP-ng or XenServer.",
         subcommands: [
             XAPIInstall.self, XAPIUninstall.self, XAPIStatus.self, XAPIPlan.self, XAPIWake.self,
-            XAPISend.self, XAPIPing.self, XAPIAvoid.self,
+            XAPISend.self, XAPIPing.self,
         ]
     )
 

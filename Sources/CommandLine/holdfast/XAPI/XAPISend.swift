@@ -21,7 +21,8 @@ struct XAPIPing: ParsableCommand {
         commandName: "ping",
         abstract: "Ask the XAPI of another host for its time, through the coordinator.",
         discussion: """
-            The coordinator's daemon runs this. The exit status is 3 if only that host does not answer.
+            The coordinator's daemon runs this. The exit status is 3 if only that host does not answer, and 4 if it \
+            is disabled.
 
             EXAMPLE: holdfast xapi ping 6d2f0c1e-8f0a-4c55-9d0b-3a1f4e7b9c22
             """,
@@ -38,50 +39,7 @@ struct XAPIPing: ParsableCommand {
             try client.call("host.get_by_uuid", [.text(uuid)])
             throw CommandFailure(.reduced, "")
         }
-    }
-}
-
-struct XAPIAvoid: ParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "avoid",
-        abstract: "Disable the hosts that have lost their storage, and enable those that have it back.",
-        discussion: """
-            The coordinator's daemon runs this. It enables only a host that it has disabled itself, and marks \
-            such a host in other-config.
-
-            EXAMPLE: holdfast xapi avoid --disable 6d2f0c1e-8f0a-4c55-9d0b-3a1f4e7b9c22
-            """,
-        shouldDisplay: false
-    )
-
-    @Option(help: "The UUID of a host without storage.") var disable: [String] = []
-    @Option(help: "The UUID of a live host; XAPI enables the others when they boot.") var member: [String] =
-        []
-
-    private static let mark = "holdfast-disabled"
-
-    func run() throws {
-        let client = try XAPIClient(timeout: .seconds(10))
-        var failure: CommandFailure?
-        for (host, record) in try client.records("host") {
-            do throws(CommandFailure) { try follow(.text(host), record, client) } catch { failure = error }
-        }
-        if let failure { throw failure }
-    }
-
-    private func follow(_ host: XAPIValue, _ record: XAPIValue, _ client: XAPIClient) throws(CommandFailure) {
-        let (uuid, isEnabled) = (record["uuid"].text, record["enabled"].isTrue)
-        let isMarked = record["other_config"][Self.mark] != .none
-        if disable.contains(uuid) {
-            guard isEnabled else { return }
-            if !isMarked {
-                try client.call("host.add_to_other_config", [host, .text(Self.mark), .text("true")])
-            }
-            try client.call("host.disable", [host])
-        } else if isMarked {
-            if !isEnabled, member.contains(uuid) { try client.call("host.enable", [host]) }
-            try client.call("host.remove_from_other_config", [host, .text(Self.mark)])
-        }
+        guard try client.call("host.get_enabled", [host]).isTrue else { throw ExitCode(4) }
     }
 }
 

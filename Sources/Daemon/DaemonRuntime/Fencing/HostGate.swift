@@ -16,7 +16,9 @@ final class HostGate: GateBarriers, Sendable {
         /// Those that have been empty since the gate closed at `drainedAfter`.
         var drained: Set<Port> = []
         var drainedAfter: MonotonicInstant?
-        let sshPorts = GateSurvey.sshPorts()
+        var sshPorts = GateSurvey.sshPorts()
+        var passesHeartbeats = false
+        var unsealedAt = MonotonicInstant.distantPast
     }
 
     let filter: GateFilter
@@ -27,7 +29,7 @@ final class HostGate: GateBarriers, Sendable {
     /// Takes over what an earlier daemon has left; `monitor` wakes the thread that keeps the gate.
     init(monitor: Waker) {
         self.monitor = monitor
-        filter = GateFilter(adoptingFrom: (try? Port.survey().ports) ?? [])
+        filter = GateFilter(adoptingFrom: (try? Port.all()) ?? [])
         if filter.isLoaded { state.withLock { $0.covered = [] } }
     }
 
@@ -47,9 +49,12 @@ final class HostGate: GateBarriers, Sendable {
         if offsets.contains(where: { $0.isNumber && $0 != "0" }) {
             return GateObstacle(.unavailable, "the clock has an offset")
         }
-        return (try? Port.shaping(among: Port.survey().ports))?.first.map {
-            GateObstacle(.shapingQueue, $0.name)
+        let networks = settings.heartbeat.networks
+        for peer in networks.flatMap(\.peers.keys).sorted() {
+            let addresses = networks.compactMap { $0.peers[peer].flatMap { SocketAddress($0) } }
+            if addresses.allSatisfy(\.needsRoutingDaemon) { return GateObstacle(.routingDaemon, peer) }
         }
+        return (try? Port.shaping(among: Port.all()))?.first.map { GateObstacle(.shapingQueue, $0.name) }
     }
 
     func open(until end: MonotonicInstant) {
@@ -63,7 +68,12 @@ final class HostGate: GateBarriers, Sendable {
         set { sealed.store(newValue.nanoseconds, ordering: .releasing) }
     }
     var isInPlace: Bool { state.withLock { $0.covered != nil } }
-    var hasSeenMark: Bool { filter.hasSeenMark }
+    var passesHeartbeats: Bool {
+        get { state.withLock { $0.passesHeartbeats } }
+        set { state.withLock { $0.passesHeartbeats = newValue } }
+    }
+    /// When the seal was last removed.
+    var unsealedAt: MonotonicInstant { state.withLock { $0.unsealedAt } }
     var hasSeal: Bool { isInPlace ? GateSeal.isWhole : GateSeal.hasRemains }
 
     func cover() throws(GateObstacle) -> Bool {
@@ -75,24 +85,38 @@ final class HostGate: GateBarriers, Sendable {
             }
             // The fence loop stores one at its next feed.
             guard filter.hasDeadline else { return true }
-            let (ports, addresses) = try Port.survey()
-            filter.exempt(addresses: addresses, sshPorts: sshPorts)
+            let links = try Links()
+            let ports = links.ports
+            try filter.exempt(links, sshPorts: sshPorts)
             state.withLock { $0.covered = Set(ports) }
-            let bare = try ports.filter { try !filter.cover($0) }
-            return covered?.isDisjoint(with: bare) ?? true
+            let results = ports.map { port in (port, Result { try filter.cover(port) }) }
+            let bare = results.filter { (try? $1.get()) != true }
+            // A port that has gone meanwhile lets nothing out.
+            let present = bare.isEmpty ? [] : try Port.all()
+            let lacking = try bare.filter { try present.contains($0) && !$1.get() }
+            return covered?.isDisjoint(with: lacking.map(\.0)) ?? true
         }
     }
 
     func uncover() {
-        guard let ports = try? Port.survey().ports else { return }
-        ports.forEach(filter.uncover)
+        guard let links = try? Links() else { return }
+        filter.uncover(links.interfaces)
         state.withLock { $0.covered = nil }
     }
 
     func seal() throws(GateObstacle) {
         try attempt { try GateSeal.set(sshPorts: state.withLock { $0.sshPorts }) }
     }
-    func unseal() throws(GateObstacle) { try attempt { try GateSeal.remove() } }
+    func unseal() throws(GateObstacle) {
+        try attempt { try GateSeal.remove() }
+        state.withLock { $0.unsealedAt = BootClock().now() }
+    }
+
+    /// Follows a change of sshd's configuration.
+    func readSSHPorts() {
+        let ports = GateSurvey.sshPorts()
+        state.withLock { $0.sshPorts = ports }
+    }
 
     /// A port that was empty once holds only packets that the closed gate has let through.
     func arePortsDrained() -> Bool {

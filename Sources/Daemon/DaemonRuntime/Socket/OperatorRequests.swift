@@ -1,3 +1,4 @@
+import Config
 import Control
 import DaemonAPI
 import LivesetEngine
@@ -56,6 +57,12 @@ struct OperatorRequests: Sendable {
             throw AdminFailure(
                 .guestsRun,
                 "refused: guests run on this host; move or stop them first, then ask again"
+            )
+        case .wrongPhase where parts.engine.status.read()?.isolatedSince != nil:
+            throw AdminFailure(
+                .wrongPhase,
+                "refused: this host is cut off and waits behind its gate, and its VMs may run elsewhere by now;"
+                    + " repair its network, or reset it with 'holdfast host fence \(shared.settings.host.name)'"
             )
         case .wrongPhase:
             let phase = parts.engine.status.read().map { PhaseWord($0.phase).rawValue } ?? "starting"

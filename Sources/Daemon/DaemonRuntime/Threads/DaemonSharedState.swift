@@ -43,6 +43,8 @@ enum PassingWarnings: CaseIterable {
     case clones
     /// XAPI on this host.
     case toolstack
+    /// Disabled hosts for which the coordinator's XAPI waits.
+    case peerToolstacks
     /// A pool configuration that this host cannot follow.
     case configuration
 }

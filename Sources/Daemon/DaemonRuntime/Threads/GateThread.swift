@@ -15,6 +15,7 @@ struct GateThread {
     private let gate: HostGate
     private let log: DaemonLog
     private var monitor = GateMonitor()
+    private var proof = HeartbeatProof()
     private var host: (obstacle: GateObstacle?, at: MonotonicInstant) = (nil, .distantPast)
     private var logged = ""
 
@@ -39,10 +40,13 @@ struct GateThread {
         let now = BootClock().now()
         if now - host.at > Self.surveyInterval, now < gate.deadline ?? .distantFuture {
             host = (HostGate.obstacle(shared.settings), now)
+            gate.readSSHPorts()
         }
+        let status = parts.engine.status.read()
+        if let status { gate.passesHeartbeats = passesHeartbeats(status, now: now) }
         var passage = host.obstacle.map(GatePassage.bypasses) ?? shared.guests.settledPassage
         // Below that level an older version may be installed again, which would let the filter close.
-        let level = parts.engine.status.read()?.view.featureLevel ?? 0
+        let level = status?.view.featureLevel ?? 0
         if passage == .passes, !gate.isInPlace, level < EngineSettings.gateLevel { passage = .unknown }
         let next = monitor.turn(gate, passage: passage, now: BootClock().now()) { [shared, parts] holds in
             shared.note(gateHolds: holds)
@@ -53,14 +57,33 @@ struct GateThread {
         }
         shared.note(gateObstacle: monitor.obstacle)
         report()
+        wakeGuests()
         return shared.settings.fencing.usesGate || gate.isInPlace ? next : .distantFuture
+    }
+
+    private mutating func passesHeartbeats(_ status: EngineStatus, now: MonotonicInstant) -> Bool {
+        let isHeard = status.view.members.without(status.own).contains {
+            status.peers[$0].isStorageLive && status.peers[$0].hears.contains(status.own)
+        }
+        let lag = status.timing.networkTimeout + status.timing.storageTimeout * 2
+        return proof.holds(count: gate.filter.heartbeatCount, isHeard: isHeard, lag: lag, now: now)
+            || shared.settings.heartbeat.networks.allSatisfy(\.peers.isEmpty)
+    }
+
+    /// Runs once a second after the gate has opened, because the storage can be back later than the peers.
+    private func wakeGuests() {
+        let now = BootClock().now()
+        guard now - gate.unsealedAt < Timing.standardReturnWait, now < gate.deadline ?? .distantFuture else {
+            return
+        }
+        if now - gate.unsealedAt < .seconds(3) { WakeUp.multicast() }
+        WakeUp.connections()
     }
 
     private mutating func report() {
         // The first heartbeat settles that.
-        guard monitor.obstacle?.kind != .markUnseen, monitor.obstacle != nil || monitor.holds == true else {
-            return
-        }
+        if monitor.obstacle?.kind == .markUnseen, logged.isEmpty { return }
+        guard monitor.obstacle != nil || monitor.holds == true else { return }
         let text =
             monitor.obstacle.map { "this host does not use the gate: \($0)" }
             ?? "this host uses the gate: if it is cut off, it waits instead of resetting [GATE-1]"
@@ -85,6 +108,10 @@ extension DaemonRouter {
             // A statefile behind the kernel's initiator is away meanwhile.
             let end = BootClock().now() + min(status.timing.grace / 4, .seconds(2))
             gate.filter.close(until: end)
+            // After a real outage the neighbours are forgotten too.
+            for peer in requests.shared.settings.heartbeat.networks.flatMap(\.peers.values) {
+                try? SocketAddress(peer)?.forgetNextHop()
+            }
             requests.log.note(.gate, .notice, "the gate is closed for a moment, for a test")
             return GateClosed(
                 fromNanoseconds: BootClock().now().nanoseconds,

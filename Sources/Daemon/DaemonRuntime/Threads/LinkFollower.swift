@@ -4,6 +4,8 @@ import Health
 import LinuxPlatform
 import NodeRuntime
 import PoolModel
+import PortGate
+import Statefile
 
 /// Follows the ports below the heartbeat addresses, and shows their carriers to the engine and in the status.
 ///
@@ -22,6 +24,9 @@ final class LinkFollower {
 
     /// How often it looks unasked: netlink says nothing of Open vSwitch or of a bond's options.
     private static let interval = TimeSpan.seconds(5)
+
+    /// Those of NFS, iSCSI, Ceph's monitors, NVMe over TCP, NBD and GlusterFS.
+    private static let storagePorts: Set<UInt16> = [2049, 3260, 3300, 6789, 4420, 10809, 24007]
 
     private init(shared: DaemonSharedState, links: SharedLinkState, log: DaemonLog) {
         self.shared = shared
@@ -58,6 +63,7 @@ final class LinkFollower {
         setUpWarnings = Set(interfaces).sorted().flatMap { PhysicalPorts.hazards(below: $0) }.map(
             WarningReport.init
         )
+        setUpWarnings += leasedAddresses(settings)
         if !interfaces.isEmpty, settings.machineProof == nil {
             setUpWarnings.append(WarningReport(.noMachineProof, message: settings.missingMachineProof))
         }
@@ -65,6 +71,24 @@ final class LinkFollower {
         monitor = try? CarrierMonitor(networks: found)
         if let allUp = monitor?.observe() { isAllUp = allUp }
         return monitor?.descriptor
+    }
+
+    /// A warning for each address of the heartbeats or the storage that can end during an outage.
+    private func leasedAddresses(_ settings: DaemonSettings) -> [WarningReport] {
+        let leased = Set(((try? OwnAddress.all()) ?? []).filter(\.isLeased).map(\.bits))
+        guard !leased.isEmpty else { return [] }
+        let connections = TCPConnection.all(in: TCPConnection.table() ?? "").compactMap(\.ends)
+        let used =
+            settings.heartbeat.networks.compactMap { SocketAddress($0.bind) }
+            + settings.statefile.source.address.servers.compactMap(\.routeSource)
+            + connections.filter { Self.storagePorts.contains($0.remote.port) }.map(\.local)
+        return Set(used.filter { leased.contains($0.mapped) }.map(\.host)).sorted().map {
+            WarningReport(
+                .leasedAddress,
+                message:
+                    "the address \($0), which the heartbeats or the storage use, comes from DHCP or a router"
+            )
+        }
     }
 
     /// Updates the engine and the status, and logs each new warning.

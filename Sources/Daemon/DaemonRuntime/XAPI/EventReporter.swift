@@ -8,7 +8,7 @@ import LinuxPlatform
 import LivesetEngine
 import PoolModel
 
-/// Turns the events of `EventRule`, and critical conditions that last, into messages for XAPI.
+/// Turns the events of `EventRule`, and losses of protection that last, into messages for XAPI.
 ///
 /// It has its own thread, because the local disk can hang with the storage. The command line makes the calls.
 struct EventReporter: ~Copyable {
@@ -18,9 +18,8 @@ struct EventReporter: ~Copyable {
     /// When the outbox is looked at next; an earlier run may have left messages there.
     private var sendAt = MonotonicInstant.distantPast
     private var hasFailed = false
-    private var timer = AlertTimer()
-    private var toolstacks = PeerToolstacks()
-    private var avoidance = HostAvoidance()
+    private var timer = AlertTimer(reportsErrors: true)
+    private var toolstacks: PeerToolstacks
     private var judgeAt = MonotonicInstant.distantPast
 
     private static let retryInterval = TimeSpan.seconds(10)
@@ -29,6 +28,10 @@ struct EventReporter: ~Copyable {
 
     init(service: StackService) {
         self.service = service
+        // XAPI's monitor starts with the daemon, unless that has only been restarted.
+        toolstacks = PeerToolstacks(
+            monitorStartedAt: service.shared.settings.holdsNumber ? .distantPast : BootClock().now()
+        )
         rule = EventRule(memory: EventMemory(pairs: (try? Self.file(service.shared.settings).read()) ?? [:]))
     }
 
@@ -51,7 +54,10 @@ struct EventReporter: ~Copyable {
     private mutating func report(_ status: EngineStatus) {
         let former = rule.memory
         toolstacks.step(status, uuids: service.xapi.hosts, interval: service.xapi.checkInterval)
-        avoidance.step(status, uuids: service.xapi.hosts)
+        let warnings = toolstacks.warnings(uuids: service.xapi.hosts)
+        for new in service.shared.replacePassing(warnings, of: .peerToolstacks) {
+            service.log.note(.toolstack, .error, new.message)
+        }
         do {
             for (event, instant) in rule.step(status) {
                 var message = message(event, status)
@@ -78,15 +84,23 @@ struct EventReporter: ~Copyable {
         let status = StatusReport(service.shared.facts())
         // `EventRule` reports the storage. A coordinator that is gone reports nothing.
         let conditions = status.conditions(with: []).filter {
-            $0.kind.alert?.event == .condition
+            $0.kind.alert?.event ?? .condition == .condition
                 && (status.master == status.host || $0.subject == .host(status.host)
                     || $0.code == .coordinatorGone)
         }
         let silent = toolstacks.conditions(uuids: service.xapi.hosts)
         return timer.update(conditions + silent, now: now).begun.map { condition in
             let host = condition.subject.name
-            let text = "Host \(host): \(condition.text(for: host)). \(condition.kind.consequence)"
-            return XAPIMessage(.condition, host: host, text, wallSeconds: WallClock.secondsSince1970)
+            let subject = host.isEmpty ? "In the pool, " : "Host \(host): "
+            let sentences = [
+                "\(subject)\(condition.text(for: host)).", condition.kind.consequence, condition.remedy,
+            ]
+            return XAPIMessage(
+                condition.kind.alert == nil ? .protectionReduced : .condition,
+                host: host.isEmpty ? nil : host,
+                sentences.filter { !$0.isEmpty }.joined(separator: " "),
+                wallSeconds: WallClock.secondsSince1970
+            )
         }
     }
 

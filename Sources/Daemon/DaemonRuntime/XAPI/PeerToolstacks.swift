@@ -1,9 +1,11 @@
+import ClusterStack
+import DaemonAPI
 import Health
 import LinuxPlatform
 import LivesetEngine
 import PoolModel
 
-/// Lets the coordinator notice a member whose XAPI is dead; that host cannot send a message itself.
+/// Lets the coordinator notice a member whose XAPI is dead or disabled; that host sends no message itself.
 ///
 /// It asks one member at a time through `holdfast xapi ping`. No call blocks.
 struct PeerToolstacks: ~Copyable {
@@ -11,15 +13,24 @@ struct PeerToolstacks: ~Copyable {
         var dueAt = MonotonicInstant.distantPast
         /// The questions in a row that it has not answered.
         var failures = 0
+        /// Nil until it has answered since the start of this host's XAPI.
+        var isEnabled: Bool?
     }
 
     /// By row.
     private var peers: [Int: Peer] = [:]
     private var ping: ChildProcess?
     private var askedRow = 0
+    private var xapi: ProcessIdentity?
+    private var hasSeenXAPI = false
+    /// Until when the monitor of this host's XAPI may wait for every live host to be enabled.
+    private var waitEnd: MonotonicInstant
 
-    /// The exit status of the command if only the member's XAPI has failed.
+    /// The exit status of the command if only the member's XAPI has failed, and if the member is disabled.
     private static let silentStatus: Int32 = 3
+    private static let disabledStatus: Int32 = 4
+
+    init(monitorStartedAt: MonotonicInstant) { waitEnd = monitorStartedAt + ToolstackRule.coordinatorWait }
 
     /// `uuids` are those of the hosts, by row.
     func conditions(uuids: [String]) -> [Condition] {
@@ -30,25 +41,64 @@ struct PeerToolstacks: ~Copyable {
         }
     }
 
+    /// The disabled members for which a starting coordinator waits.
+    func warnings(uuids: [String]) -> [WarningReport] {
+        let names = peers.filter { $1.isEnabled == false }.keys.sorted().map { "Host \(uuids[$0])" }
+        guard waitEnd != .distantPast, !names.isEmpty else { return [] }
+        let text =
+            "XAPI has just started, and waits up to 30 minutes for each disabled host: "
+            + names.joined(separator: ", ")
+        return [WarningReport(.xapiWaits, message: text)]
+    }
+
     mutating func step(_ status: EngineStatus, uuids: [String], interval: TimeSpan) {
         let now = status.takenAt
         let members = status.view.members.without(status.own).filter { status.peers[$0].isHeard }
         let rows = status.view.master == status.own ? members.map(\.row) : []
         peers = Dictionary(uniqueKeysWithValues: rows.map { ($0, peers[$0] ?? Peer()) })
+        followXAPI(now: now)
         if ping != nil {
             guard let ending = ping?.ending(deadline: now) else { return }
             ping = nil
-            let isSilent = ending == .exited(status: Self.silentStatus)
-            let failures = isSilent ? (peers[askedRow]?.failures ?? 0) + 1 : 0
-            // Soon, to see a restart of XAPI end. Then seldom: each call that hangs holds a thread of XAPI.
-            let pause = failures == 0 ? interval : .seconds(failures < 4 ? 5 : 300)
-            if peers[askedRow] != nil { peers[askedRow] = Peer(dueAt: now + pause, failures: failures) }
+            if let peer = peers[askedRow] {
+                peers[askedRow] = answered(peer, ending, now: now, interval: interval)
+            }
         }
+        let isOver = !peers.isEmpty && peers.values.allSatisfy { $0.isEnabled == true }
+        if isOver || now >= waitEnd { waitEnd = .distantPast }
         guard let (row, peer) = peers.min(by: { $0.value.dueAt < $1.value.dueAt }), peer.dueAt <= now else {
             return
         }
         askedRow = row
         peers[row]?.dueAt = now + interval
         ping = try? ChildProcess.start(OwnProgram.sibling("holdfast"), ["xapi", "ping", uuids[row]])
+    }
+
+    /// Each start of XAPI begins the wait anew.
+    private mutating func followXAPI(now: MonotonicInstant) {
+        guard xapi?.isRunning != true else { return }
+        // XAPI's own watchdog process has the same name, and is the older one.
+        xapi = (try? ProcessIdentity.all(named: "xapi"))?.max { $0.startTicks < $1.startTicks }
+        guard xapi != nil, exchange(&hasSeenXAPI, with: true) else { return }
+        waitEnd = now + ToolstackRule.coordinatorWait
+        (peers, askedRow) = (peers.mapValues { Peer(failures: $0.failures) }, -1)
+    }
+
+    private func answered(
+        _ former: Peer,
+        _ ending: ChildProcess.Ending,
+        now: MonotonicInstant,
+        interval: TimeSpan
+    ) -> Peer {
+        var peer = former
+        peer.failures = ending == .exited(status: Self.silentStatus) ? former.failures + 1 : 0
+        if ending == .exited(status: 0) { peer.isEnabled = true }
+        if ending == .exited(status: Self.disabledStatus) { peer.isEnabled = false }
+        let isAwaited = waitEnd != .distantPast && peer.isEnabled != true
+        // Soon, to see a restart of XAPI end. Then seldom: each call that hangs holds a thread of XAPI.
+        let pause: TimeSpan =
+            peer.failures >= 4 ? .seconds(300) : peer.failures > 0 || isAwaited ? .seconds(5) : interval
+        peer.dueAt = now + pause
+        return peer
     }
 }

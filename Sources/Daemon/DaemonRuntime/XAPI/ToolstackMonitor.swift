@@ -19,6 +19,9 @@ struct ToolstackMonitor {
     /// How long XAPI's processes may take to end after SIGKILL.
     private static let killTimeout = TimeSpan.seconds(30)
 
+    /// How long a dead XAPI gets for its last check.
+    private static let urgentTimeout = TimeSpan.seconds(10)
+
     func run() {
         while !service.rule().isOnline { pause(.milliseconds(200)) }
         do throws(OwnFileError) { try ProtectionMark.set() } catch { note(.warning, "\(error)") }
@@ -26,9 +29,15 @@ struct ToolstackMonitor {
         if let view = service.rule().status?.view { remedies.checkPassed(in: view) }
         if service.rule().memory.isHandingOver { handOver() } else { awaitRecovery() }
         while true {
-            pause(xapi.checkInterval)
-            guard service.rule().isOnline, let view = service.rule().status?.view else { continue }
-            guard let failure = check() else {
+            let dueAt = clock.now() + xapi.checkInterval
+            while clock.now() < dueAt, !isUrgent(&remedies) {
+                clock.sleep(until: min(dueAt, clock.now() + .seconds(1)))
+            }
+            guard service.rule().isOnline, let view = service.rule().status?.view else {
+                pause(.seconds(1))
+                continue
+            }
+            guard let failure = check(isUrgent: { isUrgent(&remedies) }) else {
                 remedies.checkPassed(in: view)
                 noteDomains()
                 continue
@@ -56,11 +65,21 @@ struct ToolstackMonitor {
         }
     }
 
+    /// Whether a new coordinator waits for this host, whose XAPI is known to be dead.
+    ///
+    /// A working XAPI restarts at that moment, so it is not checked early.
+    private func isUrgent(_ remedies: inout ToolstackRule) -> Bool {
+        guard remedies.isDead, case let rule = service.rule(), let status = rule.status else { return false }
+        return remedies.blocksCoordinator(own: status.own, in: status.view, now: rule.now)
+    }
+
     /// Runs XAPI's own health check, and returns why it failed.
-    private func check() -> String? {
+    private func check(isUrgent: () -> Bool = { false }) -> String? {
         let begun = clock.now()
         service.health.withLock { $0.checkingSince = begun }
-        let error = Dom0.failure(running: Dom0.healthCheck, within: xapi.checkTimeout)
+        let error = Dom0.failure(running: Dom0.healthCheck, within: xapi.checkTimeout) {
+            clock.now() - begun < Self.urgentTimeout || !isUrgent()
+        }
         let former = service.health.withLock { health in
             health.checkingSince = nil
             if error == nil {

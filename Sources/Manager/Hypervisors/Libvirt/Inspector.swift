@@ -329,10 +329,8 @@ final class Inspector: Sendable {
             obstacle == nil && !isSaved && (vm.hookProvidesDisks || volumes.values.allSatisfy(\.isListed))
             && serials.allSatisfy { $1 >= vm.firmware.serials[$0] ?? 0 }
         let backends = DiskBackends()
-        let conditions = files.filter { $0.use != .read }.compactMap { file in
-            (try? backends.backend(of: file.path))?.condition(of: file.path).map {
-                Condition($0, .vm(vm.name), ["disk": file.name])
-            }
+        let conditions = files.filter { $0.use != .read }.compactMap {
+            backends.condition(of: $0.path, named: $0.name, vm: vm.name)
         }
         shared.withLock { shared in
             guard shared.vms[vm.uuid] == vm else { return }

@@ -164,7 +164,9 @@ struct GuestSupervisor {
                 ? "is paused by its hypervisor (a watchdog device, a snapshot or a dump), and left alone"
                 : "is paused by a migration, and left alone; resume it only if it has never run at the destination"
         }
-        return isAlone && !hasMovedOn ? .abortMigration : nil
+        // The destination would open the disk that libvirt names, and may have admitted it before the hold.
+        let leadsBack = seen.hasPartner && seen.vm.outdatedDisk != nil
+        return (isAlone || leadsBack) && !hasMovedOn ? .abortMigration : nil
     }
 
     /// A fault that a restart may cure, in words for the kill and for a guest that is left alone.

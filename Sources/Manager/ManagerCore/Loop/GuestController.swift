@@ -359,7 +359,7 @@ final class GuestController: LoopPart {
             let state = supervisor.states[order.orderID]
             let isPlain =
                 vm.spec.policy == nil && vm.startOrders.count == 1 && guest.state == .running
-                && guest.migration == nil
+                && guest.migration == nil && vm.outdatedDisk == nil
             digest.healthy[index] = isPlain && state?.error == nil && state?.kill == nil ? guest : nil
         }
     }

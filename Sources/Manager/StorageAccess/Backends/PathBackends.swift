@@ -4,7 +4,7 @@ import LinuxPlatform
 package import ManagerAPI
 import Mounts
 import PoolModel
-import Statefile
+package import Statefile
 
 /// A backend whose places the kernel opens.
 package protocol PathBackend: DiskBackend {}
@@ -16,6 +16,8 @@ extension PathBackend {
         if DiskImages.untriedType(of: path) != nil { return .untriedStorage }
         return BlockStack().isOnDRBD(path) ? .diskOnDRBD : nil
     }
+
+    package func writeLimit(of path: String) -> WriteLimit? { BlockStack().writeLimit(of: path) }
 
     package func passage(of path: String) -> GatePassage {
         guard path.hasPrefix("/"), SmallFile.exists(path) else { return .unknown }

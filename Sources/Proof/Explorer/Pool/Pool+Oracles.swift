@@ -92,6 +92,9 @@ extension Pool {
             broken("SAFE-4", "\(host.row) renews its lease without an armed watchdog")
         }
         if end > now + PoolTimes.timing.grace { broken("TIME-2", "\(host.row) has a lease beyond now + G") }
+        if end < host.lease, hasGates {
+            broken("GATE-6", "the gate of \(host.row) stays open beyond its lease")
+        }
         if host.number <= host.deadUpTo {
             broken("SAFE-1", "\(host.row) renews the lease of number \(host.number), already declared dead")
         }

@@ -10,6 +10,7 @@ extension Pool {
             switch orders[row].list[index] {
             case .renewLease(let end): if renewLease(row, until: end) { answers.append(.guestsRun) }
             case .permitIsolation(let end): state.hosts[row].permitUntil = end
+            case .keepGateOpen(let end): keepGateOpen(row, until: end)
             case .broadcastHeartbeat: broadcast(row)
             case .startRound:
                 let order = RoundOrder(orders[row].round, issuedAt: now)
@@ -39,6 +40,13 @@ extension Pool {
         guard !state.hosts[row].hasGuests, !state.hosts[row].isIdle else { return false }
         state.hosts[row].hasGuests = true
         return true
+    }
+
+    /// Without a lease no VM starts, so a host that has none is no danger until its next lease.
+    private func keepGateOpen(_ row: Int, until end: MonotonicInstant) {
+        guard state.hosts[row].firesAt == nil else { return }
+        state.hosts[row].lease = end
+        if !state.hosts[row].hasGuests { state.hosts[row].dangerous = nil }
     }
 
     private func broadcast(_ row: Int) {

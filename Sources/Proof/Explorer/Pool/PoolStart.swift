@@ -45,6 +45,8 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
     case isolatedStalled = "isolated-stalled"
     /// All others wait behind their gates, and the last one has rebooted and has its path again.
     case isolatedForming = "isolated-forming"
+    /// All of them have just lost both channels, and the last one runs no VM.
+    case isolatedSpare = "isolated-spare"
 
     /// Enough steps to exceed every age that a rule compares, so earlier events no longer matter.
     private static func calm(_ pool: Pool) -> Int {
@@ -59,9 +61,10 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
     /// Brings a new pool to this state; returns false if that fails, which is a bug.
     func prepare(_ pool: Pool) -> Bool {
         let last = pool.state.hosts.count - 1
-        pool.state.hosts[last].isIdle = self == .leaving || self == .withdrawing
+        pool.state.hosts[last].isIdle = [.leaving, .withdrawing, .isolatedSpare].contains(self)
         pool.plansRestarts = self == .restarting
-        pool.hasGates = [.gated, .isolated, .allIsolated, .isolatedStalled, .isolatedForming].contains(self)
+        pool.hasGates = [.gated, .isolated, .allIsolated, .isolatedStalled, .isolatedForming, .isolatedSpare]
+            .contains(self)
         if self == .growing || self == .shrinking { pool.configure(vacant: self == .growing ? last : nil) }
         for row in pool.state.hosts.indices where self != .growing || row != last { pool.boot(row) }
         guard self != .forming else { return true }
@@ -76,7 +79,7 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
         switch self {
         case .forming, .whole:
             return true
-        case .gating, .gated, .isolated, .allIsolated, .isolatedStalled, .isolatedForming:
+        case .gating, .gated, .isolated, .allIsolated, .isolatedStalled, .isolatedForming, .isolatedSpare:
             return leadBehindGates(pool, last)
         case .growing:
             pool.wantedVacant = HostSet()
@@ -95,9 +98,7 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
             pool.request(self == .leaving ? .leave : .restart(true), of: last)
             return true
         case .withdrawing:
-            pool.step(last.row) { engine, now, orders in
-                engine.guestsObserved(running: false, isEmpty: true, now: now, into: &orders)
-            }
+            pool.reportEmpty(last)
             (pool.state.hosts[last.row].pathIsLost, pool.state.hosts[last.row].cableIsOut) = (true, true)
             pool.reportLinks(last.row)
             return true
@@ -147,6 +148,7 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
             return true
         }
         guard pool.state.views.last?.entries.hosts(where: \.isGated) == all else { return false }
+        if self == .isolatedSpare { pool.reportEmpty(last) }
         for host in self == .gated ? HostSet() : self == .isolated ? HostSet(last) : all {
             (pool.state.hosts[host.row].pathIsLost, pool.state.hosts[host.row].cableIsOut) = (true, true)
             pool.reportLinks(host.row)
@@ -167,6 +169,12 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
 extension Pool {
     func request(_ request: OperatorRequest, of host: HostIndex) {
         step(host.row) { engine, now, orders in _ = engine.requested(request, now: now, into: &orders) }
+    }
+
+    fileprivate func reportEmpty(_ host: HostIndex) {
+        step(host.row) { engine, now, orders in
+            engine.guestsObserved(running: false, isEmpty: true, now: now, into: &orders)
+        }
     }
 
     /// Runs steps without deviations.

@@ -77,7 +77,13 @@ extension SimulatedHypervisor {
         world.truth[name].diskCount += 1
         world.truth[name].disk = world.truth[name].diskCount
         running[index].unlistedDisk = world.truth[name].disk
-        for other in world.hosts { other.hypervisor?.failedArrivals.insert(name) }
+        // The end of libvirtd fails a migration that has begun, whether the hook has asked about it yet or not.
+        for other in world.hosts {
+            other.hypervisor?.hookCalls.removeAll {
+                $0.name == name && $0.kind == .migration(from: UInt8(host.place))
+            }
+            other.hypervisor?.failedArrivals.insert(name)
+        }
     }
 
     /// `virsh create` for a domain that has the VM's disk under another name.

@@ -38,6 +38,7 @@ extension World {
         let proved = max(host.lastGoodRound, host.evidence.newestPromise) + host.timing.grace
         if !isUnarmed,
             !host.watchdog.isArmed || host.run?.isFencing != false || host.now >= host.run?.leaseEnd ?? proved
+                || host.run?.openUntil != nil
         {
             broken("ACT-1", "\(what) without a lease")
         }

@@ -85,6 +85,7 @@
             case .returnReadsFirst, .returnWithoutViews: "GATE-3"
             case .certifiedBeforeRemoval, .gatedDeadEarly: "GATE-4"
             case .returnersNotAwaited, .isolatedHeardStays: "GATE-5"
+            case .spareWithdraws, .openWithGuests, .leaseWithinOpening: "GATE-6"
             case .majorityIgnored, .stopsUndated, .anyCertificateStops, .agesEndAfterD, .onlyLastView,
                 .onlyViewOfSlot, .unknownViewsSkipped, .joiningSlotStops, .onlySlotsStop:
                 "DEAD-1"

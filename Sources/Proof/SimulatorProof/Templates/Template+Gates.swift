@@ -4,7 +4,7 @@ import Simulator
 
 /// The fence that can be taken back (decision 0240).
 extension Template {
-    static let gates: [Template] = outages + certificatesOfGates + barriers
+    static let gates: [Template] = outages + spares + certificatesOfGates + barriers
 
     private static func usual(_ settings: inout EngineSettings) {
         settings.channelLimit = Timing.standardChannelLimit
@@ -49,6 +49,59 @@ extension Template {
             for host in world.all where host.row != victim { world.cutLink(from: host.row, to: victim) }
             world.run(for: .seconds(15))
             stage.expect(world.certificates.first?.host.row == victim, "it is certified", in: world)
+            stage.mend(world)
+        },
+    ]
+
+    private static let spares: [Template] = [
+        Template("spare-helps-back", "closed gates cut the statefile, and only an empty host reaches it") {
+            stage in
+            let kernel: (inout WorldSettings) -> Void = { $0.storage.isBehindKernel = true }
+            guard
+                let (world, spare) = stage.gatedPool(
+                    hosts: 2 + stage.chance.below(2),
+                    kernel,
+                    configure: usual
+                )
+            else { return }
+            world.limitFences(to: 0)
+            world.setGuests(spare, running: false)
+            world.failPersists(spare)
+            for host in world.all { world.unplug(host.row) }
+            world.run(for: .seconds(180))
+            stage.expect(
+                world.all.allSatisfy { world.isIsolated($0.row) == ($0.row != spare) },
+                "only its gate is open",
+                in: world
+            )
+            for host in world.all { world.plug(host.row) }
+            world.run(for: .seconds(5))
+            stage.expect(!world.all.contains { world.isIsolated($0.row) }, "all gates are open", in: world)
+            stage.mend(world)
+        },
+        Template("spare-is-cut-off", "it is certified with an open gate, and joins again without a reset") {
+            stage in
+            guard let (world, spare) = stage.gatedPool() else { return }
+            world.limitFences(to: 0)
+            world.setGuests(spare, running: false)
+            world.unplug(spare)
+            world.run(
+                for: stage.chance.oneIn(2) ? .seconds(20) : Timing.standardIsolationLimit + .seconds(20)
+            )
+            stage.expect(world.isOut(spare) && !world.isIsolated(spare), "it is removed", in: world)
+            stage.mend(world)
+        },
+        Template("spare-gets-old-proofs", "the first echoes after an outage are almost a lease old") {
+            stage in
+            guard let (world, spare) = stage.gatedPool(hosts: 2, configure: usual) else { return }
+            world.setGuests(spare, running: false)
+            for host in world.all { world.unplug(host.row) }
+            world.run(for: .seconds(20))
+            let grace = world.settings.timing.grace
+            world.changeNetwork { $0.delay = grace * 0.3...grace * 0.4 }
+            for host in world.all { world.healNetwork(of: host.row) }
+            world.run(for: .seconds(20))
+            world.changeNetwork { $0.delay = .zero ... .milliseconds(1) }
             stage.mend(world)
         },
     ]

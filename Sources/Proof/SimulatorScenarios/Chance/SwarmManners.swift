@@ -15,6 +15,7 @@ struct SwarmManners {
         manners.hosts()
         manners.policies()
         manners.majorityLease()
+        manners.statefileAndGates()
         if plan.isMixed { manners.mixed() }
         chance = manners.chance
         return manners.settings
@@ -42,8 +43,22 @@ struct SwarmManners {
         }
         if chance.oneIn(6) { add("storage-fails {chance}", .number(300)) }
         if chance.oneIn(6) { add("storage-blocks {blocks}", .phrase("4096")) }
-        // RADOS has the second million of seeds, so that the worlds of known seeds stay as they are.
-        if plan.seed / 1_000_000 == 1 { add("storage-blocklists {yesno}", .phrase("yes")) }
+    }
+
+    /// The kind of statefile, and the gates.
+    ///
+    /// The first thousand seeds have neither, because they catch known mutants.
+    private mutating func statefileAndGates() {
+        guard plan.seed > 1000 else { return }
+        var own = SeededRandom(seed: plan.seed ^ 0x4741_5445_5321_2121)
+        let kinds = ["storage-blocklists", "storage-behind-kernel", nil]
+        if let kind = kinds[own.below(kinds.count)] { add(kind + " {yesno}", .phrase("yes")) }
+        guard !own.oneIn(4) else { return }
+        let some = HostSet(bits: 1 + UInt64(own.below((1 << min(plan.hosts, 8)) - 1)))
+        add("gated {hosts}", .hosts(own.oneIn(3) ? some : HostNames.all))
+        if own.oneIn(3) {
+            add("isolation-limit {span}", .span(Timing(plan.timing).grace * (1 + own.below(8))))
+        }
     }
 
     private mutating func network() {
@@ -119,14 +134,6 @@ struct SwarmManners {
         }
         if own.oneIn(3) {
             add("empty {hosts}", .hosts(HostSet(bits: 1 + UInt64(own.below((1 << min(plan.hosts, 8)) - 1)))))
-        }
-        // The gate has the third million of seeds, as RADOS has the second.
-        if plan.seed / 1_000_000 == 2 {
-            let some = HostSet(bits: 1 + UInt64(own.below((1 << min(plan.hosts, 8)) - 1)))
-            add("gated {hosts}", .hosts(own.oneIn(3) ? some : HostNames.all))
-            if own.oneIn(3) {
-                add("isolation-limit {span}", .span(Timing(plan.timing).grace * (1 + own.below(8))))
-            }
         }
         if chance.oneIn(6) { add("on-storage-loss {storage-loss}", .phrase("fence")) }
         if chance.oneIn(6) { add("on-even-partition {even-partition}", .phrase("tie-break")) }

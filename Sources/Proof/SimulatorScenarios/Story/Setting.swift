@@ -113,6 +113,7 @@ package struct Setting: Equatable, Sendable {
         world("storage-repeats {chance}") { $0.storage.repeatsOneIn = $1.number(0) },
         world("storage-latest-repeat {span}") { $0.storage.latestRepeat = $1.span(0) },
         world("storage-blocklists {yesno}") { $0.storage.blocklists = $1.isYes(0) },
+        world("storage-behind-kernel {yesno}") { $0.storage.isBehindKernel = $1.isYes(0) },
         world("storage-latest-blocklisting {span}") { $0.storage.latestBlocklisting = $1.span(0) },
         world("storage-awaits-map {yesno}") { $0.storage.awaitsMap = $1.isYes(0) },
         world("storage-blocks {blocks}") { $0.storage.blockBytes = $1.value(0, Words.blocks) },

@@ -45,7 +45,8 @@ extension EventRecord {
                     + " it can [LEAVE-5]",
                 fields: context.fields()
             )
-        case .isolated(let end): self = EventRecord.isolated(until: end, context)
+        case .isolated(let end, let isEmpty):
+            self = EventRecord.isolated(until: end, isEmpty: isEmpty, context)
         case .isolationEnded(let length): self = EventRecord.isolationEnded(after: length, context)
         case .holdOutGaveWay:
             self.init(
@@ -68,7 +69,15 @@ extension EventRecord {
         }
     }
 
-    private static func isolated(until end: MonotonicInstant, _ context: AnnouncementContext) -> EventRecord {
+    private static func isolated(until end: MonotonicInstant, isEmpty: Bool, _ context: AnnouncementContext)
+        -> EventRecord
+    {
+        guard !isEmpty else {
+            let sentence =
+                "this host has lost the statefile and its peers; it runs no VM of the pool, so it waits with an"
+                + " open gate, and is not reset [GATE-6]"
+            return EventRecord(.isolated, .warning, sentence, fields: context.fields())
+        }
         let sentence =
             "this host has lost the statefile and its peers, and its gate is closed: its VMs run, without disks"
             + " and network; it resets in \(Int((end - context.now).inSeconds)) s, or when it learns that the pool"

@@ -1,4 +1,4 @@
-/* What the daemon and the gate's program share. A daemon adopts an earlier version's program, so a
+/* What the daemon and the gate's program share. A daemon adopts an earlier daemon's program, so a
    change of this layout needs a new name for the program. */
 #ifndef HF_GATE_STATE_H
 #define HF_GATE_STATE_H
@@ -7,8 +7,7 @@
 
 /* The SO_MARK of the daemon's sockets. */
 #define HF_GATE_MARK 0x46
-#define HF_GATE_ADDRESSES 32
-#define HF_GATE_SSH_PORTS 4
+#define HF_GATE_SSH_PORTS 8
 
 struct hf_gate_state {
     /* The gate is closed from this instant on, in nanoseconds of CLOCK_BOOTTIME. */
@@ -17,10 +16,18 @@ struct hf_gate_state {
     __u64 test_end;
     /* The deadline by the daemon's clock. */
     __s64 lease_end;
-    __u64 has_seen_mark;
-    /* The host's own MAC addresses, first byte highest; 0 for none. */
-    __u64 addresses[HF_GATE_ADDRESSES];
+    /* How many heartbeats have left in a way that a closed gate allows. */
+    __u64 heartbeat_count;
+    /* The daemon has removed the program. A copy that has left the namespace with its port closes nothing. */
+    __u64 is_retired;
     __u32 ssh_ports[HF_GATE_SSH_PORTS];
 };
+
+/* An IPv6 address, an IPv4 address as ::ffff:a.b.c.d, or a MAC address in `low` with all bits of `high` set. */
+struct hf_gate_address {
+    __u64 high, low;
+};
+
+enum { HF_OF_NOBODY, HF_OF_HOST, HF_OF_GUEST };
 
 #endif

@@ -37,7 +37,7 @@ package struct BlockStack: Sendable {
     }
 
     /// The device at `path`, or the file system of the file there.
-    private func numbers(of path: String) -> Numbers? {
+    func numbers(of path: String) -> Numbers? {
         guard let status = try? FileStatus.of(path) else { return nil }
         switch status.kind {
         case .block: return status.device
@@ -46,7 +46,7 @@ package struct BlockStack: Sendable {
         }
     }
 
-    private func layer(below device: Numbers) -> String? {
+    func layer(below device: Numbers) -> String? {
         layers(of: device).first { layer in
             SmallFile.firstLine(of: layer + "/dm/uuid")?.hasPrefix("mpath-") == true
                 // An NVMe multipath device belongs to the subsystem, not to a controller.

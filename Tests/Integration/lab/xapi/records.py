@@ -11,8 +11,8 @@ def tables(pool):
     found = {
         "pool": {"pool": dict(ha_enabled=pool["ha"], ha_cluster_stack=pool["stack"], ha_host_failures_to_tolerate=1,
                               other_config=pool["other_config"])},
-        "host": {host: dict(enabled=host not in pool.get("disabled", []), metrics=host, memory_overhead=GIB, control_domain="dom0",
-                            other_config=pool.get("host_config", {}).get(host, {})) for host in hosts},
+        "host": {host: dict(enabled=host not in pool.get("disabled", []), metrics=host, memory_overhead=GIB, control_domain="dom0")
+                 for host in hosts},
         "host_metrics": {host: dict(live=host in pool["live"], memory_total=str(12 * GIB)) for host in hosts},
         "VM": {name: dict(resident_on=vm["host"] or "OpaqueRef:NULL", power_state="Running" if vm["host"] else "Halted",
                           ha_restart_priority="restart", ha_always_run=vm["protected"], memory_static_max=6 * GIB,

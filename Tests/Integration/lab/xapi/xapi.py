@@ -35,7 +35,7 @@ for fragment in root.glob("etc/xapi.conf.d/*"):
 script_mutex, tick_mutex = threading.Lock(), threading.Lock()
 wake, monitoring, ready = threading.Event(), threading.Event(), threading.Event()
 coordinator_lock = open(lab / "coordinator.lock", "w")
-retry_at = {}
+restarts = {"paused_until": 0}
 armed, pool_conf = folder / "ha.armed", folder / "pool.conf"
 coordinator = pool_conf.read_text() if pool_conf.exists() else "lab1"
 
@@ -95,8 +95,14 @@ def change_role(host):
     os._exit(0)
 
 
+def fail_start(name, host):
+    """One failure pauses all restarts for 120 s."""
+    note(folder, "message", f"HA_PROTECTED_VM_RESTART_FAILED: {name} on {host}")
+    restarts["paused_until"] = time.monotonic() + 120
+
+
 def restart_vms(live, has_grown):
-    """Any live and enabled host will do, even one without storage; a VM that fails there waits 120 s for its next try.
+    """Any live and enabled host will do, even one without storage. A protected VM on a disabled host counts as failed.
     A best-effort VM starts only if its host has just died, or if the liveset has grown."""
     with database(lab) as pool:
         for host in set(pool["live"]) - set(live):
@@ -105,15 +111,15 @@ def restart_vms(live, has_grown):
         lost = [name for name, vm in pool["vms"].items() if vm["host"] not in (None, *live)]
         for name in lost:
             pool["vms"][name]["host"] = None
+    disabled = pool.get("disabled", [])
     for name, vm in pool["vms"].items():
         homes = [other["host"] for other in snapshot(lab)["vms"].values()]
         is_due = not vm.get("best_effort") or name in lost or has_grown
-        is_due = is_due and time.monotonic() > retry_at.get(name, 0)
-        targets = sorted(set(live) - set(snapshot(lab).get("disabled", [])), key=lambda host: (homes.count(host), host))
-        for host in targets if vm["protected"] and is_due and not vm["host"] else []:
-            if (lab / host / "run/no-storage").exists():
-                note(folder, "message", f"HA_PROTECTED_VM_RESTART_FAILED: {name} on {host}")
-                retry_at[name] = time.monotonic() + 120
+        is_due = is_due and vm["protected"] and time.monotonic() > restarts["paused_until"]
+        targets = sorted(set(live) - set(disabled), key=lambda host: (homes.count(host), host))
+        for host in targets if is_due and vm["host"] in (None, *disabled) else []:
+            if vm["host"] or (lab / host / "run/no-storage").exists():
+                fail_start(name, host)
                 break
             with contextlib.suppress(OSError, Refused):
                 call(host, "vm-start", name, timeout=5)
@@ -121,8 +127,8 @@ def restart_vms(live, has_grown):
 
 
 def monitor():
-    """A starting coordinator restarts nothing until every live host has enabled itself, and then sleeps once more."""
-    is_waiting, last_live = True, []
+    """A starting coordinator restarts nothing until every live host is enabled, for up to 30 minutes. Then it sleeps once more."""
+    is_waiting, last_live, wait_end = True, [], time.monotonic() + 1800
     while monitoring.wait():
         with tick_mutex:
             try:
@@ -136,7 +142,7 @@ def monitor():
                     if not is_waiting:
                         restart_vms(answer["liveness"], len(answer["liveness"]) > len(last_live))
                         last_live = answer["liveness"]
-                    is_waiting = is_waiting and not set(answer["liveness"]) <= set(snapshot(lab)["enabled"])
+                    is_waiting = is_waiting and time.monotonic() < wait_end and not set(answer["liveness"]) <= set(snapshot(lab)["enabled"])
                 elif answer["master"] != [coordinator]:
                     on_coordinator_failure()
             except Exception as error:
@@ -317,8 +323,10 @@ class API:
         return time.strftime("%Y%m%dT%H:%M:%SZ") if host == me else call(host, "host.get_servertime", host)
 
     def host_disable(host):
-        """The host does not enable itself again before its next boot."""
+        """That lasts until the host's next toolstack restart."""
         with database(lab) as pool:
+            if pool["ha"] and len(set(pool["live"]) - {*pool.get("disabled", []), host}) <= pool.get("tolerate", 1):
+                raise Refused("HA_OPERATION_WOULD_BREAK_FAILOVER_PLAN")
             pool["disabled"] = sorted({*pool.get("disabled", []), host})
             pool["enabled"] = [other for other in pool["enabled"] if other != host]
         (lab / host / "run/disabled").touch()
@@ -329,15 +337,8 @@ class API:
             pool["disabled"] = [other for other in pool.get("disabled", []) if other != host]
             pool["enabled"] = sorted({*pool["enabled"], host})
 
-    def host_add_to_other_config(host, key, value):
-        with database(lab) as pool:
-            if key in (keys := pool.setdefault("host_config", {}).setdefault(host, {})):
-                raise Refused("MAP_DUPLICATE_KEY")
-            keys[key] = value
-
-    def host_remove_from_other_config(host, key):
-        with database(lab) as pool:
-            pool.get("host_config", {}).get(host, {}).pop(key, None)
+    def host_get_enabled(host):
+        return host in snapshot(lab)["enabled"]
 
     def pool_ha_prevent_restarts_for(seconds):
         note(folder, "wake", str(seconds))
@@ -390,6 +391,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(b"HTTP/1.1 200 OK\r\ncontent-length: %d\r\n\r\n%s" % (len(body), body))
 
 
+(folder / "run/disabled").unlink(missing_ok=True)
 ctypes.CDLL(None).prctl(15, b"other" if (folder / "run/renamed").exists() else b"xapi")
 (root / "var/lib/xcp/xapi").unlink(missing_ok=True)
 socketserver.TCPServer.allow_reuse_address = True
