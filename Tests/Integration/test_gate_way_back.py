@@ -31,6 +31,12 @@ while True:
             pass
     time.sleep(0.1)
 """
+MULTICAST = """
+import contextlib, socket, time
+while not time.sleep(0.1):
+    with contextlib.suppress(OSError):
+        socket.socket(socket.AF_INET6, socket.SOCK_DGRAM).sendto(b"data", ("ff02::fb", 5353, 0, socket.if_nametoindex("br0")))
+"""
 # Connects to the switch, and sends each line of its input.
 CLIENT = f"import socket, sys\nlink = socket.create_connection(('{SWITCH}', int(sys.argv[1])))\nfor line in sys.stdin.buffer: link.send(line)"
 SERVER = """
@@ -49,7 +55,7 @@ def vm_on_lab2(pool):
 def container(pool):
     """Returns the id of a process in a network namespace of its own."""
     pid = pool.spawn("unshare", "--net", "sleep", "900").pid
-    within(5, "it has its namespace", lambda: "sleep" in open(f"/proc/{pid}/comm").read())
+    within(5, "it has its namespace", lambda: "sleep" in open(f"/proc/{pid}/comm").read(), every=0.01)
     return pid
 
 
@@ -85,10 +91,14 @@ def test_a_busy_host_and_a_spare(pool):
     expect("passed: none of" in run(*pool.command("lab2", "gate", "test", "--yes")).stdout, "the gate's own test passes")
     with pool.stalled_root_disk("lab1"):
         isolate(pool)
-        for _ in range(150):
-            pool.ip("lab2", "link", "add", "brief", "up", "type", "veth", "peer", "name", "brief", "netns", inside)
-            time.sleep(0.03)
-            pool.ip("lab2", "link", "delete", "brief")
+        for number in range(60):
+            brief = container(pool)
+            pool.ip("lab2", "link", "add", f"brief{number}", "up", "type", "veth", "peer", "name", "eth0", "netns", brief)
+            run("nsenter", "--net", "-t", brief, "ip", "link", "set", "eth0", "up")
+            # Its neighbour discovery stays in this queue.
+            run(*pool.on_network("lab2"), "tc", "qdisc", "add", "dev", f"brief{number}", "root", "tbf", "rate", "8bit", "burst", "100", "limit", "9k")
+            time.sleep(0.1)
+            run("kill", brief)
     expect("runs no VM of the pool, and its gate is open" in screen(pool, "lab1"), screen(pool, "lab1"))
     for space in pool.switch, *(f"hfl-{pool.name}-{host}" for host in pool.hosts):
         run("ip", "-n", space, "neigh", "flush", "all")
@@ -98,7 +108,7 @@ def test_a_busy_host_and_a_spare(pool):
 
 
 def test_link_frames_of_guests(pool):
-    """One guest has a card to itself, one uses the host's addresses, and the host answers ARP for a third."""
+    """One guest has a card to itself, one uses the host's addresses, the host answers ARP for a third, and a fourth is a process."""
     pool.bridge("lab2")
     own = run(*pool.on_network("lab2"), "cat", "/sys/class/net/br0/address").stdout.strip()
     run("ip", "-n", pool.switch, "link", "add", "own2", "up", "type", "veth", "peer", "name", "own", "netns", f"hfl-{pool.name}-lab2")
@@ -114,7 +124,8 @@ def test_link_frames_of_guests(pool):
         pool.spawn(*pool.on_network("lab2"), sys.executable, "-c", LINK_TRAFFIC, *words)
     pool.spawn("ip", "netns", "exec", pool.switch, "sh", "-c", "while :; do ip neigh flush 10.77.1.99; busybox ping -c 1 -W 1 10.77.1.99; done",
                stdout=subprocess.DEVNULL)
-    counters = [counter(pool, "own2", "arp daddr ip 192.0.2.1"), counter(pool, "own2", "ether type 0x88cc"),
+    pool.spawn(*pool.on_network("lab2"), sys.executable, "-c", MULTICAST)
+    counters = [counter(pool, "stor2", "udp dport 5353"), counter(pool, "own2", "arp daddr ip 192.0.2.1"), counter(pool, "own2", "ether type 0x88cc"),
                 counter(pool, "stor2", "arp daddr ip 192.0.2.1"), counter(pool, "stor2", "arp saddr ip 10.77.1.99")]
     within(20, "all are heard", lambda: all(frames() for frames in counters))
     pool.wait_until_whole()

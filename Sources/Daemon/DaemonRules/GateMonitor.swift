@@ -117,7 +117,7 @@ package struct GateMonitor {
 /// The filter must have counted one. While a link is down it counts none, and that proves nothing. But if
 /// peers go on hearing this host without a count, the heartbeats take a way that a closed gate cuts.
 package struct HeartbeatProof {
-    private var count: UInt64 = 0
+    private var count: UInt64?
     private var heardUncountedSince: MonotonicInstant?
     private var isProved = false
 
@@ -125,7 +125,8 @@ package struct HeartbeatProof {
 
     /// `count` is the filter's; `isHeard` is the peers' word, which can be as old as `lag`.
     package mutating func holds(count: UInt64, isHeard: Bool, lag: TimeSpan, now: MonotonicInstant) -> Bool {
-        let hasGrown = exchange(&self.count, with: count) != count
+        // The first count may be that of an earlier daemon.
+        let hasGrown = exchange(&self.count, with: count) ?? count != count
         heardUncountedSince = isHeard && !hasGrown ? heardUncountedSince ?? now : nil
         isProved = hasGrown || isProved && now - (heardUncountedSince ?? now) <= lag
         return isProved

@@ -124,6 +124,17 @@ extension Engine {
         return true
     }
 
+    /// Whether every other member has written in this view since this host's rounds work again.
+    ///
+    /// Then none of them uses another copy of the statefile ([GATE-3]).
+    var doAllWriteHere: Bool {
+        members.without(own).allSatisfy { host in
+            let record = peers[host.row]
+            return record.freshAt > round.goodSince && record.slot.epoch == adopted.epoch
+                && record.slot.incarnation.number == adopted.entries[host].number
+        }
+    }
+
     /// Ends the wait if a proof has given a lease again.
     mutating func noteReturn(now: MonotonicInstant, into orders: inout Orders) {
         guard let since = gate.isolatedSince.take() else { return }

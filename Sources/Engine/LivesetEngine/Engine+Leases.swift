@@ -16,7 +16,8 @@ extension Engine {
         // If this host reads an old copy of the statefile, its peers get Ts to say so.
         let isSteady =
             gate.isolatedSince == nil
-            || round.lastGood - round.goodSince >= timing.storageTimeout && !isRestoring(at: now)
+            || (round.lastGood - round.goodSince >= timing.storageTimeout || doAllWriteHere)
+                && !isRestoring(at: now)
         if round.lastGood != .distantPast, isSteady {
             lease.takeRound(issuedAt: round.lastGood, grace: timing.grace)
         }

@@ -23,7 +23,7 @@ extension Engine {
         if mutation.majorityIgnored || mutation.formingIgnoresMajority && life != .member {
             return .distantPast
         }
-        let end = MajorityRule.end(
+        var end = MajorityRule.end(
             before: peers[host.row].majorityEndedAt,
             dated: dated,
             stopped: stopped,
@@ -31,12 +31,25 @@ extension Engine {
         ) {
             mayHaveMajority(host, without: $0)
         }
+        if hasLeftMajoritiesBehind(host, stopped: stopped) { end = min(end, now) }
         peers[host.row].majorityEndedAt = end
         return end
     }
 
     private func mayHaveMajority(_ host: HostIndex, without stopped: HostSet) -> Bool {
         majority.mayHaveMajority(host, slot: peers[host.row].slot, newest: known, stopped: stopped, mutation)
+    }
+
+    /// Whether the heartbeats of `host` show a newer view than its slot, and it has no majority from there on.
+    ///
+    /// It takes no more lease under an older view: a later run of it needs a good round first.
+    private func hasLeftMajoritiesBehind(_ host: HostIndex, stopped: HostSet) -> Bool {
+        let record = peers[host.row]
+        guard record.newest.number == known.entries[host].number, record.heartbeatEpoch > record.slot.epoch
+        else { return false }
+        var shown = record.slot
+        (shown.incarnation, shown.epoch) = (record.newest, record.heartbeatEpoch)
+        return !majority.mayHaveMajority(host, slot: shown, newest: known, stopped: stopped, mutation)
     }
 
     /// Whether `other` will never again promise a lease to the life of `host` that the newest view names.

@@ -51,12 +51,21 @@ extension Engine {
             && !isStorageLive(host, at: now)
     }
 
+    /// Whether time can certify a removed host; it cannot if that is disarmed.
+    private func expires(_ host: HostIndex) -> Bool {
+        peers[host.row].unguarded != adopted.entries[host].number
+    }
+
     /// Whether `host` is removed for its storage before its limit, because another host was lost ([XAPI-6]).
     ///
-    /// If this host's storage has stalled too, the death may be the cause of both. Then the limit applies.
+    /// If this host's storage has stalled too, the death may be the cause of both, and `host` gets L. It adopts
+    /// the other's removal first, or its certificate would wait for the majority of the two ([DEAD-1] (d)).
     func isInTheWayOfRestarts(_ host: HostIndex, at now: MonotonicInstant) -> Bool {
-        lacksStorage(host, at: now) && !removed.isEmpty && stillness(of: host, at: now) >= timing.grace
-            && peers[host.row].freshAt > round.gapEndedAt + timing.storageTimeout
+        guard lacksStorage(host, at: now), removed.contains(where: { expires($0) }) else { return false }
+        let record = peers[host.row]
+        let isAlone =
+            record.freshAt > round.gapEndedAt + timing.storageTimeout && record.shownEpoch >= adopted.epoch
+        return stillness(of: host, at: now) >= (isAlone ? timing.grace : channelLimit)
     }
 
     /// Whether no view may record a death yet, because XAPI would start its VMs on a host without storage.
@@ -64,11 +73,7 @@ extension Engine {
         guard settings.hasMasterLock, life == .member, adopted.state == .active else { return false }
         let living = members.without(own).filter { !peers[$0.row].isCertified(adopted.entries[$0].number) }
         return living.contains { lacksStorage($0, at: now) }
-            || uncertified.contains { host in
-                let entry = adopted.entries[host]
-                // No time certifies a host that is disarmed.
-                return entry.reason == .storageLost && peers[host.row].unguarded != entry.number
-            }
+            || uncertified.contains { adopted.entries[$0].reason == .storageLost && expires($0) }
     }
 
     /// Makes joins wait if `view` records a death, and a coordinator is there to see it ([XAPI-5]).

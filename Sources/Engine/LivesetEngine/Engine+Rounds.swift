@@ -23,9 +23,9 @@ extension Engine {
     /// Starts a round when one is due or requested and none is in flight.
     mutating func startRoundIfDue(now: MonotonicInstant, into orders: inout Orders) {
         guard !round.isInFlight, life.doesRounds else { return }
-        let interval =
-            isStorageLive(at: now)
-            ? timing.roundInterval : min(timing.roundInterval, timing.storageRetryInterval)
+        // The guests of an isolated host wait for its next rounds ([GATE-3]).
+        let usual = gate.isolatedSince == nil ? timing.roundInterval : timing.roundInterval / 4
+        let interval = isStorageLive(at: now) ? usual : min(timing.roundInterval, timing.storageRetryInterval)
         if now >= round.certificateDueAt { (round.isWanted, round.certificateDueAt) = (true, .distantFuture) }
         guard round.isWanted || now - round.startedAt >= interval else { return }
         round.isWanted = false

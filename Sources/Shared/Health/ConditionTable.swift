@@ -271,7 +271,7 @@ extension Condition.Kind {
             .isolatedEmpty,
             .error,
             "{host} has been cut off for {seconds} s. It runs no VM of the pool, and its gate is open. {cause}",
-            consequence: "It takes no VMs, and is not reset.",
+            consequence: "It takes no VMs. It joins again without a reset.",
             remedy: "Repair its network.",
             headline: Headline("Cut off", .bad)
         ),

@@ -36,7 +36,8 @@ package enum GateSeal {
                     tcp sport { \(sshPorts.map(String.init).joined(separator: ", ")) } accept
                     udp sport 68 udp dport 67 accept
                     icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept
-                    ip6 daddr ff02::/16 accept
+                    ip6 daddr ff02::/16 meta l4proto ipv6-icmp accept
+                    udp sport 546 udp dport 547 accept
                     meta nfproto ipv4 meta l4proto tcp reject with icmp type host-unreachable
                     meta nfproto ipv6 meta l4proto tcp reject with icmpv6 type no-route
                 }

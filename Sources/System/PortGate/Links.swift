@@ -15,23 +15,28 @@ package struct Links {
     package var interfaces: [Port] { all.map(Port.init) }
 
     /// The interfaces through which packets leave this host.
-    package var ports: [Port] {
-        var areContainers: [Int32: Bool] = [:]
+    ///
+    /// `containers` remembers by index whether a veth leads to a container, because finding out lists its namespace.
+    package func ports(containers: inout [Int32: Bool]) -> [Port] {
+        let known = exchange(&containers, with: [:])
         return all.filter { link in
             guard link.space >= 0 else { return link.isCard }
             guard text(link.kind) == "veth" else { return true }
-            let isContainer = areContainers[link.space] ?? Links.isContainer(behind: link)
-            areContainers[link.space] = isContainer
-            return !isContainer
+            containers[link.index] = known[link.index] ?? Links.isContainer(behind: link)
+            return containers[link.index] == false
         }
         .map(Port.init)
     }
 
     /// Whether every way out of the namespace at the other end of `veth` leads back to this one.
-    private static func isContainer(behind veth: hf_link) -> Bool {
-        guard let inner = try? links(in: veth.space), let back = inner.first(where: { $0.index == veth.peer })
-        else { return false }
-        return inner.allSatisfy { $0.space < 0 ? !$0.isCard : $0.space == back.space }
+    ///
+    /// Nil if the namespace or the veth is just ending.
+    private static func isContainer(behind veth: hf_link) -> Bool? {
+        let inner: [hf_link]
+        do { inner = try links(in: veth.space) } catch { return error.name == "EINVAL" ? nil : false }
+        return inner.first { $0.index == veth.peer }.map { back in
+            inner.allSatisfy { $0.space < 0 ? !$0.isCard : $0.space == back.space }
+        }
     }
 
     /// The taps of guests on bridges, with their MAC addresses.

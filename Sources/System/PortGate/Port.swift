@@ -14,7 +14,10 @@ package struct Port: Hashable, Sendable {
     ]
 
     /// All ports; the cable to a container is none.
-    package static func all() throws(SystemError) -> [Port] { try Links().ports }
+    package static func all() throws(SystemError) -> [Port] {
+        var containers: [Int32: Bool] = [:]
+        return try Links().ports(containers: &containers)
+    }
 
     /// Those of `ports` that have a queue which can hold packets back, behind the gate.
     package static func shaping(among ports: [Port]) throws(SystemError) -> [Port] {

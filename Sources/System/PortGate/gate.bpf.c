@@ -9,7 +9,7 @@
 
 #include "../CBPF/include/gate_state.h"
 
-enum { OF_TAP = 0, INET = 2, INET6 = 10, UDP = 17, FRAGMENT = 44, ICMP6 = 58 };
+enum { OF_TAP = 0, INET = 2, INET6 = 10, HOP_BY_HOP = 0, TCP = 6, UDP = 17, FRAGMENT = 44, ICMP6 = 58 };
 enum { NEIGHBOUR_SOLICITATION = 135, NEIGHBOUR_ADVERTISEMENT = 136 };
 
 struct {
@@ -70,7 +70,7 @@ static __always_inline bool is_ssh_reply(struct bpf_sock *socket, volatile struc
     return false;
 }
 
-/* STP, LACP, LLDP, 802.1X, ARP, a DHCP client, and IPv6's neighbour discovery and link-local multicast.
+/* STP, LACP, LLDP, 802.1X, ARP, a DHCP client, and IPv6's neighbour discovery and MLD.
 
    vhost and Open vSwitch can hide that a frame is a guest's, and a proxy answers for a guest. So the addresses
    count too. A bond sends LACP from addresses that no interface has. */
@@ -90,7 +90,9 @@ static __always_inline bool is_own_link_frame(struct __sk_buff *packet) {
         __u64 type = field(packet, at + 6, 1) == ICMP6 ? field(packet, at + 40, 1) : 0;
         if (type == NEIGHBOUR_ADVERTISEMENT)
             return owner_of(field(packet, at + 48, 8), field(packet, at + 56, 8)) == HF_OF_HOST;
-        return type == NEIGHBOUR_SOLICITATION || field(packet, at + 24, 2) == 0xff02;
+        /* MLD has an option header. */
+        bool is_control = type || field(packet, at + 6, 1) == HOP_BY_HOP || udp_ports(packet, at) == (546 << 16 | 547);
+        return type == NEIGHBOUR_SOLICITATION || (is_control && field(packet, at + 24, 2) == 0xff02);
     }
     default:
         return false;
@@ -116,7 +118,8 @@ SEC("tc") int holdfast_gate(struct __sk_buff *packet) {
     }
     __u64 now = bpf_ktime_get_boot_ns();
     if ((now < state->deadline && now >= state->test_end) || state->is_retired) return TC_ACT_UNSPEC;
-    if (is_own && (is_ssh_reply(socket, state) || is_own_link_frame(packet))) return TC_ACT_UNSPEC;
+    bool is_tcp = !full || full->protocol == TCP;
+    if (is_own && ((is_tcp && is_ssh_reply(socket, state)) || is_own_link_frame(packet))) return TC_ACT_UNSPEC;
     /* A redirect to no port loses the packet as a cut cable does. TC_ACT_SHOT would make TCP give up after
        8 s, and tcx takes TC_ACT_STOLEN for "go on" (findings/tcx-stolen.sh). */
     return bpf_redirect(0, 0);

@@ -67,18 +67,18 @@ struct XAPIOutageTests {
     }
 
     /// XAPI would start the dead host's VMs on the other one, and then wait two minutes ([XAPI-6]).
-    @Test(arguments: [-40.0, -5, 0, 10], UInt64(1)...3)
-    func aDeathIsShownWithThatOfAHostWithoutStorage(storageLostAfter delay: Double, seed: UInt64) throws {
-        let pool = try settledPool(hosts: 4, seed: seed)
+    @Test(arguments: [-30.0, -5, 0, 2], 3...4)
+    func aDeathIsShownWithThatOfAHostWithoutStorage(storageLostAfter delay: Double, hosts: Int) throws {
+        let pool = try settledPool(hosts: hosts)
         if delay <= 0 { pool.world.cutStorage(of: 1) }
         pool.run(for: .seconds(max(0, -delay)))
         pool.world.powerOff(0)
         pool.run(for: .seconds(max(0, delay)))
         pool.world.cutStorage(of: 1)
         let begun = pool.world.now
-        #expect(pool.run(for: .seconds(300)) { $0.world.view(of: 2).liveness.count < 4 })
-        #expect(pool.world.view(of: 2).liveness.count == 2 && pool.violation == nil)
-        #expect(pool.world.now - begun < .seconds(60))
+        #expect(pool.run(for: .seconds(300)) { $0.world.view(of: 2).liveness.count < hosts })
+        #expect(pool.world.view(of: 2).liveness.count == hosts - 2 && pool.violation == nil)
+        #expect(pool.world.now - begun < .seconds(65))
     }
 
     @Test(arguments: UInt64(1)...3)

@@ -17,6 +17,7 @@ final class HostGate: GateBarriers, Sendable {
         var drained: Set<Port> = []
         var drainedAfter: MonotonicInstant?
         var sshPorts = GateSurvey.sshPorts()
+        var containers: [Int32: Bool] = [:]
         var passesHeartbeats = false
         var unsealedAt = MonotonicInstant.distantPast
     }
@@ -86,13 +87,13 @@ final class HostGate: GateBarriers, Sendable {
             // The fence loop stores one at its next feed.
             guard filter.hasDeadline else { return true }
             let links = try Links()
-            let ports = links.ports
+            let ports = state.withLock { links.ports(containers: &$0.containers) }
             try filter.exempt(links, sshPorts: sshPorts)
             state.withLock { $0.covered = Set(ports) }
             let results = ports.map { port in (port, Result { try filter.cover(port) }) }
             let bare = results.filter { (try? $1.get()) != true }
             // A port that has gone meanwhile lets nothing out.
-            let present = bare.isEmpty ? [] : try Port.all()
+            let present = bare.isEmpty ? [] : try Links().interfaces
             let lacking = try bare.filter { try present.contains($0) && !$1.get() }
             return covered?.isDisjoint(with: lacking.map(\.0)) ?? true
         }
@@ -112,10 +113,10 @@ final class HostGate: GateBarriers, Sendable {
         state.withLock { $0.unsealedAt = BootClock().now() }
     }
 
-    /// Follows a change of sshd's configuration.
-    func readSSHPorts() {
+    /// Follows a change of sshd's configuration, and a container that has got a way out.
+    func surveyAgain() {
         let ports = GateSurvey.sshPorts()
-        state.withLock { $0.sshPorts = ports }
+        state.withLock { ($0.sshPorts, $0.containers) = (ports, [:]) }
     }
 
     /// A port that was empty once holds only packets that the closed gate has let through.

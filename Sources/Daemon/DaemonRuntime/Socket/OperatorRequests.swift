@@ -58,7 +58,9 @@ struct OperatorRequests: Sendable {
                 .guestsRun,
                 "refused: guests run on this host; move or stop them first, then ask again"
             )
-        case .wrongPhase where parts.engine.status.read()?.isolatedSince != nil:
+        case .wrongPhase
+        where parts.engine.status.read().map { $0.isolatedSince != nil && !$0.peers[$0.own].mayWithdraw }
+            == true:
             throw AdminFailure(
                 .wrongPhase,
                 "refused: this host is cut off and waits behind its gate, and its VMs may run elsewhere by now;"
@@ -66,7 +68,11 @@ struct OperatorRequests: Sendable {
             )
         case .wrongPhase:
             let phase = parts.engine.status.read().map { PhaseWord($0.phase).rawValue } ?? "starting"
-            throw AdminFailure(.wrongPhase, "refused: this host is \(phase), which does not allow: \(what)")
+            let isCutOff = parts.engine.status.read()?.isolatedSince != nil
+            throw AdminFailure(
+                .wrongPhase,
+                "refused: this host is \(isCutOff ? "cut off" : phase), which does not allow: \(what)"
+            )
         case .wrongHost:
             throw AdminFailure(.wrongHost, "refused: the host is not in a state that allows: \(what)")
         }

@@ -40,7 +40,7 @@ struct GateThread {
         let now = BootClock().now()
         if now - host.at > Self.surveyInterval, now < gate.deadline ?? .distantFuture {
             host = (HostGate.obstacle(shared.settings), now)
-            gate.readSSHPorts()
+            gate.surveyAgain()
         }
         let status = parts.engine.status.read()
         if let status { gate.passesHeartbeats = passesHeartbeats(status, now: now) }
@@ -57,7 +57,7 @@ struct GateThread {
         }
         shared.note(gateObstacle: monitor.obstacle)
         report()
-        wakeGuests()
+        wakeGuests(since: max(gate.unsealedAt, status?.returnedAt ?? .distantPast))
         return shared.settings.fencing.usesGate || gate.isInPlace ? next : .distantFuture
     }
 
@@ -70,13 +70,13 @@ struct GateThread {
             || shared.settings.heartbeat.networks.allSatisfy(\.peers.isEmpty)
     }
 
-    /// Runs once a second after the gate has opened, because the storage can be back later than the peers.
-    private func wakeGuests() {
+    /// Runs once a second after an outage, because the storage can be back later than the peers.
+    private func wakeGuests(since end: MonotonicInstant) {
         let now = BootClock().now()
-        guard now - gate.unsealedAt < Timing.standardReturnWait, now < gate.deadline ?? .distantFuture else {
+        guard now - end < Timing.standardReturnWait, now < gate.deadline ?? .distantFuture else {
             return
         }
-        if now - gate.unsealedAt < .seconds(3) { WakeUp.multicast() }
+        if now - end < .seconds(3) { WakeUp.multicast() }
         WakeUp.connections()
     }
 

@@ -150,7 +150,7 @@ struct EventReporter: ~Copyable {
             let outlook =
                 limit == .forever
                 ? "It stays, as \(Dom0.extrasName) says, and XAPI can still start VMs on it."
-                : "It is fenced when that has lasted for \(Int(limit.inSeconds)) s."
+                : "It is fenced when that has lasted for \(Int(limit.inSeconds)) s, or sooner if another host dies."
             return about(
                 host,
                 .statefileLost,

@@ -22,7 +22,7 @@ struct PeerToolstacks: ~Copyable {
     private var ping: ChildProcess?
     private var askedRow = 0
     private var xapi: ProcessIdentity?
-    private var hasSeenXAPI = false
+    private var searchAt = MonotonicInstant.distantPast
     /// Until when the monitor of this host's XAPI may wait for every live host to be enabled.
     private var waitEnd: MonotonicInstant
 
@@ -64,7 +64,7 @@ struct PeerToolstacks: ~Copyable {
                 peers[askedRow] = answered(peer, ending, now: now, interval: interval)
             }
         }
-        let isOver = !peers.isEmpty && peers.values.allSatisfy { $0.isEnabled == true }
+        let isOver = status.view.master == status.own && peers.values.allSatisfy { $0.isEnabled == true }
         if isOver || now >= waitEnd { waitEnd = .distantPast }
         guard let (row, peer) = peers.min(by: { $0.value.dueAt < $1.value.dueAt }), peer.dueAt <= now else {
             return
@@ -76,10 +76,14 @@ struct PeerToolstacks: ~Copyable {
 
     /// Each start of XAPI begins the wait anew.
     private mutating func followXAPI(now: MonotonicInstant) {
-        guard xapi?.isRunning != true else { return }
-        // XAPI's own watchdog process has the same name, and is the older one.
-        xapi = (try? ProcessIdentity.all(named: "xapi"))?.max { $0.startTicks < $1.startTicks }
-        guard xapi != nil, exchange(&hasSeenXAPI, with: true) else { return }
+        // XAPI's own watchdog process has the same name, and is the older one. It may be alone for a moment.
+        guard xapi?.isRunning != true || now >= searchAt else { return }
+        searchAt = now + .seconds(10)
+        guard
+            let newest = (try? ProcessIdentity.all(named: "xapi"))?.max(by: { $0.startTicks < $1.startTicks }
+            ),
+            let former = exchange(&xapi, with: newest), !former.isRunning
+        else { return }
         waitEnd = now + ToolstackRule.coordinatorWait
         (peers, askedRow) = (peers.mapValues { Peer(failures: $0.failures) }, -1)
     }

@@ -75,7 +75,7 @@ extension EventRecord {
         guard !isEmpty else {
             let sentence =
                 "this host has lost the statefile and its peers; it runs no VM of the pool, so it waits with an"
-                + " open gate, and is not reset [GATE-6]"
+                + " open gate [GATE-6]"
             return EventRecord(.isolated, .warning, sentence, fields: context.fields())
         }
         let sentence =

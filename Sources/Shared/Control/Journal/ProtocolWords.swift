@@ -41,7 +41,8 @@ package enum ProtocolWords {
         switch reason {
         case .silent: "nobody hears it, its slot does not change, nobody vouches for it [FAULT-1]"
         case .partitioned: "it is on the smaller side of a network partition [FAULT-2]"
-        case .storageLost: "it is without storage for longer than storage-loss-limit [FAULT-4]"
+        case .storageLost:
+            "it is without storage for too long, or while the VMs of another host wait [FAULT-4]"
         case .askedOut: "the operator asked for it [FAULT-6]"
         case .left: "it leaves cleanly [LEAVE-1]"
         case .knownDead: "it is known dead already [FAULT-9]"
