@@ -40,7 +40,7 @@ extension Engine {
         majority.mayHaveMajority(host, slot: peers[host.row].slot, newest: known, stopped: stopped, mutation)
     }
 
-    /// Whether the heartbeats of `host` show a newer view than its slot, and it has no majority from there on.
+    /// Whether `host` has no majority from the view on that its heartbeats, but not its slot, have shown.
     ///
     /// It takes no more lease under an older view: a later run of it needs a good round first.
     private func hasLeftMajoritiesBehind(_ host: HostIndex, stopped: HostSet) -> Bool {

@@ -58,8 +58,8 @@ extension Engine {
 
     /// Whether `host` is removed for its storage before its limit, because another host was lost ([XAPI-6]).
     ///
-    /// If this host's storage has stalled too, the death may be the cause of both, and `host` gets L. It adopts
-    /// the other's removal first, or its certificate would wait for the majority of the two ([DEAD-1] (d)).
+    /// If this host's storage has stalled too, the death may be the cause of both, and `host` gets L.
+    /// It adopts the other's removal first, or its certificate would wait for their majority ([DEAD-1] (d)).
     func isInTheWayOfRestarts(_ host: HostIndex, at now: MonotonicInstant) -> Bool {
         guard lacksStorage(host, at: now), removed.contains(where: { expires($0) }) else { return false }
         let record = peers[host.row]

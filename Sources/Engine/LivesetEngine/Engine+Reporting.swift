@@ -17,7 +17,7 @@ extension Engine {
             reported.hold = partition.isHolding
             orders.append(.announce(.holdChanged(reported.hold)))
         }
-        // The only peer says all-lost as soon as it has lost the storage, and that echo can be the newest proof.
+        // The only peer says all-lost once it has lost the storage, and that can be the newest proof.
         let hasStorage = members.count > 1 && now - round.lastGood <= timing.freshRoundAge
         let ground = lease.ground == .allLost && hasStorage ? .storage : lease.ground
         if life == .member && ground != reported.ground {

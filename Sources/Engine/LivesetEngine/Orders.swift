@@ -31,7 +31,7 @@ public enum Order: BitwiseCopyable, Sendable {
     case renewLease(until: MonotonicInstant)
     /// Until then the fence loop may feed without a lease, while nothing can leave the host ([GATE-2]).
     case permitIsolation(until: MonotonicInstant)
-    /// Until then the fence loop feeds and keeps the gate open, although no VM of the pool may run ([GATE-6]).
+    /// Until then the fence loop feeds with an open gate, although no VM of the pool may run ([GATE-6]).
     case keepGateOpen(until: MonotonicInstant)
     /// Send `Orders.heartbeat` to every peer over every network.
     case broadcastHeartbeat

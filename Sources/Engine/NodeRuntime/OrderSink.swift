@@ -41,7 +41,7 @@ public struct ThreadedOrderSink: OrderSink, Sendable {
     public mutating func renewLease(until end: MonotonicInstant) { fence.renew(until: end) }
     /// Stores the second word of the fence loop.
     public mutating func permitIsolation(until end: MonotonicInstant) { fence.permitIsolation(until: end) }
-    /// Stores the lease word too: the fence loop needs no difference, and permits come from the engine's lease.
+    /// Stores the lease word too: permits come from the engine's lease, and not from that word.
     public mutating func keepGateOpen(until end: MonotonicInstant) { fence.renew(until: end) }
     /// Queues the record for the persister; false, and counted, if its ring is full.
     public mutating func persist(_ record: PersistedIncarnation) -> Bool { engine.handToPersister(record) }

@@ -21,7 +21,7 @@ package struct AlertTimer: Sendable {
     private var count = 0
     private let reportsErrors: Bool
 
-    /// With `reportsErrors`, every error that lasts is reported, and not only the conditions that have an alert.
+    /// With `reportsErrors`, every error that lasts is reported, also one that has no alert.
     package init(reportsErrors: Bool = false) { self.reportsErrors = reportsErrors }
 
     /// The conditions that were reported and have not ended, oldest first.

@@ -54,7 +54,8 @@ static int dump(int type, size_t header_size, int space, mnl_cb_t take, void *it
 
 static int take_link(const struct nlmsghdr *message, void *list) {
     const struct ifinfomsg *header = mnl_nlmsg_get_payload(message);
-    struct hf_link link = {.index = header->ifi_index, .is_loopback = header->ifi_flags & IFF_LOOPBACK, .space = -1};
+    struct hf_link link = {.index = header->ifi_index, .space = -1};
+    link.is_loopback = header->ifi_flags & IFF_LOOPBACK;
     const struct nlattr *field, *inner;
     mnl_attr_for_each(field, message, sizeof *header) {
         int type = mnl_attr_get_type(field);
@@ -138,8 +139,8 @@ static int find_route(const uint8_t *address, int size, unsigned flags, struct r
     struct nlmsghdr *request = mnl_nlmsg_put_header(buffer);
     request->nlmsg_type = RTM_GETROUTE;
     request->nlmsg_flags = NLM_F_REQUEST;
-    *(struct rtmsg *)mnl_nlmsg_put_extra_header(request, sizeof(struct rtmsg)) =
-        (struct rtmsg){.rtm_family = size == 4 ? AF_INET : AF_INET6, .rtm_dst_len = 8 * size, .rtm_flags = flags};
+    *(struct rtmsg *)mnl_nlmsg_put_extra_header(request, sizeof(struct rtmsg)) = (struct rtmsg){
+        .rtm_family = size == 4 ? AF_INET : AF_INET6, .rtm_dst_len = 8 * size, .rtm_flags = flags};
     mnl_attr_put(request, RTA_DST, size, address);
     memcpy(route->next_hop, address, size);
     return ask(NETLINK_ROUTE, buffer, take_route, route);
@@ -151,7 +152,8 @@ int hf_route_origin(const uint8_t *address, int size) {
 }
 
 static int take_neighbour(const struct nlmsghdr *message, void *is_permanent) {
-    *(bool *)is_permanent = ((struct ndmsg *)mnl_nlmsg_get_payload(message))->ndm_state & (NUD_PERMANENT | NUD_NOARP);
+    const struct ndmsg *header = mnl_nlmsg_get_payload(message);
+    *(bool *)is_permanent = header->ndm_state & (NUD_PERMANENT | NUD_NOARP);
     return MNL_CB_STOP;
 }
 

@@ -8,10 +8,12 @@
 #include <unistd.h>
 
 /* Sends from a new raw socket, which is bound to `from` unless that is NULL. */
-static int send_raw(int protocol, const void *from, const void *to, socklen_t address_size, const void *bytes, size_t size) {
-    int fd = socket(((const struct sockaddr *)to)->sa_family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol);
+static int send_raw(int protocol, const void *from, const void *to, socklen_t length, const void *bytes,
+                    size_t size) {
+    int family = ((const struct sockaddr *)to)->sa_family;
+    int fd = socket(family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol);
     if (fd < 0) return -errno;
-    bool fails = (from && bind(fd, from, address_size) < 0) || sendto(fd, bytes, size, 0, to, address_size) < 0;
+    bool fails = (from && bind(fd, from, length) < 0) || sendto(fd, bytes, size, 0, to, length) < 0;
     int error = fails ? -errno : 0;
     close(fd);
     return error;
@@ -23,7 +25,8 @@ int hf_send_frame(int port, const uint8_t *frame, size_t size) {
     return send_raw(0, NULL, &to, sizeof to, frame, size);
 }
 
-int hf_send_segment(const uint8_t *from, const uint8_t *to, int address_size, const uint8_t *segment, size_t size) {
+int hf_send_segment(const uint8_t *from, const uint8_t *to, int address_size, const uint8_t *segment,
+                    size_t size) {
     if (address_size == 4) {
         struct sockaddr_in ends[2] = {{.sin_family = AF_INET}, {.sin_family = AF_INET}};
         memcpy(&ends[0].sin_addr, from, 4);

@@ -97,7 +97,7 @@ package final class GateFilter: Sendable {
         }
         var known: [UInt128: Bool] = [:]
         for (address, isOwn) in links.macAddresses { known[UInt128.max << 64 | UInt128(address)] = isOwn }
-        for address in try OwnAddress.all() { known[address.bits] = true }
+        for address in try PortAddress.all() { known[address.bits] = true }
         guard owners.withLock({ $0 != known }) else { return }
         let items = known.map { bits, isOwn in
             let address = hf_gate_address(high: UInt64(bits >> 64), low: UInt64(truncatingIfNeeded: bits))
@@ -125,7 +125,9 @@ package final class GateFilter: Sendable {
         return false
     }
 
-    /// Removes the program from these interfaces. A copy on a port that a container has taken closes no more.
+    /// Removes the program from these interfaces.
+    ///
+    /// A copy on a port that a container has taken closes no more.
     package func uncover(_ interfaces: [Port]) {
         unsafe state?.pointee.is_retired = 1
         for port in interfaces {

@@ -16,7 +16,7 @@ package struct Links {
 
     /// The interfaces through which packets leave this host.
     ///
-    /// `containers` remembers by index whether a veth leads to a container, because finding out lists its namespace.
+    /// `containers` remembers by index whether a veth leads to a container; finding out is costly.
     package func ports(containers: inout [Int32: Bool]) -> [Port] {
         let known = exchange(&containers, with: [:])
         return all.filter { link in
@@ -44,25 +44,27 @@ package struct Links {
         all.filter { text($0.kind) == "tun" && $0.address != 0 }.map { ($0.index, $0.address) }
     }
 
-    /// Whether each MAC address is the host's. A card that a guest has to itself takes the guest's address.
+    /// Whether each MAC address is the host's.
+    ///
+    /// A card that a guest has to itself takes the guest's address.
     var macAddresses: [UInt64: Bool] {
         Dictionary(all.map { ($0.address, text($0.kind) != "macvtap") }) { $0 && $1 }
     }
 }
 
 /// An IP address of this host.
-package struct OwnAddress {
+package struct PortAddress {
     /// As `SocketAddress.mapped`.
     package let bits: UInt128
     /// It ends unless DHCP or a router renews it.
     package let isLeased: Bool
 
-    package static func all() throws(SystemError) -> [OwnAddress] {
+    package static func all() throws(SystemError) -> [PortAddress] {
         try unsafe kernelList(of: hf_port_address()) { unsafe hf_port_addresses($0, $1) }.map { found in
             let bits = unsafe withUnsafeBytes(of: found.bytes) {
                 unsafe $0.reduce(0 as UInt128) { $0 << 8 | UInt128($1) }
             }
-            return OwnAddress(bits: bits, isLeased: found.is_leased)
+            return PortAddress(bits: bits, isLeased: found.is_leased)
         }
     }
 }

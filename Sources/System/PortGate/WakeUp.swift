@@ -1,7 +1,9 @@
 import CBPF
 import LinuxPlatform
 
-/// Ends the waits that an outage has left behind. Use it only while the gate is open.
+/// Ends the waits that an outage has left behind.
+///
+/// Use it only while the gate is open.
 package enum WakeUp {
     /// Sends a tickle ACK on each connection that has backed off; the peer's answer makes it send again.
     ///
@@ -25,7 +27,7 @@ package enum WakeUp {
 
     /// Asks each guest on a bridge for its multicast groups, so that a snooping switch learns them again.
     ///
-    /// The queries go straight into the taps. A bridge or switch that saw them would take this host for the querier.
+    /// The queries go straight into the taps. A bridge that saw them would take this host for the querier.
     package static func multicast() {
         for (tap, address) in (try? Links().taps) ?? [] {
             let source = Array(bytes(address).suffix(6))

@@ -57,7 +57,7 @@ static __always_inline __u32 udp_ports(struct __sk_buff *packet, __u32 at) {
     return next == UDP || next == FRAGMENT ? field(packet, at + (next == UDP ? 40 : 48), 4) : 0;
 }
 
-/* A packet that a bridge or a route passes on has come in somewhere. One from a macvtap has the tap's socket. */
+/* A forwarded packet has come in somewhere. One from a macvtap has the tap's socket. */
 static __always_inline bool is_made_here(struct __sk_buff *packet, struct bpf_sock *socket) {
     return packet->ingress_ifindex == 0 && !(socket && socket->family == OF_TAP);
 }
@@ -72,8 +72,8 @@ static __always_inline bool is_ssh_reply(struct bpf_sock *socket, volatile struc
 
 /* STP, LACP, LLDP, 802.1X, ARP, a DHCP client, and IPv6's neighbour discovery and MLD.
 
-   vhost and Open vSwitch can hide that a frame is a guest's, and a proxy answers for a guest. So the addresses
-   count too. A bond sends LACP from addresses that no interface has. */
+   vhost and Open vSwitch can hide that a frame is a guest's, and a proxy answers for a guest. So the
+   addresses count too. A bond sends LACP from addresses that no interface has. */
 static __always_inline bool is_own_link_frame(struct __sk_buff *packet) {
     __u8 sender = owner_of(~0ULL, field(packet, ETH_ALEN, ETH_ALEN));
     if (field(packet, 0, ETH_ALEN) >> 4 == 0x0180c200000) return sender != HF_OF_GUEST;
@@ -91,7 +91,8 @@ static __always_inline bool is_own_link_frame(struct __sk_buff *packet) {
         if (type == NEIGHBOUR_ADVERTISEMENT)
             return owner_of(field(packet, at + 48, 8), field(packet, at + 56, 8)) == HF_OF_HOST;
         /* MLD has an option header. */
-        bool is_control = type || field(packet, at + 6, 1) == HOP_BY_HOP || udp_ports(packet, at) == (546 << 16 | 547);
+        bool is_control =
+            type || field(packet, at + 6, 1) == HOP_BY_HOP || udp_ports(packet, at) == (546 << 16 | 547);
         return type == NEIGHBOUR_SOLICITATION || (is_control && field(packet, at + 24, 2) == 0xff02);
     }
     default:
@@ -106,8 +107,8 @@ SEC("tc") int holdfast_gate(struct __sk_buff *packet) {
     struct bpf_sock *socket = packet->sk;
     bool is_own = is_made_here(packet, socket);
     struct bpf_sock *full = is_own && socket ? bpf_sk_fullsock(socket) : 0;
-    /* A firewall can change the packet's mark, but not the socket's. A copy that a bridge floods has no socket.
-       The verifier refuses one load that could read either. */
+    /* A firewall can change the packet's mark, but not the socket's. A copy that a bridge floods has no
+       socket. The verifier refuses one load that could read either. */
     __u32 mark = *(volatile __u32 *)&packet->mark;
     if (full) mark = full->mark;
     if (is_own && mark == HF_GATE_MARK) {
@@ -118,8 +119,8 @@ SEC("tc") int holdfast_gate(struct __sk_buff *packet) {
     }
     __u64 now = bpf_ktime_get_boot_ns();
     if ((now < state->deadline && now >= state->test_end) || state->is_retired) return TC_ACT_UNSPEC;
-    bool is_tcp = !full || full->protocol == TCP;
-    if (is_own && ((is_tcp && is_ssh_reply(socket, state)) || is_own_link_frame(packet))) return TC_ACT_UNSPEC;
+    bool is_ssh = (!full || full->protocol == TCP) && is_ssh_reply(socket, state);
+    if (is_own && (is_ssh || is_own_link_frame(packet))) return TC_ACT_UNSPEC;
     /* A redirect to no port loses the packet as a cut cable does. TC_ACT_SHOT would make TCP give up after
        8 s, and tcx takes TC_ACT_STOLEN for "go on" (findings/tcx-stolen.sh). */
     return bpf_redirect(0, 0);

@@ -9,8 +9,8 @@ struct HostConfirmDead: OrderCommand {
         discussion: """
             Use this only when the pool cannot prove that the host is dead, for example after an emergency \
             disable or a full outage. If the host is not dead, its VMs will run twice and their disks will be \
-            destroyed. An isolated host answers no ping, so pull its power cord first. Your name and the time are recorded with every restart that \
-            relies on this.
+            destroyed. An isolated host answers no ping, so pull its power cord first. Your name and the time \
+            are recorded with every restart that relies on this.
 
             If this host waits because it may have a clone, give its own name. You then confirm that no other \
             host has this name, and that no earlier life of this host runs anything.

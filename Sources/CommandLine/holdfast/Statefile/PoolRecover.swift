@@ -34,7 +34,8 @@ struct PoolRecover: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "A host that you have switched off; repeat it. If it runs, its VMs run twice. An isolated host answers no ping.",
+            "A host that you have switched off; repeat it. If it runs, its VMs run twice."
+                + " An isolated host answers no ping.",
             valueName: "host"
         )
     )

@@ -75,7 +75,7 @@ final class LinkFollower {
 
     /// A warning for each address of the heartbeats or the storage that can end during an outage.
     private func leasedAddresses(_ settings: DaemonSettings) -> [WarningReport] {
-        let leased = Set(((try? OwnAddress.all()) ?? []).filter(\.isLeased).map(\.bits))
+        let leased = Set(((try? PortAddress.all()) ?? []).filter(\.isLeased).map(\.bits))
         guard !leased.isEmpty else { return [] }
         let connections = TCPConnection.all(in: TCPConnection.table() ?? "").compactMap(\.ends)
         let used =

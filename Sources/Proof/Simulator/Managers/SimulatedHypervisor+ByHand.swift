@@ -77,7 +77,7 @@ extension SimulatedHypervisor {
         world.truth[name].diskCount += 1
         world.truth[name].disk = world.truth[name].diskCount
         running[index].unlistedDisk = world.truth[name].disk
-        // The end of libvirtd fails a migration that has begun, whether the hook has asked about it yet or not.
+        // The end of libvirtd fails a migration that has begun, also before the hook has asked.
         for other in world.hosts {
             other.hypervisor?.hookCalls.removeAll {
                 $0.name == name && $0.kind == .migration(from: UInt8(host.place))

@@ -71,7 +71,8 @@ int hf_route_origin(const uint8_t *address, int size);
 int hf_forget_next_hop(const uint8_t *address, int size);
 /* Sends an Ethernet frame on a port, and a TCP segment between two addresses of 4 or 16 bytes. */
 int hf_send_frame(int port, const uint8_t *frame, size_t size);
-int hf_send_segment(const uint8_t *from, const uint8_t *to, int address_size, const uint8_t *segment, size_t size);
+int hf_send_segment(const uint8_t *from, const uint8_t *to, int address_size, const uint8_t *segment,
+                    size_t size);
 /* Whether nftables has this chain; `family` is an NFPROTO_ number. */
 bool hf_has_chain(int family, const char *table, const char *chain);
 

@@ -23,7 +23,7 @@ struct hf_gate_state {
     __u32 ssh_ports[HF_GATE_SSH_PORTS];
 };
 
-/* An IPv6 address, an IPv4 address as ::ffff:a.b.c.d, or a MAC address in `low` with all bits of `high` set. */
+/* An IPv6 address, an IPv4 address as ::ffff:a.b.c.d, or a MAC address after 64 bits that are set. */
 struct hf_gate_address {
     __u64 high, low;
 };

@@ -15,8 +15,8 @@ package struct WriteLimit: Equatable, Sendable {
 extension BlockStack {
     /// The limit for the file or device at `path`; nil if none is found.
     ///
-    /// It is read from the kernel, because iscsiadm does not show what multipathd has changed. `queueing` asks
-    /// multipathd about a map.
+    /// It is read from the kernel, because iscsiadm does not show what multipathd has changed.
+    /// `queueing` asks multipathd about a map.
     package func writeLimit(of path: String, queueing: (String) -> String? = BlockStack.queueing)
         -> WriteLimit?
     {
@@ -49,7 +49,7 @@ extension BlockStack {
         }
         let words = queueing(map)?.split(separator: " ") ?? []
         guard words.first != "on" else { return nil }
-        // multipathd counts its checks, which are 5 s apart by default. While it counts down, it says seconds.
+        // multipathd counts its checks, which are 5 s apart by default. A countdown is in seconds.
         let queued = (words.first.flatMap { Int($0) } ?? 0) * (words.last == "chk" ? 5 : 1)
         let setting =
             words.isEmpty ? "recovery_tmo, as multipathd does not answer" : "multipath's no_path_retry"
