@@ -84,6 +84,8 @@ def bonded_hosts(pool):
     pool.spawn(*inside, "chrt", 1, "ovs-vswitchd", "--pidfile", "--disable-system", "-vconsole:off")
     run(*inside, "ovs-vsctl", "--timeout=60", "add-br", "ovs0", "--", "set", "bridge", "ovs0", "datapath_type=netdev")
     run("ip", "-n", pool.switch, "-batch", "-", input=f"address flush dev br-mgmt\naddress add {ADDRESS}/24 dev ovs0\nlink set ovs0 up\n")
+    # Otherwise the kernel answers on the legs too, past Open vSwitch.
+    run(*inside, "sysctl", "net.ipv4.conf.all.arp_ignore=1")
     for number in 1, 2:
         legs, options = [f"leg{number}{leg}" for leg in (1, 2)], []
         for leg in legs:
@@ -96,7 +98,7 @@ def bonded_hosts(pool):
         host.shell(f"""ip address flush dev eth0; ip link set eth0 down; ip link set bond0 address 02:77:00:00:03:0{number};
             cd /sys/class/net/bond0/bonding; echo 802.3ad >mode; echo 100 >miimon; echo fast >lacp_rate;
             echo +eth1 >slaves; echo +eth2 >slaves; cd /; ip link set bond0 up; ip address add {host.address}/24 dev bond0""")
-        run(*inside, "ovs-vsctl", "add-bond", "ovs0", f"bond{number}", *host.cables, "lacp=active", "bond_mode=active-backup",
+        run(*inside, "ovs-vsctl", "add-bond", "ovs0", f"bond{number}", *host.cables, "lacp=active", "bond_mode=balance-tcp",
             "other_config:lacp-time=fast")
         within(180, "the bond works", lambda: host.shell(f"ping -c 1 -W 2 {ADDRESS}"))
     return hosts
