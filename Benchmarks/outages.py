@@ -156,7 +156,8 @@ def wake_up_nfs(name, programs):
 
 
 def wake_up(storage, builds):
-    with ThreadPoolExecutor(len(builds)) as threads:
+    # Two cores do not carry four emulated machines.
+    with ThreadPoolExecutor(len(builds) if storage == "nbd" else 1) as threads:
         times = threads.map({"nbd": wake_up_nbd, "nfs": wake_up_nfs}[storage], (f"{storage}new", f"{storage}old"), builds)
         print(f"| {storage} | after 100 s | after 200 s |\n|---|---|---|")
         for name, (short, long) in zip(("this build", "earlier build"), times):
