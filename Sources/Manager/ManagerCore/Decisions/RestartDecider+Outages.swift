@@ -40,7 +40,8 @@ extension RestartDecider {
                 guard transaction.evidence.guest(of: vm)?.state == .running else { continue }
                 // It has not run when this master last decided, give or take the way of a report.
                 let notBefore = order.cause == .found ? outage.began.latest : order.wallSeconds
-                outage.ended = TimeRange(max(notBefore, (decidedAt ?? 0) - 2), input.wallSeconds)
+                // The clock's seconds are rounded down, so the present one has not ended.
+                outage.ended = TimeRange(max(notBefore, (decidedAt ?? 0) - 2), input.wallSeconds + 1)
                 outage.nextHost = transaction.name(order.host)
             } else if vm == nil || stopped.contains(outage.vm) {
                 outage.ended = TimeRange(input.wallSeconds, input.wallSeconds)
