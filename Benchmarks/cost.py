@@ -19,7 +19,7 @@ from pathlib import Path
 from statistics import median
 
 sys.dont_write_bytecode = True
-from lab import Pool, run, within
+from lab import run, within
 from lab.crowd import CrowdedPool, MixedBuilds, add_crowd
 from lab.guest import Guest
 from lab.libvirt import LibvirtPool
@@ -92,13 +92,6 @@ class FullHost(MixedBuilds, LibvirtPool):
     ticks = 120
     defaults = {**LibvirtPool.defaults, "hosts": 2, "profile": "default", "host_set": 'manager.memory="64 GiB"'}
 
-    def after_boot(self):
-        """The tree's hook cannot ask a manager of version 1, which therefore runs without one."""
-        super().after_boot()
-        if self.holdfast("--version").stdout.startswith("1."):
-            for host in self.hosts:
-                self.hook(host).write_text("#!/bin/sh\n")
-
     def fill(self, running, stopped):
         """Returns the seconds that virsh needs for the starts."""
         for number in range(running + stopped):
@@ -163,11 +156,7 @@ def hosts(new_pool):
 def vms(new_pool):
     """Three hosts. The third runs 200 of 600 VMs when it is lost, and then 253 of 1,900, of which 853 run."""
     with new_pool() as pool:
-        pool.grow(3, "--hosts", 8)
-        # Commit 4a1e6a8b has room for 1,900 VMs only after this move.
-        run(*pool.command("lab1", "statefile", "move", pool.place("lab1")[:-1] + "2", "--record-size", "4MiB", "--yes",
-                          "--config", pool.configuration("lab1")))
-        within(120, "the pool is whole", lambda: Pool.is_whole(pool))
+        pool.grow(3, "--hosts", 8, "--record-size", "4MiB")
         pool.add(10)
         pool.settle()
         yield 10, "VMs", pool.change(4)

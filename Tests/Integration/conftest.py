@@ -23,9 +23,8 @@ HAS_FAILED = pytest.StashKey()
 def pytest_addoption(parser):
     add = parser.getgroup("holdfast").addoption
     add("--programs", default=TREE / ".build/debug", type=Path, help="the folder with Holdfast's programs")
-    add("--former-programs", type=Path, help="those of an earlier build, for the cases that upgrade it")
+    add("--former-programs", type=Path, help="those of 2.0.0, for the case that leaves that version")
     add("--packages", type=Path, help="the folder debian13 of 'make packages', for test_quick_start.py")
-    add("--former-packages", type=Path, help="that of an earlier version, for the case that upgrades it")
     add("--lab-id", default="it", help="what the ids of this run's labs begin with; at most 9 letters")
     add("--lab", action="append", default=[], metavar="KEY=VALUE",
         help="an option of 'holdfast-lab up' for every pool, such as statefile=nfs or profile=fast")

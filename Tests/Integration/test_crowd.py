@@ -1,8 +1,5 @@
 """Pools with so many VMs that their record has segments. Requests are counted here; Benchmarks/cost.py has the times."""
 
-import itertools
-import os
-import signal
 import time
 
 import pytest
@@ -54,23 +51,3 @@ def test_the_statefile_alone_has_the_record(new_pool, statefile):
     within(180, "all VMs run again", lambda: sum(map(pool.sleepers, pool.hosts)) == len(NAMES) and pool.all_vms_run())
     assert pool.holdfast("pool", "export", "-").stdout == before
     assert not any("damaged" in pool.log(host, "holdfast-manager") for host in pool.hosts)
-
-
-def test_an_upgrade_restarts_no_vm(programs, former_programs, lab_id):
-    """Host after host, with a request to the master after each step."""
-    with CrowdedPool(programs, lab_id, former_programs) as pool:
-        fill(pool)
-        before = pool.guests()
-        pool.install(programs, "holdfastd", "holdfast-manager")
-        for step, (program, host) in enumerate(itertools.product(("holdfastd", "holdfast-manager"), pool.hosts)):
-            pid = pool.pid(host, program)
-            os.kill(pid, signal.SIGHUP if program == "holdfastd" else signal.SIGTERM)
-            within(60, "the new program runs", lambda: pool.pid(host, program) != pid and pool.finds_hosts_well(host))
-            # A package brings a host's command and its manager together.
-            if (program, host) == ("holdfast-manager", "lab3"):
-                pool.install(programs, "holdfast")
-            pool.holdfast("vm", "set", "vm7", f"order={step}", "--wait", 60, on="lab3")
-        pool.expect_untouched(before)
-        assert not any("damaged" in pool.log(host, "holdfast-manager") for host in pool.hosts)
-        pool.bury(pool.master())
-        pool.wait_for_sleepers(len(NAMES), 120)

@@ -304,7 +304,7 @@ def test_no_file_overrides_the_hook(pool):
     pool.fault("cut-storage", "all", "--error")
     pool.fault("power-on", "all")
     within(90, "libvirt is back", lambda: pool.virsh("lab3", "domstate", "db"))
-    # This was the override of version 1.0.0.
+    # A plain file overrides nothing.
     (pool.root / f"lab3/state/libvirt/lib/holdfast/{guest.uuid}.pass").touch()
     assert not pool.try_virsh("lab3", "start", "db")
     for host in "lab1", "lab2":

@@ -142,20 +142,6 @@ def expect_confinement(site):
     assert re.search("Hook script execution failed.*(host1|Holdfast pool)", refusal, re.S), refusal
 
 
-def upgrade(site, boots, profile="default"):
-    setup = [(number, command.replace("create", f"create --profile {profile}")) for number, command in quick_start()[:-1]]
-    type_in(site, [(number, re.sub(r"\S+\.deb", "./former/*.deb", command)) for number, command in setup])
-    for step in setup[:3]:
-        wait_until_whole(site)
-        assert "the daemon has restarted" in type_in(site, [step])
-    wait_until_whole(site)
-    print(site.hosts[0].run("holdfast", "pool", "versions").stdout)
-    assert expect_writes(site.hosts, boots) is site.hosts[0]
-    # The FUSE disk of a container's VM bypasses the gate, so its host does without.
-    gated = 3 if isinstance(site, MachineSite) else 2
-    within(PATIENCE, "the gate is in use", lambda: sum(bool(host.get("isGated")) for host in ask(site.hosts[0], "status")["hosts"]) == gated)
-
-
 @in_containers
 def test_the_quick_start_in_containers(containers):
     follow_the_readme(containers)
@@ -174,14 +160,6 @@ def test_the_quick_start_in_containers(containers):
     third.run("virsh", "undefine", "--keep-nvram", "--keep-tpm", "web")
     third.run("apt-get", "purge", "-y", "holdfast")
     purge(containers.hosts[:2], 2)
-
-
-@in_containers
-def test_an_upgrade_in_containers(pytestconfig, new_containers):
-    folders = folder_of(pytestconfig, "--packages"), folder_of(pytestconfig, "--former-packages")
-    site = new_containers(3, kind=ContainerSite).start(*folders)
-    upgrade(site, 1)
-    purge(site.hosts, 1)
 
 
 @in_containers
@@ -264,16 +242,14 @@ def test_ceph_under_systemd(pytestconfig, new_containers):
 
 @pytest.mark.kernel
 def test_the_quick_start_on_machines(pytestconfig, new_pool):
-    """The machines boot slowly, so the same ones then serve for the upgrade."""
-    site = new_pool(kind=MachineSite).start(folder_of(pytestconfig, "--packages"), folder_of(pytestconfig, "--former-packages"))
+    site = new_pool(kind=MachineSite).start(folder_of(pytestconfig, "--packages"))
     follow_the_readme(site)
     migrate_over_ssh(site)
     expect_confinement(site)
-    purge(site.hosts, 2)
-    # The daemon of 0.1.0 could not use a privileged port. An emulated daemon's restart needs most of the default profile's 3 s.
-    site.server.shell("rm -r /export/holdfast/*; sed -i s/sync/sync,insecure/ /etc/exports; exportfs -r")
-    upgrade(site, 2, "conservative")
     hang_a_daemon(site)
+    site.hosts[0].power_on()
+    wait_until_whole(site)
+    purge(site.hosts, 3)
 
 
 @pytest.mark.needs("ansible-lint")

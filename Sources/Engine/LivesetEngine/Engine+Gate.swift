@@ -73,7 +73,7 @@ extension Engine {
     /// Sets or clears this host's mark in the next view, and returns whether that is a reason to propose it.
     mutating func markGate(in view: inout View) -> Bool {
         Self.dropIdleGates(in: &view)
-        guard view.state == .active, adopted.featureLevel >= EngineSettings.gateLevel else { return false }
+        guard view.state == .active else { return false }
         switch gate.proof {
         case .unknown: break
         case .holds: if watchdog.isOpen, !isLeaving { view.entries[own].isGated = true }

@@ -78,7 +78,6 @@ extension Engine {
             return .accepted
         case .giveUp: return stop(.crashLoop, now: now, into: &orders)
         case .fenceForToolstack: return stop(.toolstackFailed, now: now, into: &orders)
-        // Older versions could not read a slot with a new reason.
         case .shutDown: return stop(.operatorRequest, isShutdown: true, now: now, into: &orders)
         case .linksLost(let areLost): hasNoLinks = areLost
         case .restart(let isWanted): wantsRestart = isWanted

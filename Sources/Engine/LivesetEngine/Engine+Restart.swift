@@ -16,8 +16,6 @@ enum RestartStage: UInt8, BitwiseCopyable {
 
 // A planned restart of the daemon ([RESTART-1] to [RESTART-3], decision 0230).
 extension Engine {
-    /// The feature level from which a view can mark a host.
-    private static let restartLevel: UInt16 = 4
 
     /// What the long W adds to D: twice the allowance, and a second for a longer feed period.
     var restartTerm: TimeSpan {
@@ -45,13 +43,11 @@ extension Engine {
             && stillness(of: host, at: now) < timing.grace + settings.restartAllowance
     }
 
-    private var canMark: Bool {
-        life == .member && adopted.state == .active && adopted.featureLevel >= Self.restartLevel
-    }
+    private var canMark: Bool { life == .member && adopted.state == .active }
 
     /// Whether the daemon may exit for the restart that was requested.
     ///
-    /// A pool with an older program, or one that is being enabled, leaves only the usual W for it.
+    /// A pool that is being enabled leaves only the usual W for it.
     func mayRestart(at now: MonotonicInstant) -> Bool {
         guard wantsRestart else { return false }
         // A run without a lease has nothing that the next one would lack.

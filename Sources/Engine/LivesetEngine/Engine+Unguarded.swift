@@ -29,8 +29,6 @@ struct OwnFileWrites: BitwiseCopyable, StateCodable {
 
 // An emergency disable is durable before the host disarms ([LEAVE-4], decision 0030).
 extension Engine {
-    /// Programs below this feature level cannot read a view that marks a host as unguarded.
-    private static let markingLevel: UInt16 = 3
 
     // MARK: The host that disarms
 
@@ -60,9 +58,7 @@ extension Engine {
             isAnyAlive = true
         }
         // A view is the better record, so a host that can decide one waits for it.
-        let isViewDue =
-            canDecide(now: now) && known.featureLevel >= Self.markingLevel
-            && !adopted.entries[own].isUnguarded
+        let isViewDue = canDecide(now: now) && !adopted.entries[own].isUnguarded
         if isViewDue, now - fence.startedAt < timing.storageTimeout { return }
         if isAnyAlive, mayHaveAdmitted { return }
         mark(.leave2UnguardedHeard)
@@ -158,7 +154,6 @@ extension Engine {
         except forming: HostSet = HostSet(),
         now: MonotonicInstant
     ) -> Bool {
-        let mayMark = max(view.featureLevel, known.featureLevel) >= Self.markingLevel
         var hasChanged = false
         for host in HostSet(first: settings.hostCount).subtracting(forming) {
             let entry = view.entries[host]
@@ -167,10 +162,10 @@ extension Engine {
             let wasMarked = known.entries[host].isUnguarded && known.entries[host].number == entry.number
             let isMarked =
                 if host == own {
-                    fence.isUnguarding ? wasMarked || mayMark : wasMarked && !watchdog.isOpen
+                    fence.isUnguarding || wasMarked && !watchdog.isOpen
                 } else {
                     wasMarked
-                        || mayMark && peers[host.row].unguarded == entry.number
+                        || peers[host.row].unguarded == entry.number
                             && (admits || !seemsGuarded(host, now: now))
                 }
             view.entries[host].isUnguarded = isMarked

@@ -54,12 +54,10 @@ public struct EngineSettings: BitwiseCopyable, Sendable {
     public var enableTimeout = TimeSpan.seconds(120)
     /// Identifies this machine to operators when two hosts have the same name ([INC-2]).
     public var origin = SlotOrigin.unknown
-    /// The feature level from which a view can mark a host as gated ([GATE-1]).
-    public static let gateLevel: UInt16 = 5
     /// The newest protocol feature level that this program supports ([VIEW-7]).
     public var featureLevel = EngineSettings.newestFeatureLevel
     /// The newest feature level that this version supports.
-    public static let newestFeatureLevel: UInt16 = 5
+    public static let newestFeatureLevel: UInt16 = 1
     /// The version of this program.
     public var release = Release.unknown
     /// The id of the pool configuration that this run starts with ([CONF-2]); 0 if it has its own file.

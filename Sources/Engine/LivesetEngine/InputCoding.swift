@@ -19,7 +19,7 @@ extension EngineSettings: StateCodable {
         coder.code(&restartAllowance)
         coder.code(&isolationLimit)
         coder.code(&returnWait)
-        // Two flags share one word, so that older recordings stay readable.
+        // Two flags share one word.
         var flags: UInt8 = (pathMayRepeatWrites ? 1 : 0) | (hasMasterLock ? 2 : 0)
         coder.code(&flags)
         if flags > 3 { coder.refuse() }

@@ -26,8 +26,7 @@ public import PoolModel
 ///     122     1     self-fences
 ///     123     1     last fence         `SelfFenceReason`; 0 for none
 ///     124     1     host count n       rows that follow
-///     125     1     words              bytes of last words, at most 216; more: written by a version without
-///                                      address and machine, which has 240 bytes of words
+///     125     1     words              bytes of last words, at most 216
 ///     126     2     feature level      newest that the run supports; 0 for 1
 ///     128     216   last words         UTF-8, padded with zeros
 ///     344     16    address            of the writer, big-endian; 0 for unknown
@@ -45,9 +44,6 @@ enum SlotFormat {
     static let tailBytes = 10
     /// Their first bytes, which tell them from an appendix.
     static let tailMark: UInt32 = 0x7663_4648
-
-    /// The maximum byte count of last words that any version wrote.
-    private static let longestWords = 240
 
     static func byteCount(hostCount: Int) -> Int { 368 + 12 * hostCount + RecordEnvelope.trailerBytes }
 
@@ -155,7 +151,7 @@ enum SlotFormat {
         from bytes: Span<UInt8>
     ) -> Bool {
         let words = Int(reader.readUInt8(from: bytes))
-        guard words <= longestWords else { return false }
+        guard words <= LastWords.limit else { return false }
         slot.featureLevel = reader.readUInt16(from: bytes)
         slot.lastWords = LastWords()
         for index in 0..<LastWords.groupCount {
@@ -164,7 +160,7 @@ enum SlotFormat {
         }
         let address = reader.readBigEndianUInt128(from: bytes)
         let machine = reader.readUInt64(from: bytes)
-        slot.origin = words <= LastWords.limit ? SlotOrigin(address: address, machine: machine) : .unknown
+        slot.origin = SlotOrigin(address: address, machine: machine)
         slot.hears = PerHost(repeating: .none)
         slot.vouches = PerHost(repeating: .none)
         slot.grantAges = PerHost(repeating: .none)

@@ -136,7 +136,7 @@ struct TimelineEntry {
                 vm: entry.vm
             )
         case .failed, .lapsed, .leftOff, .ended, .stopped, .found, .hostLost, .request, .moving, .moved,
-            .moveFailed, .saved, .shutOut:
+            .moveFailed, .saved:
             self.init(
                 at: at,
                 host: host,

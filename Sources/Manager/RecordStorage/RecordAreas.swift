@@ -167,9 +167,8 @@ package final class RecordAreas<Authenticator: MessageAuthenticator & ~Copyable>
             let report = try AgentReport(area.payload?.report, after: changes)
             guard report.host == row else { throw .malformed("it has the report of row \(report.host)") }
             next.payload = RecordPayload(report: report, master: nil)
-        } else if !bytes.isEmpty, newest.heading?.epoch.rawValue != 0 {
-            // Until it has a pool record, version 1.0.0 writes its report in an older form, with epoch 0.
-            throw .malformed("a build before 1.0.0 has written it; upgrade that host to 1.0.0 first")
+        } else if !bytes.isEmpty {
+throw .malformed("its head cannot be read")
         }
         area = next
     }

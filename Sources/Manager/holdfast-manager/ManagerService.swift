@@ -160,7 +160,7 @@ final class ManagerService {
             try loop.begin()
             // The socket must not answer from a view that lacks the local copy.
             loop.publish()
-            var router = ManagerRouter.make(shared, formerAlerts: settings.formerAlerts)
+            var router = ManagerRouter.make(shared)
             monitoring = try startServices(shared, jobs, &router)
             try serve(router, failure, waker)
             return loop

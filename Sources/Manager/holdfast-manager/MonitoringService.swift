@@ -24,11 +24,7 @@ final class MonitoringService: Sendable {
         self.shared = shared
         self.log = log
         sender = AlertSender(host: settings.host.name, log: log)
-        let store = AlertSettingsStore(
-            directory: settings.paths.runDirectory,
-            former: settings.alerts,
-            log: log
-        )
+        let store = AlertSettingsStore(directory: settings.paths.runDirectory, log: log)
         sender.use(store.settings)
         alertSettings = Mutex(store)
     }

@@ -17,11 +17,6 @@ extension DaemonSettings {
     /// Where this host's root puts fence agents of its own.
     package var agentFolder: String { file[..<(file.lastIndex(of: "/") ?? file.startIndex)] + "/agents" }
 
-    /// The section `[alerts]` that an earlier version has left in the pool configuration, as TOML.
-    package var formerAlerts: String {
-        (try? ConfigTree(toml: pool?.settings.other ?? "", file: ""))?.part { $0 == "alerts" }.toml ?? ""
-    }
-
     mutating func take(_ shared: PoolConfiguration?, ownText: String, _ mistakes: ConfigMistakes) {
         (pool, self.ownText) = (shared, ownText)
         guard let shared else { return }

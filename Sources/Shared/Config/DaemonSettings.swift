@@ -26,8 +26,6 @@ package struct DaemonSettings: Sendable, Equatable {
     /// `[flight-recorder]`.
     package var flight = FlightSettings()
     package var manager = ManagerSettings()
-    /// `[alerts]` as an earlier version has left it; it applies until the pool record has that section.
-    package var alerts = AlertSettings()
     package var metrics = MetricsSettings()
     /// Set when the file is XAPI's `xhad.conf`.
     package var xapi: XAPISettings?

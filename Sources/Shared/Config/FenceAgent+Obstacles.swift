@@ -2,8 +2,7 @@ package import PoolModel
 
 // Set-ups that would call a running host off, or run a program that is no fence agent.
 //
-// They are no mistakes of the file, because a daemon must start with a configuration that an earlier version
-// has accepted. A change that brings one is refused, and a manager never runs such an agent.
+// A change that brings one is refused, and a manager never runs such an agent.
 extension FenceAgent {
     /// For these, *off* means a message in a slot, a closed port, a removed key or a stopped service.
     private static let cutNoPower: Set<String> = [

@@ -20,7 +20,7 @@ extension PoolSettings {
         case .standard, .xapi: break
         }
         read(heartbeat: root.table("heartbeat", isRequired: true))
-        for section in ["policy", "fencing", "alerts"] { _ = root.value(section) }
+        for section in ["policy", "fencing"] { _ = root.value(section) }
         root.close()
         guard mistakes.list.isEmpty else { throw ConfigError(file: file, mistakes: mistakes.list) }
         (tree["timing"], tree["heartbeat"]) = (nil, nil)

@@ -14,9 +14,6 @@ extension DaemonSettings {
         self.file = file
         let mistakes = ConfigMistakes()
         var tree = try ConfigTree(toml: toml, file: file)
-        guard tree["pool.key-file"] == nil,
-            tree["heartbeat.network"] == nil || tree["pool.host-key-file"] != nil
-        else { throw ConfigError(file, DaemonSettings.handWritten) }
         tree.refusePoolSettings(mistakes)
         tree = try ConfigTree(toml: shared?.settings.toml ?? "", file: "the pool configuration").under(tree)
         let root = ConfigReader(tree.values, at: "", mistakes: mistakes)
@@ -37,18 +34,12 @@ extension DaemonSettings {
         flight = FlightSettings(reading: root.table("flight-recorder"))
         statefile.source.stateDirectory = paths.stateDirectory
         manager = ManagerSettings(reading: root.table("manager"))
-        alerts = AlertSettings(reading: root.table("alerts"))
         metrics = MetricsSettings(reading: root.table("metrics"))
         root.close()
         take(shared, ownText: toml, mistakes)
         guard mistakes.list.isEmpty else { throw ConfigError(file: file, mistakes: mistakes.list) }
     }
 
-    private static let handWritten =
-        "this file lists the pool's hosts or names its key file. Pools that were set up by hand are no longer"
-        + " supported, so Holdfast does not start with it. With the former version, run 'holdfast pool export FILE',"
-        + " stop the VMs, run 'holdfast pool ha-disable' and stop the services. Then run 'holdfast pool create"
-        + " --force' on one host, 'holdfast pool join --force' on the others, and 'holdfast pool import FILE'"
 }
 
 extension HostSettings {

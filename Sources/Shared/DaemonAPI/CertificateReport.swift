@@ -9,7 +9,7 @@ package struct CertificateReport: Codable, Hashable, Sendable {
     package var number: UInt32
     /// The kind of proof.
     package var clause: CertificateWord
-    /// The host that issued it; nil from a daemon of an older version.
+    /// The host that issued it.
     package var by: String?
     /// When it was issued, nanoseconds of `by`'s boot clock; 0 where the kind has no time.
     package var issuedAtNanoseconds: Int64 = 0

@@ -209,7 +209,7 @@ package struct GuestsCommand: AdminCommand {
     package var beat: ManagerBeat?
     /// The manager has written its record area since it last reported, so the other hosts are told.
     package var hasWritten: Bool?
-    /// Where the guests write; nil from a manager of an earlier version.
+    /// Where the guests write; nil if that is not known.
     package var routes: WriteRoutes?
     /// Whether the pool's VMs that run or start here pass the gate; nil while the manager does not know them.
     package var passage: GatePassage?

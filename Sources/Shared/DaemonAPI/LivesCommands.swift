@@ -29,7 +29,7 @@ package struct IncarnationsReport: Codable, Sendable, Equatable {
         package var isHeard = false
         /// When a heartbeat or a change of its slot was last seen; nil if this daemon run saw none.
         package var lastSignNanoseconds: Int64?
-        /// The boot id of its newest life, and its self-fences in a row; nil from an earlier version.
+        /// The boot id of its newest life, and its self-fences in a row.
         package var boot: String?
         package var selfFences: Int?
         /// It had no VM of the pool, so it may be running on with others ([LEAVE-5]); nil for false.
@@ -52,7 +52,7 @@ package struct IncarnationsReport: Codable, Sendable, Equatable {
     package var networkTimeoutMilliseconds = 0
     /// Ts.
     package var storageTimeoutMilliseconds = 0
-    /// D; nil from an earlier version.
+    /// D.
     package var certainlyDeadMilliseconds: Int?
 
     package init() {}

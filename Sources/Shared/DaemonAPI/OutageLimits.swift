@@ -8,7 +8,7 @@ package struct OutageLimits: Codable, Equatable, Sendable {
     /// Of its storage alone; nil for no limit.
     package var storageSeconds: Int?
 
-    /// The same for a host with the gate; nil from an earlier version.
+    /// The same for a host with the gate.
     package var gated: Gated?
 
     package struct Gated: Codable, Equatable, Sendable {

@@ -53,9 +53,8 @@ package struct StatusReport: Codable, Sendable, Equatable {
     package var unprotected: String?
     /// True if XAPI restarts the VMs, so that there is no manager; absent otherwise.
     package var isUnderXAPI: Bool?
-    /// Nil from an earlier version.
     package var gate: GateReport?
-    /// What a host survives; nil from an earlier version.
+    /// What a host survives.
     package var outageLimits: OutageLimits?
     /// The armed hosts with a statefile that have answered this daemon while it had none; nil if it has one.
     package var workingHosts: [String]?

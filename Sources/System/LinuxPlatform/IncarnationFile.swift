@@ -40,7 +40,7 @@ package struct IncarnationFile: Sendable {
     /// An unreadable record throws, and counts as held ([INC-1]).
     package func read() throws(OwnFileError) -> PersistedIncarnation? { try readBound()?.record }
 
-    /// Like `read`, but also returns the binding, which is nil in files of an older version.
+    /// Like `read`, but also returns the binding; nil if the file has none.
     package func readBound() throws(OwnFileError)
         -> (record: PersistedIncarnation, binding: IncarnationBinding?)?
     {

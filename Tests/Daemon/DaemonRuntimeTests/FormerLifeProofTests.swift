@@ -29,11 +29,6 @@ struct FormerLifeProofTests {
         #expect(!FormerLifeProof.of((record(.held), other), present: other, boot: boot).isOfThisMachine)
     }
 
-    @Test func aFileOfAnOlderVersionKeepsItsNumberAndProvesNoMachine() {
-        let proof = FormerLifeProof.of((record(.held), nil), present: present, boot: boot)
-        #expect(proof == FormerLifeProof(record: record(.held)))
-    }
-
     @Test func anotherHostsFileCountsAsUnreadable() {
         var other = present
         other.host = "lab2"

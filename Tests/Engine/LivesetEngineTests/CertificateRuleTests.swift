@@ -243,9 +243,9 @@ struct CertificateRuleTests {
     }
 
     @Test(
-        "[DEAD-3]: a host of an older version does not say that it watched, and its former life counts for D"
+        "[DEAD-3]: if a host does not say that it watched, its former life counts for D"
     )
-    func newBootOfOlderVersion() {
+    func newBootWithoutWatch() {
         var record = PeerRecord(host: host(1))
         #expect(met(&record, life(5, boot: 1)))
         record.heardAt = at(100)

@@ -7,7 +7,7 @@ from collections import Counter
 from pathlib import Path
 
 from lab.bare import BarePool
-from lab.commands import expect, run, within
+from lab.commands import run, within
 
 
 def crowd(names, **fields):
@@ -39,13 +39,6 @@ class MixedBuilds:
             self.install(lab, "*holdfast-lab*")
             self.install(self.product, "holdfast", "holdfastd", "holdfast-manager")
 
-    def finds_hosts_well(self, host):
-        """The services of version 1.0.0 report no conditions."""
-        if not self.product:
-            return super().finds_hosts_well(host)
-        expect(len(self.status(host)["members"]) == len(self.hosts), f"{host} has all members")
-        return True
-
     def install(self, folder, *patterns):
         for program in (program for pattern in patterns for program in Path(folder).resolve().glob(pattern)):
             (self.work / program.name).unlink(missing_ok=True)
@@ -54,13 +47,6 @@ class MixedBuilds:
 
 class CrowdedPool(MixedBuilds, BarePool):
     defaults = {"bare": True, "vms": 3, "statefile": "iscsi"}
-
-    def create_command(self, *words):
-        """Commit 4a1e6a8b has no `--uses`; its tokens work any number of times."""
-        command = super().create_command(*words)
-        if "--uses" not in run(self.programs / "holdfast", "pool", "create", "--help").stdout:
-            del command[command.index("--uses"):command.index("--uses") + 2]
-        return command
 
     def grow(self, count, *words):
         if not self.hosts:

@@ -31,13 +31,11 @@ BOOT_SECTOR = bytes.fromhex(
     "ebee").ljust(510, b"\0") + b"\x55\xaa"
 
 
-def make_template(system, root, packages, former=None):
-    """Copies a system. The packages are then in /root and in REPOSITORY, and the former ones in /root/former."""
+def make_template(system, root, packages):
+    """Copies a system. The packages are then in /root and in REPOSITORY."""
     run("cp", "-a", system, root, timeout=1800)
     shutil.copytree(packages, root / REPOSITORY[1:], ignore=shutil.ignore_patterns("*dbgsym*"))
     run("cp", "-l", *(root / REPOSITORY[1:]).glob("*.deb"), root / "root")
-    if former:
-        run("install", "-D", "-t", root / "root/former", *former.glob("holdfast_*.deb"))
     reach_mirror(root)
     inside(root, "sh", "-c", "apt-get install -y --download-only /root/holdfast_*.deb")
     (root / "etc/resolv.conf").write_text("")
@@ -71,8 +69,8 @@ class ContainerSite(Containers):
 
     network, hostname, system = "10.0.0.", "host", staticmethod(libvirt_system)
 
-    def start(self, packages, former=None):
-        make_template(self.system(), template := self.work / "template", packages, former)
+    def start(self, packages):
+        make_template(self.system(), template := self.work / "template", packages)
         # A container can give its emulators neither devices nor namespaces, and it has this machine's UUID.
         (template / "etc/libvirt/qemu.conf").write_text("namespaces = []\ncgroup_controllers = []\nremember_owner = 0\n")
         (template / "etc/libvirt/libvirtd.conf").write_text('host_uuid_source = "machine-id"\n')
@@ -81,7 +79,7 @@ class ContainerSite(Containers):
         # A guest migrates only if its disk is on a file system that is known as shared.
         self.spawn(*shared_mount(self.work / "disks", self.shared))
         within(30, "bindfs is mounted", self.shared.is_mount)
-        ganesha(self, self.work / "export", version=3, path="/export/holdfast", privileged=not former)
+        ganesha(self, self.work / "export", version=3, path="/export/holdfast", privileged=True)
         for host in self.hosts:
             host.make(template)
             (host.root / "etc/machine-id").write_text(uuid.uuid4().hex + "\n")
@@ -173,8 +171,8 @@ class MachineSite(Bench):
                        "ExecStart=ip address replace ${ADDRESS}/24 dev eth0\nExecStart=ip link set eth0 up",
         "lab-shell": "After=multi-user.target\n[Service]\nExecStart=/bin/sh /etc/lab-shell"}
 
-    def start(self, packages, former=None):
-        make_template(machine_system(), root := self.work / "template", packages, former)
+    def start(self, packages):
+        make_template(machine_system(), root := self.work / "template", packages)
         (root / "etc/hostname").unlink()
         (root / "etc/lab-shell").write_text(SHELL)
         for name, text in self.UNITS.items():

@@ -81,17 +81,10 @@ struct HoldTests {
         #expect(PoolDisks(record, reports: [AgentReport]()).foreign == ["b"])
     }
 
-    @Test mutating func bothVersionsReadEachOthersHolds() throws {
+    @Test mutating func theRecordKeepsHolds() throws {
         vm.holds = [.boundHostRemoved]
         vm.spec.policy = VMPolicy()
         let text = String(decoding: try JSONEncoder().encode(vm), as: UTF8.self)
         #expect(try JSONDecoder().decode(VMEntry.self, from: Data(text.utf8)) == vm)
-        let old = text.replacing("\"holds\"", with: "\"unknown\"").replacing(
-            "\"policy\":{",
-            with: "\"policy\":{\"earlyStart\":\"links-down\""
-        )
-        #expect(old.contains("\"doubt\"") && old.contains("earlyStart"))
-        let read = try JSONDecoder().decode(VMEntry.self, from: Data(old.utf8))
-        #expect(read.holds == [.untyped(text: Hold.boundHostRemoved.description)])
     }
 }

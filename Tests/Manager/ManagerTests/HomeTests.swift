@@ -42,7 +42,9 @@ struct HomeTests {
         pool.reports[host]?.hypervisor?.edits = edits
     }
 
-    private var text: String? { pool.record.vm("db").flatMap(pool.record.definition) }
+    private var formerBoot: HomeChange.Sources { .init(boot: "former", seen: pool.record.version, beats: [:]) }
+
+private var text: String? { pool.record.vm("db").flatMap(pool.record.definition) }
 
     @Test("a change that stays in a dead host's report is taken once")
     mutating func once() {
@@ -55,7 +57,8 @@ struct HomeTests {
     @Test("changes of several hosts count in the order in which they were made")
     mutating func order() throws {
         report(.autostart, from: 1)
-        report(.arrival(from: try #require(pool.record.vm("db")?.home), definition("moved")), from: 2)
+        let home = try #require(pool.record.vm("db")?.home)
+report(.arrival(from: home, definition("moved"), sources: formerBoot), from: 2)
         report(.release, from: 2)
         pool.decide(&decider)
         #expect(pool.record.released == [ReleasedVM(uuid: "u1", host: 2, autostarts: true)])
@@ -114,7 +117,7 @@ struct HomeTests {
         let home = try #require(pool.record.vm("db")?.home)
         edit("edited", on: 1)
         pool.decide(&decider)
-        report(.arrival(from: home, definition("first")), from: 2)
+        report(.arrival(from: home, definition("first"), sources: formerBoot), from: 2)
         pool.decide(&decider)
         #expect(text == "edited" && pool.record.vm("db")?.home == home)
     }
@@ -151,25 +154,16 @@ struct HomeTests {
         #expect(pool.record.vm("db")?.holds == [] && pool.record.vm("db")?.home?.host == 2 && text == "moved")
     }
 
-    @Test("version 1.0.0 reads a departure as a stop")
-    func formerReader() throws {
-        struct FormerChange: Decodable { var kind: HomeChange.Kind }
-        let change = HomeChange(number: 1, uuid: "u1", kind: .departure(wasArriving: true), by: "")
-        let data = try JSONEncoder().encode(change)
-        #expect(try JSONDecoder().decode(FormerChange.self, from: data).kind == .power(isOn: false))
-        #expect(try JSONDecoder().decode(HomeChange.self, from: data) == change)
-    }
-
     @Test("no order is given while the home admits a start by hand")
     mutating func handStart() {
-        pool.reports[1]?.hypervisor?.homes?.handStarts = ["request": "u1"]
+        pool.reports[1]?.hypervisor?.homes?.claims = [Claim(uuid: "u1", name: "db", entry: .start, stage: .admitted, boot: "b", since: 0)]
         pool.ask(.start(name: "db", host: 2), with: &decider)
         for isStarting in [true, false] {
             let version = pool.record.version
             for host in 0..<3 { pool.reports[host]?.hypervisor?.checked = version }
             pool.decide(&decider)
             #expect(pool.place("db") == (isStarting ? nil : 2))
-            pool.reports[1]?.hypervisor?.homes?.handStarts = [:]
+            pool.reports[1]?.hypervisor?.homes?.claims = nil
         }
     }
 }

@@ -16,30 +16,6 @@ struct HostNeedsTests {
         pool.record.update("db") { [needs] in ($0.needs, $0.home) = (needs, Home(host: 0, token: "t")) }
     }
 
-    @Test("needs that an earlier version recorded are worked out again, once")
-    func renewal() throws {
-        var (renewal, newer, count) = (NeedsRenewal(), needs, 0)
-        newer.claims = ["the TCP port 5901"]
-        let answers = (0..<3).map { _ in
-            renewal.advance(in: pool.record) { _ in
-                count += 1
-                return newer
-            }
-        }
-        #expect(answers == [true, false, false] && count == 1)
-        var input = DecisionInput(
-            liveset: pool.liveset,
-            record: pool.record,
-            reports: pool.reports,
-            now: .distantPast,
-            wallSeconds: 0
-        )
-        input.renewedNeeds = renewal.renewed
-        var transaction = RecordTransaction(input)
-        transaction.followDefinitions()
-        #expect(transaction.record.vm("db")?.needs == newer)
-    }
-
     @Test(
         "a secret differs from the home's only if both digests are under one key",
         arguments: [("k1 aa", false), ("k1 bb", true), ("k2 bb", false), ("", false)]

@@ -64,8 +64,8 @@ struct PoolBackupTests {
         #expect(smaller.ask(matched, with: &next)?.isAccepted == true)
     }
 
-    @Test("a backup by an earlier version, which has rows alone, is still taken")
-    func earlier() {
+    @Test("a backup that names no hosts keeps its rows")
+    func rows() {
         var pool = PoolFixture()
         var decider = RestartDecider()
         for (name, host) in [("a", 0), ("c", 2)] { pool.register(name, host: host, with: &decider) }

@@ -94,7 +94,7 @@ struct ServiceLoopTests {
     @Test("a task of another version is refused, and its sender's report stays readable")
     func unknownTask() throws {
         let text =
-            #"{"id": "new", "by": "me", "kind": {"task": {"_0": {"drill": {"_0": {"host": "lab1"}}}}}}"#
+            #"{"id": "new", "by": "me", "kind": {"task": {"drill": {"host": "lab1"}}}}"#
         let bench = ServiceBench()
         bench.pool.reports[1]?.tasks = [try JSONDecoder().decode(HostRequest.self, from: Data(text.utf8))]
         bench.read()

@@ -22,7 +22,7 @@ private func settings(_ toml: String = "", own: String = "") throws(ConfigError)
 }
 
 private func receiver(_ lines: String) throws -> ReceiverSettings {
-    try #require(try settings("[alerts.receivers.ops]\n" + lines).alerts.receivers.first)
+    try #require(try AlertSettings(toml: "[alerts.receivers.ops]\n" + lines, file: "h.toml").receivers.first)
 }
 
 private let mail = "type = 'mail'\nfrom = 'a@example.org'\nto = ['b@example.org']\n"

@@ -7,21 +7,21 @@ import Testing
 struct PoolDefaultsTests {
     private let plain = PoolSettings(networks: [.init(name: "net1", addresses: ["lab1": "10.0.0.1"])])
 
-    private func read(_ texts: [String: String]) throws -> DaemonSettings {
+    private func read(_ texts: [String: String]) throws -> (DaemonSettings, AlertSettings) {
         var tree = try ConfigTree(toml: plain.toml, file: "")
         for (key, text) in ["type": "mail", "from": "p@x", "to": "a@x"] {
             tree.set("alerts.receivers.a." + key, to: text)
         }
         for (key, text) in texts.sorted(by: { $0.key < $1.key }) { tree.set(key, to: text) }
         let founder = PoolHost(row: 0, name: "lab1", publicKey: "", machine: 0)
-        let settings = try PoolSettings(toml: tree.toml, file: "")
+        let settings = try PoolSettings(toml: tree.part { $0 != "alerts" }.toml, file: "")
         var host = try DaemonSettings(
             toml: "host.name = \"lab1\"\npool.host-key-file = \"/k\"\nstatefile.path = \"/s\"",
             file: "",
             shared: PoolConfiguration(id: 1, settings: settings, room: 1, founder: founder, key: "")
         )
         host.pool = nil
-        return host
+        return (host, try AlertSettings(toml: tree.part { $0 == "alerts" }.toml, file: ""))
     }
 
     @Test("writing a default changes nothing")

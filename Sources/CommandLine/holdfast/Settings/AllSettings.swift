@@ -72,11 +72,9 @@ struct AllSettings {
     /// The settings of `tree`, for the places that were read; `file` is its name for messages.
     func replaced(by tree: ConfigTree, file: String) throws(CommandFailure) -> AllSettings {
         var goal = AllSettings()
-        if let configuration {
-            // Alerts that an earlier version has left there stay in force until the record has its own.
-            let former = configuration.tree.part { $0 == "alerts" }
-            let wanted = tree.part { SettingPlace.of($0) != .record }
-            goal.configuration = try PoolSettings.read(former.under(wanted).toml, file: file)
+        if configuration != nil {
+let wanted = tree.part { SettingPlace.of($0) != .record }
+            goal.configuration = try PoolSettings.read(wanted.toml, file: file)
         }
         guard record != nil else { return goal }
         var change = PoolSettingsChange(tree.part { SettingPlace.of($0) == .record && $0 != "alerts" }.flat)

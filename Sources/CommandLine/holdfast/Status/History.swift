@@ -131,7 +131,7 @@ struct HistoryReport: Codable, Equatable {
 
     init(_ ledger: LedgerReport, since: Int64, now: Int64) {
         (self.since, self.now) = (since, now)
-        let all = (ledger.outages ?? []).filter { $0.ended?.latest ?? now >= since }
+        let all = ledger.outages.filter { $0.ended?.latest ?? now >= since }
             .sorted { ($0.began.earliest, $0.vm) < ($1.began.earliest, $1.vm) }
         outages = all.map { Outage($0, now: now) }
         let byVM = Dictionary(grouping: all, by: \.vm)

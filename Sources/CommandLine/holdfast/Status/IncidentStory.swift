@@ -44,7 +44,7 @@ struct IncidentStory {
             series.first?.began ?? 0,
             pool.events.last { $0.name == "storage-lost" }?.wallMilliseconds ?? 0
         )
-        if let own = pool.ledger?.outages?.last(where: { [.crashed, .diskError].contains($0.cause) }),
+        if let own = pool.ledger?.outages.last(where: { [.crashed, .diskError].contains($0.cause) }),
             own.began.earliest * 1000 > latest + (series.isEmpty ? 0 : Self.quietMilliseconds)
         {
             let length = own.ended.map { _ in " for \(HistoryReport.length(own.seconds(now: 0)))" } ?? ""

@@ -21,9 +21,7 @@ extension Daemon {
             pool: settings.pool == nil ? pool : settings.publicKey,
             hardware: settings.machineProof
         )
-        // Earlier versions have named the statefile's generation.
         var expected = binding
-        if former.found?.binding?.pool == pool { expected.pool = pool }
         if let earlier = former.found?.binding?.hardware, settings.isThisMachine(earlier) {
             expected.hardware = earlier
             // The heartbeat addresses may come later than the daemon.

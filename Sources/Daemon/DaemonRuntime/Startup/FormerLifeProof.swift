@@ -56,9 +56,7 @@ package struct FormerLifeProof: Equatable, Sendable {
         boot: BootID
     ) -> FormerLifeProof {
         guard let found else { return FormerLifeProof() }
-        // Written by an older version, which names neither host nor machine.
-        guard let binding = found.binding else { return FormerLifeProof(record: found.record) }
-        guard binding.host == present.host else {
+        guard let binding = found.binding, binding.host == present.host else {
             var proof = FormerLifeProof.unreadable
             proof.wasHeldElsewhere = found.record.boot == boot && found.record.mark == .held
             return proof

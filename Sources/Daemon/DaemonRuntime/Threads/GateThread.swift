@@ -44,10 +44,7 @@ struct GateThread {
         }
         let status = parts.engine.status.read()
         if let status { gate.passesHeartbeats = passesHeartbeats(status, now: now) }
-        var passage = host.obstacle.map(GatePassage.bypasses) ?? shared.guests.settledPassage
-        // Below that level an older version may be installed again, which would let the filter close.
-        let level = status?.view.featureLevel ?? 0
-        if passage == .passes, !gate.isInPlace, level < EngineSettings.gateLevel { passage = .unknown }
+        let passage = host.obstacle.map(GatePassage.bypasses) ?? shared.guests.settledPassage
         let next = monitor.turn(gate, passage: passage, now: BootClock().now()) { [shared, parts] holds in
             shared.note(gateHolds: holds)
             _ = shared.showGuests(to: parts.engineClient)

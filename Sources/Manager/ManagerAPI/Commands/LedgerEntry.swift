@@ -8,10 +8,6 @@ package enum LedgerKind: String, Codable, Sendable, CaseIterable {
     case running
     /// The host that ran it, or was to start it, is certified dead.
     case hostLost = "host-lost"
-    /// Only version 1.0.0 writes it: storage has ended the writes of a failed host.
-    case shutOut = "shut-out"
-    /// It ended by itself.
-    case ended
     /// Its start failed.
     case failed
     /// An order of an earlier epoch lapsed.

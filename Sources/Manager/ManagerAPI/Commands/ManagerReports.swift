@@ -115,8 +115,8 @@ package struct HostWhyReport: Codable, Sendable, Equatable {
 package struct LedgerReport: Codable, Sendable, Equatable {
     /// The lines, oldest first.
     package var entries: [LedgerEntry] = []
-    /// Oldest first; nil from version 1.0.0.
-    package var outages: [VMOutage]?
+    /// Oldest first.
+package var outages: [VMOutage] = []
     /// By VM: since when all its outages are known, in seconds since 1970; nil unless asked for a time.
     package var recordedSince: [String: Int64]?
     /// The hosts' names by row.

@@ -47,7 +47,7 @@ extension Registration: Codable {
         isStarted = try fields.decode(Bool.self, forKey: .isStarted)
         needs = try fields.decodeIfPresent(GuestNeeds.self, forKey: .needs)
         firmwareSerials = try fields.decodeIfPresent([String: Int].self, forKey: .firmwareSerials)
-        holds = try [Hold](besideKeysOf: decoder)
+        holds = try fields.decodeIfPresent([Hold].self, forKey: .holds) ?? []
         diskTrail = try fields.decodeIfPresent(DiskTrail.self, forKey: .diskTrail)
     }
 
@@ -60,7 +60,7 @@ extension Registration: Codable {
         try fields.encode(isStarted, forKey: .isStarted)
         try fields.encodeIfPresent(needs, forKey: .needs)
         try fields.encodeIfPresent(firmwareSerials, forKey: .firmwareSerials)
-        try holds.encode(besideKeysOf: encoder)
+        if !holds.isEmpty { try fields.encode(holds, forKey: .holds) }
         try fields.encodeIfPresent(diskTrail, forKey: .diskTrail)
     }
 }

@@ -8,11 +8,11 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     package var networks: [String] = []
     /// The host memory that it needs on top of its own, in MiB.
     ///
-    /// It is nil if there is none, or if an earlier version registered the VM.
+    /// It is nil if there is none.
     package var overheadMiB: Int?
     /// Why it cannot run on another host, such as a passed-through device.
     ///
-    /// It is nil if it can, or if an earlier version registered the VM.
+    /// It is nil if it can.
     package var migrationBlocker: String?
     /// The VM's identity; nil for a driver that knows only names.
     package var uuid: String?

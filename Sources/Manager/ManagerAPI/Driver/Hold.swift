@@ -16,8 +16,6 @@ package enum Hold: Codable, Hashable, Sendable {
     case boundHostRemoved
     /// It has left this host without a known end, and has not been found ([OWN-3]).
     case mayRunAnywhere(from: String)
-    /// Another version has set it, and only its sentence is known.
-    case untyped(text: String)
 
     /// What makes a file look newer than a disk.
     package enum Sign: String, Codable, Sendable { case overlay, commit, copy }
@@ -68,7 +66,6 @@ package enum Hold: Codable, Hashable, Sendable {
             [.confirmed, .runReported, .storedDefinitionRead].contains(event)
         case .definitionUnknown, .boundHostRemoved: [.confirmed, .runReported].contains(event)
         case .definitionTooLarge: [.confirmed, .runReported, .definitionFits].contains(event)
-        case .untyped: [.confirmed, .runReported, .hostReturned].contains(event)
         }
     }
 
@@ -108,7 +105,6 @@ extension Hold: CustomStringConvertible {
         case .definitionTooLarge(let detail): "its live definition cannot be stored: \(detail)"
         case .boundHostRemoved: "it is bound to a host that the pool does not have"
         case .mayRunAnywhere(let host): "it has left \(host) without a known end, and may run anywhere"
-        case .untyped(let text): text
         }
     }
 
@@ -125,7 +121,7 @@ extension Hold: CustomStringConvertible {
         case .definitionInDoubt(let host, _, _):
             "to use that of \(host), copy it to \(home) with 'virsh dumpxml' and 'virsh define'; to use the"
                 + " pool's, run 'holdfast vm start --force'"
-        case .definitionUnknown, .untyped:
+        case .definitionUnknown:
             "if needed, \(edit); then confirm them with 'holdfast vm start --force'"
         case .definitionTooLarge:
             "make it smaller on \(home), or take the recorded one with 'holdfast vm start --force'"
@@ -175,25 +171,5 @@ extension [Hold] {
     package mutating func replace(endedBy event: Hold.Event, with others: [Hold]) {
         removeAll { $0.ends(with: event) && !others.contains($0) }
         for hold in others { add(hold) }
-    }
-
-    /// Version 1.0.0 reads and writes only `doubt`, the sentence.
-    private enum Keys: String, CodingKey { case holds, doubt }
-
-    /// Reads them from among the keys of their owner.
-    package init(besideKeysOf decoder: any Decoder) throws {
-        let fields = try decoder.container(keyedBy: Keys.self)
-        guard let text = try fields.decodeIfPresent(String.self, forKey: .doubt) else {
-            self = []
-            return
-        }
-        self = (try? fields.decode([Hold].self, forKey: .holds)) ?? [.untyped(text: text)]
-    }
-
-    package func encode(besideKeysOf encoder: any Encoder) throws {
-        guard let reason else { return }
-        var fields = encoder.container(keyedBy: Keys.self)
-        try fields.encode(self, forKey: .holds)
-        try fields.encode(reason, forKey: .doubt)
     }
 }

@@ -9,7 +9,7 @@ extension MetricsText {
         gauge("manager_up", "Whether holdfast-manager answered.", isManagerUp)
     }
 
-    /// Writes what the daemon knows; a daemon of an earlier version has no `figures`.
+    /// Writes what the daemon knows; `figures` is nil if that question failed.
     package mutating func addDaemon(_ status: StatusReport, _ figures: FiguresReport?) {
         addOwnState(status)
         addLease(status, figures)

@@ -35,9 +35,6 @@ package struct AnyRequest: Codable, Hashable, Sendable {
         init?(intValue: Int) { nil }
     }
 
-    /// Version 1.0.0 hid other requests in these fields, which must not be read without them.
-    private static let retiredFields: Set = ["confirmsOff", "poolShutdown", "hostsOff", "cancelsMove"]
-
     package let body: any Request
 
     package init(_ body: any Request) { self.body = body }
@@ -48,33 +45,25 @@ package struct AnyRequest: Codable, Hashable, Sendable {
             keys.append(key.stringValue)
             decoder = try fields.superDecoder(forKey: key)
             let path = keys.joined(separator: "/")
-            if let type = Self.types[path], let names = try? decoder.container(keyedBy: Key.self).allKeys,
-                Self.retiredFields.isDisjoint(with: names.map(\.stringValue)),
-                let known = try? type.init(from: decoder)
-            {
+            if let type = Self.types[path], let known = try? type.init(from: decoder) {
                 body = known
                 return
             }
             guard Self.types.keys.contains(where: { $0.hasPrefix(path + "/") }) else { break }
         }
-        body = UnknownRequest(name: keys.last { $0 != "_0" } ?? "", isTask: keys.first == "task")
+        body = UnknownRequest(name: keys.last ?? "", isTask: keys.first == "task")
     }
 
     package func encode(to encoder: any Encoder) throws {
         var encoder = encoder
-        for key in (path(in: Self.types) ?? "unknown").split(separator: "/") {
+        for key in path.split(separator: "/") {
             var fields = encoder.container(keyedBy: Key.self)
             encoder = fields.superEncoder(forKey: Key(stringValue: String(key)))
         }
         try body.encode(to: encoder)
     }
 
-    /// Version 1.0.0 counts a record area with any other request as damaged.
-    package var isReadByVersion1: Bool { path(in: Self.typesOfVersion1) != nil }
-
-    private func path(in types: [String: any Request.Type]) -> String? {
-        types.first { $0.value == type(of: body) }?.key
-    }
+    private var path: String { Self.types.first { $0.value == type(of: body) }?.key ?? "unknown" }
 
     package static func == (left: Self, right: Self) -> Bool {
         AnyHashable(left.body) == AnyHashable(right.body)

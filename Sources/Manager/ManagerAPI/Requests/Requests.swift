@@ -5,31 +5,28 @@ extension AnyRequest {
     /// Every type of request, by the nested keys below which it stands in JSON.
     ///
     /// The keys of a request to hosts begin with `task`, so that an older version knows who must refuse it.
-    static let types = typesOfVersion1.merging([
+    static let types: [String: any Request.Type] = [
         "cancelMigration": CancelMigrationRequest.self,
         "cancelSequence": CancelSequenceRequest.self,
         "confirmOff": ConfirmOffRequest.self,
+        "maintenance": MaintenanceRequest.self,
+        "move": MigrateRequest.self,
+        "poolSettings": PoolSettingsChange.self,
         "poolShutdown": PoolShutdownRequest.self,
+        "register": Registration.self,
+        "remove": RemoveRequest.self,
+        "restore": PoolBackup.self,
         "sequence": SequenceRequest.self,
-        "task/order": HostOrderRequest.self,
-        "task/testAgents": TestAgentsRequest.self,
-        "task/verifyAgents": VerifyAgentsRequest.self,
-    ]) { $1 }
-
-    static let typesOfVersion1: [String: any Request.Type] = [
-        "register/_0": Registration.self,
-        "set/_0": VMSettingsChange.self,
+        "set": VMSettingsChange.self,
         "start": StartRequest.self,
         "stop": StopRequest.self,
-        "remove": RemoveRequest.self,
-        "move": MigrateRequest.self,
-        "pool/change": PoolSettingsChange.self,
-        "maintenance/_0": MaintenanceRequest.self,
-        "restore/_0": PoolBackup.self,
-        "task/_0/audit": AuditRequest.self,
-        "task/_0/trial/_0": StatefileTrial.self,
-        "task/_0/protection/_0": ProtectionRequest.self,
-        "task/_0/standIn": StandInRequest.self,
+        "task/audit": AuditRequest.self,
+        "task/order": HostOrderRequest.self,
+        "task/protection": ProtectionRequest.self,
+        "task/standIn": StandInRequest.self,
+        "task/testAgents": TestAgentsRequest.self,
+        "task/trial": StatefileTrial.self,
+        "task/verifyAgents": VerifyAgentsRequest.self,
     ]
 }
 
@@ -112,11 +109,6 @@ package struct MaintenanceRequest: Request {
     package var rebootsFrom: String?
     /// For the ledger; the manager fills it in.
     package var hostName: String?
-
-    private enum CodingKeys: String, CodingKey {
-        case host, isOn, movesBack, endingBoot, staysMember, restarts, rebootsFrom, hostName
-        case ignoresDuty = "ignoresCeph"
-    }
 
     package init(host: Int, isOn: Bool) {
         self.host = host

@@ -31,11 +31,6 @@ package struct StorageDuty: Codable, Hashable, Sendable {
     /// What could not be asked, and why; nil if Ceph has answered everything.
     package var notChecked: String?
 
-    private enum CodingKeys: String, CodingKey {
-        case daemons, notChecked
-        case obstacle = "objection"
-    }
-
     package init() {}
 }
 

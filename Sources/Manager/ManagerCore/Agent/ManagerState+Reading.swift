@@ -25,12 +25,8 @@ extension ManagerState {
 
     /// The newest record in any area, as far as it was read.
     package var newestRecord: PoolRecord? {
-        // A manager of an earlier version drops the fields that it does not know from its copy.
-        func rank(_ payload: RecordPayload) -> (RecordVersion, Int) {
-            (payload.master?.version ?? .zero, payload.report.hypervisor == nil ? 0 : 1)
-        }
-        return payloads.values.lazy.filter { $0.master != nil }.max { rank($0) < rank($1) }?.master
-    }
+        payloads.values.lazy.compactMap(\.master).max { $0.version < $1.version }
+}
 
     /// The master's answer to a request; nil while it has not answered.
     package func answer(to id: String) -> HostAnswer? { newestRecord?.answers.first { $0.id == id } }

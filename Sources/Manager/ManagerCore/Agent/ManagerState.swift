@@ -40,7 +40,6 @@ package struct AreaWrite: Hashable, Sendable {
 package struct ManagerState: Sendable {
     /// The part that every host has.
     package private(set) var agent: HostAgent
-    private var renewal = NeedsRenewal()
     /// What this host does about the record.
     package private(set) var role = MasterRole.none
     /// The newest liveset that the daemon reported; nil before its first answer.
@@ -282,7 +281,6 @@ package struct ManagerState: Sendable {
             wallSeconds: wallSeconds
         )
         input.silent = silentHosts
-        input.renewedNeeds = renewal.renewed
         input.doubtedBefore = isRecordComplete ? nil : takenOver
         input.budget = budget
         input.mutation = agent.mutation
@@ -293,12 +291,6 @@ package struct ManagerState: Sendable {
         guard !decision.changes.isEmpty else { return }
         self.part = decision.record
         journal += decision.changes
-    }
-
-    /// As master, finds the VMs whose needs an earlier version has recorded.
-    mutating func renewNeeds(_ needs: (String) -> GuestNeeds) {
-        guard case .acting = role, let part else { return renewal = NeedsRenewal() }
-        if renewal.advance(in: part, needs: needs) { hasDecided = false }
     }
 
     /// Renews the sign of life in the report when it is due.

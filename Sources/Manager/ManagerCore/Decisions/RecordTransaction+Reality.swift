@@ -7,7 +7,6 @@ extension RecordTransaction {
     /// The last report of a dead host counts too.
     mutating func followDefinitions() {
         let reports = input.reports.sorted { $0.key < $1.key }
-        renewNeeds()
         followEdits()
         endHolds()
         followCopies()

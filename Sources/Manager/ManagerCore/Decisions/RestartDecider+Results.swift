@@ -112,9 +112,7 @@ extension RestartDecider {
         let isAskedAgain = startOrder.askedAgainAt.map { transaction.input.wallSeconds - $0 < 10 } == true
         switch result.outcome {
         case .failed:
-            if result.mark == .doubted {
-                transaction.amend(vm.name) { $0.holds.add(result.hold ?? .untyped(text: result.text)) }
-            }
+            if let hold = result.hold { transaction.amend(vm.name) { $0.holds.add(hold) } }
             let failures = vm.failures + 1
             // The certificate that allowed this start allows the next one, and is kept with it.
             let release = OrderRelease(

@@ -21,8 +21,6 @@ package struct DecisionInput: Sendable {
     package var now: MonotonicInstant
     /// Seconds since 1970, for display.
     package var wallSeconds: Int64
-    /// As in `NeedsRenewal`.
-    var renewedNeeds: [String: GuestNeeds] = [:]
     var mutation = Mutation()
     /// The decision is only shown, so it makes no start that the checks expect to fail.
     var isForecast = false

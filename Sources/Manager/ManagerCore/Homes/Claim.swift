@@ -139,8 +139,7 @@ extension VMEntry {
 extension HomeReport {
     /// How its claims concern the VM with this UUID.
     func entries(for uuid: String) -> [Ownership.Entry] {
-        guard let claims else { return handStarts.values.contains(uuid) ? [.start] : [] }
-        return claims.compactMap { claim in
+        (claims ?? []).compactMap { claim in
             guard claim.uuid == uuid else { return claim.sharesWith.contains(uuid) ? claim.sharing : nil }
             return claim.isArriving ? .arrival : .start
         }
@@ -148,6 +147,5 @@ extension HomeReport {
 
     mutating func set(_ new: [Claim]) {
         claims = new.isEmpty ? nil : new
-        handStarts = Dictionary(new.flatMap { [$0.uuid] + $0.sharesWith }.map { ($0, $0) }) { $1 }
     }
 }

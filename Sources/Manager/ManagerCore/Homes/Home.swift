@@ -24,8 +24,8 @@ package struct HomeChange: Codable, Hashable, Sendable {
         case protect(Registration)
         /// It leaves the pool.
         case release
-        /// Somebody has moved it here from this home, with this definition. Version 1.0.0 names no sources.
-        case arrival(from: Home, NewDefinition, sources: Sources? = nil)
+        /// Somebody has moved it here from this home, with this definition.
+        case arrival(from: Home, NewDefinition, sources: Sources)
         /// It has left this host without a known end; `wasArriving` if the host has never seen it run.
         case departure(wasArriving: Bool)
         /// Somebody has started or stopped it while no master followed.
@@ -53,29 +53,6 @@ package struct HomeChange: Codable, Hashable, Sendable {
     package var by: String
 
     func home(_ host: Int) -> Home { Home(host: host, token: "\(host)-\(number)") }
-}
-
-// Version 1.0.0 takes an unknown kind for damage. It reads a departure as a stop, and leaves the VM off.
-extension HomeChange {
-    private enum CodingKeys: String, CodingKey { case number, uuid, kind, by, newKind }
-
-    package init(from decoder: any Decoder) throws {
-        let fields = try decoder.container(keyedBy: CodingKeys.self)
-        number = try fields.decode(UInt64.self, forKey: .number)
-        uuid = try fields.decode(String.self, forKey: .uuid)
-        kind = try fields.decode(Kind.self, forKey: fields.contains(.newKind) ? .newKind : .kind)
-        by = try fields.decode(String.self, forKey: .by)
-    }
-
-    package func encode(to encoder: any Encoder) throws {
-        var fields = encoder.container(keyedBy: CodingKeys.self)
-        try fields.encode(number, forKey: .number)
-        try fields.encode(uuid, forKey: .uuid)
-        try fields.encode(by, forKey: .by)
-        guard case .departure = kind else { return try fields.encode(kind, forKey: .kind) }
-        try fields.encode(Kind.power(isOn: false), forKey: .kind)
-        try fields.encode(kind, forKey: .newKind)
-    }
 }
 
 /// A VM that has left the pool, for hosts that learn of it late.
@@ -107,8 +84,6 @@ package struct HomeReport: Codable, Hashable, Sendable {
     var otherDisks: [String: OtherDisks]?
     /// Nil if it has none.
     package var claims: [Claim]?
-    /// Its values are the UUIDs in `claims`, for version 1.0.0.
-    var handStarts: [String: String] = [:]
     /// Nil if a death certificate of the host would cover its guests.
     var mode: Mode?
     /// By UUID: why it cannot define a VM.
@@ -162,19 +137,6 @@ package struct HomeStore: Codable, Hashable, Sendable {
 }
 
 extension HomeStore {
-    /// Also reads the book of version 1.0.0.
-    package init(from decoder: any Decoder) throws {
-        let fields = try decoder.container(keyedBy: CodingKeys.self)
-        tokens = try fields.decode([String: String].self, forKey: .tokens)
-        changes = try fields.decode([HomeChange].self, forKey: .changes)
-        known = try fields.decodeIfPresent(Set<String>.self, forKey: .known)
-        boot = try fields.decodeIfPresent(String.self, forKey: .boot)
-        claims = try fields.decodeIfPresent([String: Claim].self, forKey: .claims) ?? [:]
-        recorded = try fields.decodeIfPresent([String: String].self, forKey: .recorded) ?? [:]
-        strays = try fields.decodeIfPresent([String: String].self, forKey: .strays) ?? [:]
-        lacksHistory = try fields.decodeIfPresent(Set<String>.self, forKey: .lacksHistory) ?? []
-        unprotected = try fields.decodeIfPresent(Set<String>.self, forKey: .unprotected)
-    }
 
     mutating func forget(_ uuid: String) {
         tokens[uuid] = nil
@@ -235,7 +197,7 @@ extension PoolRecord {
                 if !vm.mayRunTwice { vm.holds.end(with: .found) }
                 vm.noteRun(on: host)
                 vm.handovers?.beats[host] = nil
-                vm.moveOn(from: sources?.beats ?? [:])
+                vm.moveOn(from: sources.beats)
                 vm.handovers?.number = change.number
             }
             log("somebody has moved it to \(hostName), which is its home now")

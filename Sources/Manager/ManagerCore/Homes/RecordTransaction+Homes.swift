@@ -50,11 +50,11 @@ extension RecordTransaction {
         guard case .arrival(let home, let definition, let sources) = change.kind,
             Ownership(vm, mutation: input.mutation).acceptsArrival(number: change.number)
         else { return false }
-        if sources?.boot == input.reports[host]?.boot { return true }
+        if sources.boot == input.reports[host]?.boot { return true }
         // The claim has ended with its boot, so the arrival counts only if nothing has happened since.
         return vm.home == home
             && [definition.basedOn, ContentHash.of(definition.text)].contains(vm.definitionHash)
-            && !vm.startOrders.contains { $0.cause != .found && $0.issued > sources?.seen ?? $0.issued }
+            && !vm.startOrders.contains { $0.cause != .found && $0.issued > sources.seen }
     }
 
     /// Takes over what operators have changed on a VM's home.
@@ -95,7 +95,7 @@ extension RecordTransaction {
 
     /// Keeps the stored definition of a new VM on the host that runs it.
     ///
-    /// A guest that an earlier build has started may run beside an outdated one.
+    /// A guest that a former pool has started may run beside an outdated one.
     mutating func adoptDefinition(of vm: VMEntry, _ guest: RunningGuest, on host: Int) {
         guard vm.home == nil, vm.search == .everyHost, let copy = input.reports[host]?.copy(of: vm),
             guest.orderID == nil || copy.wasHome == true

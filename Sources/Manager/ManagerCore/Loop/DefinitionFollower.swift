@@ -43,7 +43,6 @@ final class DefinitionFollower: LoopPart {
             hypervisor.drifts = drifts + (tracker.map { withInherited(standIn($0), record) } ?? [])
         }
         guard let tracker else { return hypervisor.checked = digest.checkedFrom }
-        core?.renewNeeds(driver.needs)
         if checking == nil, hypervisor.checked < digest.checkedFrom { checking = (digest.checkedFrom, now) }
         if let (version, since) = checking, tracker.hasListed(since: since),
             tracker.hasInspectedAll || now - since > DefinitionFollower.inspectionLimit
@@ -171,7 +170,7 @@ final class DefinitionFollower: LoopPart {
         view.copy = copy
         view.hosts = copy.hosts
         hypervisor.drifts = copy.drifts
-        hypervisor.edits = copy.edits ?? []
+        hypervisor.edits = copy.edits
         homes.decider.store = copy.homes ?? HomeStore()
         inheritedStandIns = copy.drifts.filter { $0.ownersBeat != nil }
         watchedOrders = Set(

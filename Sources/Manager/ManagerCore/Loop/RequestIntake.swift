@@ -46,12 +46,6 @@ final class RequestIntake: LoopPart {
 
     /// Puts a request into this host's report, or returns why it must not go there.
     private func ask(_ request: HostRequest) -> String? {
-        if request.addressee != .host(settings.host), let host = hostOfVersion1,
-            !request.request.isReadByVersion1
-        {
-            return
-                "\(host) runs Holdfast 1.0.0, which cannot read this request; nothing was changed. Upgrade it first"
-        }
         var request = request
         request.by = String(request.by.unicodeScalars.prefix(100))
         do throws(HypervisorError) {
@@ -61,12 +55,6 @@ final class RequestIntake: LoopPart {
         let isTaken = core?.ask(request) ?? false
         precondition(isTaken, "no more requests are taken than there is room for")
         return nil
-    }
-
-    /// A host whose manager works, and would count this host's area as damaged for a newer request.
-    private var hostOfVersion1: String? {
-        let old = workingReports.filter { $0.value.skipsUnknownRequests == nil }
-        return old.keys.filter { view.liveset?.hasHost($0) != false }.min().map(name)
     }
 
     /// Nil while an answer may still come.

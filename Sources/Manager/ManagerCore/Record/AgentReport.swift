@@ -25,11 +25,11 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
     package var ranSeconds: Int64
     package var text: String
     package var mark: Mark?
-    /// What `Mark.doubted` is about; nil from version 1.0.0.
+    /// What `Mark.doubted` is about.
     package var hold: Hold?
     /// When a manager last saw the guest, in seconds since 1970; nil if one watched until its end.
     package var unwatchedSince: Int64?
-    /// When its host noticed the end, in seconds since 1970; nil from version 1.0.0.
+    /// When its host noticed the end, in seconds since 1970.
     package var wallSeconds: Int64?
 
     /// What is special about an end or a failure.
@@ -89,10 +89,6 @@ package struct AgentReport: Codable, Hashable, Sendable {
     package var facts: HostFacts?
     /// Nil until its manager has asked the hypervisor.
     package var hypervisor: HypervisorReport?
-    /// A master of version 1.0.0 needs this from every host, to store the record as items ([REC-5]).
-    private var readsLogs: Bool? = true
-    /// Nil from version 1.0.0, which counts an area with an unknown request as damaged.
-    var skipsUnknownRequests: Bool? = true
 
     package struct FormerLife: Codable, Hashable, Sendable {
         package var number: UInt32
@@ -121,7 +117,7 @@ package struct AgentReport: Codable, Hashable, Sendable {
 /// What a host has learned from its hypervisor, besides what runs.
 package struct HypervisorReport: Codable, Hashable, Sendable {
     /// A guest that differs from its entry in the pool record, or whose host's manager is silent.
-    package struct Drift: Hashable, Sendable {
+    package struct Drift: Codable, Hashable, Sendable {
         package var orderID: StartOrderID
         package var definition: NewDefinition?
         package var holds: [Hold] = []
@@ -147,28 +143,8 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     package var edits: [NewDefinition] = []
     /// `drifts` includes what this host has kept from its earlier boots.
     package var hasRecalled: Bool?
-    /// Nil unless its hypervisor stores definitions, and its manager knows homes.
+    /// Nil unless its hypervisor stores definitions.
     package var homes: HomeReport?
 
     package init() {}
-}
-
-extension HypervisorReport.Drift: Codable {
-    private enum CodingKeys: String, CodingKey { case orderID, definition, ownersBeat }
-
-    package init(from decoder: any Decoder) throws {
-        let fields = try decoder.container(keyedBy: CodingKeys.self)
-        orderID = try fields.decode(StartOrderID.self, forKey: .orderID)
-        definition = try fields.decodeIfPresent(NewDefinition.self, forKey: .definition)
-        ownersBeat = try fields.decodeIfPresent(UInt64.self, forKey: .ownersBeat)
-        holds = try [Hold](besideKeysOf: decoder)
-    }
-
-    package func encode(to encoder: any Encoder) throws {
-        var fields = encoder.container(keyedBy: CodingKeys.self)
-        try fields.encode(orderID, forKey: .orderID)
-        try fields.encodeIfPresent(definition, forKey: .definition)
-        try fields.encodeIfPresent(ownersBeat, forKey: .ownersBeat)
-        try holds.encode(besideKeysOf: encoder)
-    }
 }

@@ -16,11 +16,11 @@ package struct Ledger: Codable, Hashable, Sendable {
     /// Oldest first; nil if there has been none.
     var keptOutages: [VMOutage]?
     package var outages: [VMOutage] { keptOutages ?? [] }
-    /// Since when outages are recorded, in seconds since 1970; nil until a master of version 2 has written.
+    /// Since when outages are recorded, in seconds since 1970; nil until a master has written.
     package var outagesSince: Int64?
     /// How many lines were ever written.
     package private(set) var count: UInt64 = 0
-    /// Nil before the first start, and after a master of an earlier version.
+    /// Nil before the first start.
     package private(set) var totals: LedgerTotals?
 
     package init() {}

@@ -12,8 +12,8 @@ package struct LocalCopy: Codable, Sendable {
     package var record: PoolRecord
     /// The changes of this host's guests that the record does not have yet.
     package var drifts: [HypervisorReport.Drift] = []
-    /// The changes of disks among its VMs without an order; nil in a copy of version 1.0.0.
-    var edits: [NewDefinition]?
+    /// The changes of disks among its VMs without an order.
+    var edits: [NewDefinition] = []
     /// The orders whose guests ran on when the manager was stopped.
     package var unwatched: [StartOrderID] = []
     package var homes: HomeStore?

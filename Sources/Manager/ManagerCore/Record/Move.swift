@@ -76,12 +76,6 @@ package struct Maintenance: Codable, Hashable, Sendable {
     /// The shutdown is part of that of the whole pool.
     package var poolShutdown: PoolShutdown?
 
-    private enum CodingKeys: String, CodingKey {
-        case host, by, wallSeconds, isOver, endingBoot, outlastsBoot, isConfirmedOff, staysMember, restarts
-        case poolShutdown, rebootsFrom, mayReboot, staysEmpty
-        case ignoresDuty = "ignoresCeph"
-    }
-
     package init(host: Int, by: String, wallSeconds: Int64) {
         self.host = host
         self.by = by

@@ -36,8 +36,6 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     package var released: [ReleasedVM]?
     /// The last sequence of requests; it stays after its end, with its outcome.
     package var sequence: RunningSequence?
-    /// Without this, version 1.0.0 would store its copy in a form that this version cannot read ([REC-5]).
-    private var isLogged: Bool? = true
 
     /// The record of a pool that has no VM yet.
     package init(version: RecordVersion, master: Int, masterNumber: UInt32) {

@@ -7,8 +7,7 @@ extension VMEntry: Codable {
         case startOrders, release, failures, note, needs, moveTo
         case movedFrom, holds, diskTrail, overrides, search, checkedFrom, firmwareSerials
         case heartbeatRestarts, diskHistory, diskHomes, unreportedOrder, home, autostarts, failedMoves
-        case handovers, missingMedia, recordedSince
-        case diskClients = "cephClients"
+        case handovers, missingMedia, recordedSince, diskClients
     }
 
     package init(from decoder: any Decoder) throws {
@@ -28,7 +27,7 @@ extension VMEntry: Codable {
         moveTo = try fields.decodeIfPresent(MoveRequest.self, forKey: .moveTo)
         failedMoves = try fields.decodeIfPresent(FailedMoves.self, forKey: .failedMoves)
         movedFrom = try fields.decodeIfPresent(Int.self, forKey: .movedFrom)
-        holds = try [Hold](besideKeysOf: decoder)
+        holds = try fields.decodeIfPresent([Hold].self, forKey: .holds) ?? []
         diskTrail = try fields.decodeIfPresent(DiskTrail.self, forKey: .diskTrail)
         unreportedOrder = try fields.decodeIfPresent(StartOrder.self, forKey: .unreportedOrder)
         overrides = try fields.decodeIfPresent(StartOverrides.self, forKey: .overrides)
@@ -63,7 +62,7 @@ extension VMEntry: Codable {
         try fields.encodeIfPresent(moveTo, forKey: .moveTo)
         try fields.encodeIfPresent(failedMoves, forKey: .failedMoves)
         try fields.encodeIfPresent(movedFrom, forKey: .movedFrom)
-        try holds.encode(besideKeysOf: encoder)
+        if !holds.isEmpty { try fields.encode(holds, forKey: .holds) }
         try fields.encodeIfPresent(diskTrail, forKey: .diskTrail)
         try fields.encodeIfPresent(unreportedOrder, forKey: .unreportedOrder)
         try fields.encodeIfPresent(overrides, forKey: .overrides)

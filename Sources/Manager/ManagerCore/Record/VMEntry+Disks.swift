@@ -50,7 +50,7 @@ extension NewDefinition {
     init?(_ live: LiveDefinition, of vm: VMEntry, recorded: String, former: NewDefinition? = nil) {
         // Another version may have given the recorded disks other names.
         let known = vm.diskTrail ?? DiskTrail(live.text == recorded ? live.needs : vm.needs)
-        // A master of version 1.0.0 takes a definition without its trail.
+        // The last report is out of date if the record has another definition, and no trail.
         let isPending = former?.basedOn == vm.definitionHash || vm.diskTrail != nil
         var trail = known.newest(isPending ? former?.diskTrail : nil)
         // The hypervisor's word alone does not take back what the emulator's files have shown.

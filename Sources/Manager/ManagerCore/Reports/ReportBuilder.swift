@@ -246,7 +246,7 @@ package struct ReportBuilder {
     package func ledger(_ command: LedgerCommand) -> LedgerReport {
         var report = LedgerReport()
         let (vm, since, from) = (command.vm, command.since ?? 0, command.sinceWallSeconds ?? .min)
-        report.outages = record?.ledger.outages.filter {
+        report.outages = (record?.ledger.outages ?? []).filter {
             $0.vm == vm ?? $0.vm && $0.ended?.latest ?? .max >= from
         }
         if let begun = record?.ledger.outagesSince, command.sinceWallSeconds != nil {

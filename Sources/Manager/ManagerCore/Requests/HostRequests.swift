@@ -88,10 +88,6 @@ extension MaintenanceRequest: MasterRequest, CheckedRequest {
 
     func apply(to record: inout PoolRecord, by name: String, wallSeconds: Int64) {
         for vm in record.vms(toLeave: host) { record.update(vm.name) { $0.failedMoves = nil } }
-        // Version 1.0.0 has left such marks behind.
-        for vm in record.vms where vm.movedFrom.map({ record.maintenance(of: $0) == nil }) == true {
-            record.update(vm.name) { $0.movedFrom = nil }
-        }
         if endingBoot != nil, record.maintenance(of: host)?.isOver == false {
             return record.updateMaintenance(of: host) { entry in
                 if entry.lastBoot == nil { entry.outlastsBoot = true }

@@ -13,19 +13,16 @@ package struct AlertSettingsStore {
     package private(set) var settings: AlertSettings
     /// The text that was taken last, even if it was wrong.
     private var text: String?
-    private let former: AlertSettings
     private let directory: String
     private let log: Logger
 
     private static let name = "alerts.toml"
     private var path: String { directory + "/" + AlertSettingsStore.name }
 
-    /// `former` is in force while the pool record has no alert settings.
-    package init(directory: String, former: AlertSettings, log: Logger) {
+    package init(directory: String, log: Logger) {
         self.directory = directory
-        self.former = former
         self.log = log
-        settings = former
+        settings = AlertSettings()
         text = (try? SmallFile.read(path, limit: 1 << 20)).map { String(decoding: $0, as: UTF8.self) }
         _ = read(from: path)
     }
@@ -52,7 +49,7 @@ package struct AlertSettingsStore {
         do throws(ConfigError) {
             settings =
                 try text.map { text throws(ConfigError) in try AlertSettings(toml: text, file: place) }
-                ?? former
+                ?? AlertSettings()
             return true
         } catch {
             log.error(

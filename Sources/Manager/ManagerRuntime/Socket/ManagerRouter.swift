@@ -14,13 +14,11 @@ import PoolModel
 package enum ManagerRouter {
 
     /// Creates the router over the shared state.
-    ///
-    /// `formerAlerts` is the section that is in force while the pool record has none.
-    package static func make(_ shared: ManagerSharedState, formerAlerts: String = "") -> AdminRouter {
+    package static func make(_ shared: ManagerSharedState) -> AdminRouter {
         var router = AdminRouter()
         addRequests(&router, shared)
         addPool(&router, shared)
-        addSettings(&router, shared, formerAlerts: formerAlerts)
+        addSettings(&router, shared)
         router.on(WakeCommand.self) { command, _ throws(AdminFailure) in
             shared.wake(for: command.rows)
             return Accepted(message: "awake")

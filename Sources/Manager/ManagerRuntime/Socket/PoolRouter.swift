@@ -7,7 +7,7 @@ import PoolModel
 
 extension ManagerRouter {
     /// The commands that read the pool's settings.
-    static func addSettings(_ router: inout AdminRouter, _ shared: ManagerSharedState, formerAlerts: String) {
+    static func addSettings(_ router: inout AdminRouter, _ shared: ManagerSharedState) {
         router.on(PoolGetCommand.self) { _, _ throws(AdminFailure) in
             let view = shared.view
             guard var settings = ReportBuilder(view).settings(now: BootClock().now()) else {
@@ -20,7 +20,7 @@ extension ManagerRouter {
                         + " see 'holdfast status'"
                 )
             }
-            settings.alerts = settings.alerts ?? formerAlerts
+            settings.alerts = settings.alerts ?? ""
             return settings
         }
         router.on(PoolExportCommand.self) { _, _ throws(AdminFailure) in
@@ -29,7 +29,7 @@ extension ManagerRouter {
                 throw AdminFailure(.notReady, "the pool record was not read yet")
             }
             var backup = PoolBackup(record, hosts: view.hosts)
-            backup.settings?.alerts = record.settings.alerts ?? formerAlerts
+            backup.settings?.alerts = record.settings.alerts ?? ""
             return backup
         }
     }

@@ -98,8 +98,7 @@ extension Template {
         },
         Template("death-in-a-change", "the master dies as a change begins, and no restart forgets that") {
             stage in
-            // From level 4 on, the view that marks a restart carries the certificate anyway.
-            guard let world = createdPool(stage, level: 3) else { return }
+            guard let world = createdPool(stage) else { return }
             world.change(.majorityLease(.seconds(30)), on: HostSet(HostIndex(1)))
             world.run(atMost: .seconds(5)) { $0.pool?.newest.epoch != 1 }
             world.powerOff(0)
@@ -119,13 +118,8 @@ extension Template {
     ]
 
     /// A created pool of three hosts with a running VM on each.
-    private static func createdPool(
-        _ stage: Stage,
-        portals: Int = 1,
-        level: UInt16 = EngineSettings.newestFeatureLevel
-    ) -> World? {
+    private static func createdPool(_ stage: Stage, portals: Int = 1) -> World? {
         let world = stage.world(hosts: 3) { ($0.hosts.guests, $0.storage.portals) = (3, portals) }
-        for host in 0..<3 { world.configure(host) { $0.featureLevel = level } }
         world.createPool(founders: 3, timing: .fast)
         world.run(atMost: .seconds(120)) { $0.isWhole && $0.areGuestsPlaced }
         world.run(for: world.settings.timing.certainlyDead * 2)

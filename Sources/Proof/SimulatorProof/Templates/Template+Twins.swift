@@ -156,16 +156,7 @@ extension Template {
     ) -> Template {
         Template(name, summary) { stage in
             // The wait for a majority would hide a missing wait for the other leases.
-            // From feature level 3, the view's mark keeps a clone out before the peers have to ([LEAVE-4]).
-            let level: UInt16 = stage.seed % 2 == 1 ? 2 : 3
-            guard
-                let world = stage.pool(
-                    hosts: 3,
-                    .fast,
-                    { $0.majorityLease = .zero },
-                    configure: { $0.featureLevel = level }
-                )
-            else { return }
+            guard let world = stage.pool(hosts: 3, .fast, { $0.majorityLease = .zero }) else { return }
             world.setGuests(0, running: true)
             world.cutStorage(of: 0)
             prepare(world)

@@ -45,7 +45,7 @@ package final class PoolDirectory {
         }
         guard found.geometry.hasConfiguration else {
             throw ChangeRefusal(
-                "\(source) has fixed hosts: it belongs to XAPI, or to a pool that was set up by hand; only a pool"
+                "\(source) has fixed hosts: it belongs to XAPI; only a pool"
                     + " made by 'holdfast pool create' can be joined"
             )
         }
