@@ -1,4 +1,4 @@
-"""This version takes over the pool of each release (docs/reference/stability.md).
+"""This version refuses the pool of 2.0.0, and takes its export (docs/how-to/upgrade.md).
 
 An archive in releases/ holds a lab pool that has lost power: its statefile and its hosts' files, with keys that guard nothing else.
 Never change one. To add that of a new release, run this file as root, with the folder of its programs as the argument.
@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from lab import expect, run, within
-from lab.bare import BarePool
+from lab import run, within
+from lab.bare import setup_words
 from lab.crowd import MixedBuilds
 from lab.guest import Guest
 from lab.libvirt import LibvirtPool
@@ -39,12 +39,6 @@ def expect_kept(former, present, place="export"):
         assert former == present, place
 
 
-def running(pool):
-    """The argument of each VM's `sleep`, without asking Holdfast."""
-    pids = [pid for host in pool.hosts for pid in run("ip", "netns", "pids", f"hfl-{pool.name}-{host}").stdout.split()]
-    return sorted(words[1] for pid, words in pool.processes("^/bin/sleep [0-9]d") if str(pid) in pids)
-
-
 def restore(pool, version):
     pool.fault("power-off", "all")
     run("tar", "-xf", RELEASES / f"{version}.tar.xz", "-C", pool.work)
@@ -57,17 +51,6 @@ def restore(pool, version):
         cgroups = [settings["fencing"]["guest-cgroup"] for settings in (pool.local_settings(host), own)]
         file.write_text(file.read_text().replace(*cgroups).replace("relmaker", pool.name))
     pool.fault("power-on", "all")
-
-
-@pytest.mark.ci
-@pytest.mark.pool(kind=BarePool, hosts=2)
-def test_the_pool_of_the_first_release_is_taken_over(pool):
-    """Its VMs are processes."""
-    restore(pool, "1.0.0")
-    within(180, "the VMs that were on run again", lambda: running(pool) == ["1d", "2d"] and pool.all_vms_run())
-    expect_kept(json.loads((pool.work / "export.json").read_text()), contents(pool))
-    pool.holdfast("vm", "start", "spare", on="lab2")
-    expect(running(pool) == ["1d", "2d", "3d"], "the pool takes a change")
 
 
 class KeptPool(LibvirtPool):
@@ -83,21 +66,20 @@ class KeptPool(LibvirtPool):
             guest.disk.write_bytes(bytes(512 << 10))
 
 
+def expect_refusal(pool):
+    for host in pool.hosts:
+        within(60, f"{host} names the way", lambda: "holdfast pool import" in pool.status(host)["statefile"].get("error", ""))
+        assert not pool.status(host)["fencing"]["isArmed"]
+
+
+@pytest.mark.ci
 @pytest.mark.libvirt
 @pytest.mark.pool(kind=KeptPool)
-@pytest.mark.parametrize("version", ["2.0.0"])
-def test_the_pool_of_a_release_is_taken_over(pool, version):
-    restore(pool, version)
-    db, web, spare = pool.guests_by_name.values()
-    for guest in db, web:
-        # Without its host's copy of the record, a VM waits for the operator's word on its disks.
-        within(120, "it waits", lambda: "needs the operator" in pool.vm(guest.name)["note"])
-        pool.holdfast("vm", "start", guest.name, "--force")
-        guest.counts_on(180)
-    expect_kept(json.loads((pool.work / "export.json").read_text()), contents(pool))
-    assert any(outage["cause"] == "crashed" for outage in pool.ask("history", "--since", "2026-12-01")["outages"])
-    pool.holdfast("vm", "start", "spare", on="lab2")
-    spare.counts_on()
+def test_the_statefile_of_version_2_is_refused(pool):
+    restore(pool, "2.0.0")
+    expect_refusal(pool)
+    run("cmp", pool.work / "statefile", pool.root / "disks/statefile")
+    assert not any(guest.emulators() for guest in pool.guests_by_name.values())
 
 
 def keep_release(programs):
@@ -125,37 +107,59 @@ if __name__ == "__main__":
     keep_release(sys.argv[1])
 
 
-class UpgradedPool(MixedBuilds, LibvirtPool):
-    pass
+class FormerPool(MixedBuilds, LibvirtPool):
+    def stop_services(self, programs):
+        """The lab has no systemctl. Its services now wait until a command has replaced their file, and then run `programs`."""
+        for name in "holdfastd", "holdfast-manager":
+            (self.work / name).unlink()
+            (self.work / name).write_text('#!/bin/sh\nuntil [ -e "$2.old" ] && [ "$2" -nt "$2.old" ]; do sleep 0.2; done\n'
+                                          f'exec {programs / name} "$@"\n')
+            (self.work / name).chmod(0o755)
+            for host in self.hosts:
+                pid = self.pid(host, name)
+                run("kill", pid)
+                within(30, f"{name} has ended", lambda: not Path(f"/proc/{pid}").exists())
+        self.install(programs, "holdfast")
+
+    def set_up(self, host, *words):
+        """`words` end where the command takes the statefile."""
+        own = self.local_settings(host)
+        place = own["statefile"].get("url") or own["statefile"]["path"]
+        return run(*self.command(host, "pool", *words, place, "--force", *setup_words(own, self.configuration(host)))).stdout
 
 
 @pytest.mark.libvirt
-def test_guests_move_and_fail_over_during_an_upgrade(new_pool, programs, former_programs):
-    """The master is upgraded last. The former build runs without a hook, because the tree has only the new one."""
-    pool = new_pool(kind=UpgradedPool, product=former_programs, profile="default")
+def test_the_way_from_version_2_stops_no_vm(new_pool, programs, former_programs):
+    """The former build runs without a hook, because the tree has only the new one."""
+    pool = new_pool(kind=FormerPool, product=former_programs, profile="default")
     hook = pool.hook("lab1").read_text()
     for host in pool.hosts:
         pool.hook(host).write_text("#!/bin/sh\n")
-    guest = Guest(pool, "db").on_nbd().at_work("lab2")
-    pool.install(programs, "holdfast", "holdfastd", "holdfast-manager")
+    db, web = Guest(pool, "db").on_nbd().at_work("lab2"), Guest(pool, "web").at_work("lab1")
+    spare = Guest(pool, "spare").define("lab3")
+    pool.protect(spare)
+    pool.holdfast("vm", "set", "web", "order=2")
+    pool.set("stop-grace=10min")
+    emulators, file = (db.emulators(), web.emulators()), pool.work / "export.json"
 
-    def upgrade(host):
-        emulators = guest.emulators()
-        for program, request in ("holdfastd", "-HUP"), ("holdfast-manager", "-TERM"):
-            pid = pool.pid(host, program)
-            run("kill", request, pid)
-            within(60, "the new program runs", lambda: pool.pid(host, program) != pid and pool.is_whole())
+    pool.holdfast("pool", "export", file)
+    pool.disable()
+    pool.stop_services(programs)
+    for host in pool.hosts:
         pool.hook(host).write_text(hook)
-        assert guest.emulators() == emulators
+    text = pool.set_up("lab1", "create", "--network", "10.77.0.0/24", "--uses", 2, "--statefile")
+    for host in "lab2", "lab3":
+        pool.set_up(host, "join", "--token", text.split("--token ")[1].split()[0])
+    pool.holdfast("pool", "import", file, "--yes", timeout=300)
 
-    upgrade("lab3")
-    assert guest.migrate_by_hand("lab2", "lab3", "--persistent")
-    guest.wait_until_running(besides="lab2")
-    guest.fail_over()
-    pool.heal()
-    upgrade("lab2")
-    upgrade("lab1")
-    within(60, "the hosts without that VM use the gate", lambda: sum(bool(host.get("isGated")) for host in pool.status()["hosts"]) >= 2)
-    guest.fail_over()
-    guest.counts_on()
-    assert not any("damaged" in pool.log(host, "holdfast-manager") for host in pool.hosts)
+    within(120, "the pool has found its VMs", lambda: [pool.vm(name)["state"] for name in ("db", "web")] == ["running"] * 2)
+    pool.wait_until_whole()
+    assert (db.emulators(), web.emulators()) == emulators and not spare.emulators()
+    former = json.loads(file.read_text())
+    # The new pool has its own networks.
+    del former["configuration"]
+    expect_kept(former, contents(pool))
+    pool.holdfast("vm", "start", "spare")
+    spare.counts_on()
+    db.fail_over()
+    db.counts_on()

@@ -20,11 +20,10 @@ import PoolModel
 ///     80      4     ballot size
 ///     84      4     pool copy size      0 for no pool records
 ///     88      1     pool copies         per host; 4
-///     89      1     configuration       1 if the pool configuration is on the statefile; then the format
-///                                       version is 2, and the host table is empty
+///     89      1     configuration       1 if the pool configuration is on the statefile; then the host
+///                                       table is empty
 ///     90      2     reserved            0
-///     92      4     majority lease      Tm in ms; above 0 the format version is 3, which keeps out
-///                                       programs that would certify a living majority dead
+///     92      4     majority lease      Tm in ms
 ///     96      64 n  host table          for each row: 1 byte length, 63 bytes UTF-8 padded with zeros
 enum HeaderFormat {
     /// The progress of formatting.
@@ -37,7 +36,9 @@ enum HeaderFormat {
     struct Contents: Sendable {
         var header: StatefileHeader
         var state: State
-    }
+/// A Holdfast before 3.0.0 has written it.
+var isOlder: Bool
+}
 
     static let rowBytes = 64
     static let largestByteCount = byteCount(hostCount: HostIndex.limit)
@@ -57,9 +58,7 @@ enum HeaderFormat {
             .header,
             generation: header.generation,
             recordBytes: length,
-            version: header.allowsMajorityLease
-                ? RecordEnvelope.majorityVersion
-                : geometry.hasConfiguration ? RecordEnvelope.configuredVersion : RecordEnvelope.version,
+            version: RecordEnvelope.headerVersion,
             in: &record
         )
         writer.write(state.rawValue, to: &record)
@@ -132,7 +131,9 @@ enum HeaderFormat {
                 geometry: geometry
             )
         else { return nil }
-        return Contents(header: header, state: state)
+        var versionReader = ByteReader(4..<6)
+let isOlder = versionReader.readUInt16(from: record) < RecordEnvelope.headerVersion
+return Contents(header: header, state: state, isOlder: isOlder)
     }
 
     private static func names(hostCount: Int, reader: inout ByteReader, from record: Span<UInt8>) -> [String]?

@@ -56,10 +56,8 @@ struct RecordPlace: BitwiseCopyable, Equatable, Sendable {
 /// A newer version may add fields between the last known one and the message code; readers skip them.
 enum RecordEnvelope {
     static let version: UInt16 = 1
-    /// The version of the header of a statefile with a pool configuration.
-    static let configuredVersion: UInt16 = 2
-    /// The version of the header of a statefile that allows [LEASE-Q]; the newest that is read.
-    static let majorityVersion: UInt16 = 3
+    /// The version of the header; it stands for the whole statefile. Holdfast 2.0.0 wrote 1 to 3.
+static let headerVersion: UInt16 = 4
     static let bodyOffset = 32
     static let trailerBytes = MessageCode.byteCount + 4
     /// What the envelope adds to a body.
@@ -132,7 +130,7 @@ enum RecordEnvelope {
         }
         let end = min(record.count, (length + blockBytes - 1) / blockBytes * blockBytes)
         guard areZeros(record, in: length..<end) else { return .rejected(.wrongPadding) }
-        let newest = kind == .header ? majorityVersion : RecordEnvelope.version
+        let newest = kind == .header ? headerVersion : RecordEnvelope.version
         guard version >= 1, minimumReader <= newest else { return .rejected(.newerFormat) }
         return .whole(body: bodyOffset..<length - trailerBytes)
     }

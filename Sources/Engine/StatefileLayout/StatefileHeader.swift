@@ -12,8 +12,6 @@ public struct StatefileHeader: Equatable, Sendable {
     public private(set) var largestD: TimeSpan
     /// The largest Tm of the pool, in whole milliseconds; 0 turns [LEASE-Q] off.
     public private(set) var majorityLease: TimeSpan
-    /// Whether versions without [DEAD-1] (d) cannot read this header; only then may Tm be above 0.
-    public let allowsMajorityLease: Bool
     /// The timing that the pool's hosts should choose.
     public private(set) var timing: TimingChoice
     /// When it was formatted, in seconds since 1970 by the formatting host's clock; for display only.
@@ -40,7 +38,6 @@ public struct StatefileHeader: Equatable, Sendable {
         self.hostNames = hostNames
         self.largestD = largestD
         self.majorityLease = .milliseconds(majorityLease.inMilliseconds)
-        allowsMajorityLease = self.majorityLease > .zero
         self.timing = timing
         self.createdAtUnixSeconds = createdAtUnixSeconds
         self.geometry = geometry
@@ -53,7 +50,7 @@ public struct StatefileHeader: Equatable, Sendable {
         var header = self
         header.hostNames = hostNames.indices.map { $0 < names.count ? names[$0] : "" }
         (header.largestD, header.timing) = (largestD, timing)
-        if allowsMajorityLease { header.majorityLease = majorityLease }
+        header.majorityLease = majorityLease
         return header
     }
 

@@ -11,7 +11,9 @@ public enum StatefileContent: Equatable, Sendable {
     case unfinishedFormat(StatefileHeader)
     /// The header of a statefile, torn or damaged.
     case damaged(RecordRejection)
-    /// A statefile of a newer Holdfast.
+    /// A statefile of an older Holdfast, whose hosts may still use it.
+case olderFormat(StatefileHeader)
+/// A statefile of a newer Holdfast.
     case newerFormat
     /// Other data that must not be touched, such as a filesystem, a partition table or a disk image.
     case foreign
@@ -30,7 +32,8 @@ public enum StatefileRecognition {
     public static func recognise(_ first: Span<UInt8>) -> StatefileContent {
         switch readHeader(first) {
         case .contents(let contents, body: _):
-            return contents.state == .ready ? .ready(contents.header) : .unfinishedFormat(contents.header)
+            if contents.isOlder { return .olderFormat(contents.header) }
+return contents.state == .ready ? .ready(contents.header) : .unfinishedFormat(contents.header)
         case .rejected(.blank):
             return RecordEnvelope.areZeros(first, in: 0..<first.count) ? .empty : .foreign
         case .rejected(.newerFormat):
@@ -95,8 +98,9 @@ extension StatefileHeader {
         case .rejected(let cause):
             throw .unreadable(cause)
         case .contents(let contents, let body):
-            let header = contents.header
-            if let cause = RecordEnvelope.check(
+            guard !contents.isOlder else { throw .olderFormat }
+let header = contents.header
+if let cause = RecordEnvelope.check(
                 first,
                 body: body,
                 place: .header,
@@ -120,7 +124,9 @@ public enum StatefileHeaderError: Error, BitwiseCopyable, Hashable, CustomString
     case unreadable(RecordRejection)
     /// *Format* was interrupted.
     case unfinishedFormat
-    /// The device has become smaller than the statefile on it.
+    /// A Holdfast before 3.0.0 has made it.
+case olderFormat
+/// The device has become smaller than the statefile on it.
     case deviceShrank(deviceBytes: Int, usedBytes: Int)
 
     /// The error message, including the remedy.
@@ -132,7 +138,11 @@ public enum StatefileHeaderError: Error, BitwiseCopyable, Hashable, CustomString
         case .unfinishedFormat:
             "the statefile's format was interrupted before it was complete; no host can join; "
                 + "run the command that formatted it again"
-        case .deviceShrank(let device, let used):
+        case .olderFormat:
+"an older Holdfast has made the statefile, and this version does not use it. With the older version, run"
++ " 'holdfast pool export FILE'. Then make a new pool, and run 'holdfast pool import FILE'; the VMs"
++ " keep running (docs/how-to/upgrade.md). Under XAPI, disable HA and enable it again"
+case .deviceShrank(let device, let used):
             "the statefile's device has \(device) bytes, but it was formatted to use \(used); this "
                 + "host does not join; restore the device's size, or make the pool again"
         }

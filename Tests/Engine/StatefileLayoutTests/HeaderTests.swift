@@ -91,31 +91,24 @@ struct HeaderTests {
         #expect(device.offsets.last == 0)
     }
 
-    @Test("[VIEW-7]: programs without the majority lease cannot read a header that allows it")
-    func majorityLease() throws {
-        // They read versions 1 and 2.
-        for (lease, minimumReader) in [(TimeSpan.zero, 1), (.milliseconds(1), 3), (.seconds(120), 3)] {
-            let header = try Self.header(names: ["a", "b", "c"], deviceBytes: 1 << 20, majorityLease: lease)
-            var device = MemoryDevice(bytes: [UInt8](repeating: 0, count: 1 << 20))
-            try device.format(header)
-            #expect(device.bytes[6...7] == [UInt8(minimumReader), 0])
-            #expect(try device.read().majorityLease == lease)
-        }
-    }
+    @Test("the header keeps the majority lease", arguments: [TimeSpan.zero, .milliseconds(1), .seconds(120)])
+func majorityLease(lease: TimeSpan) throws {
+let header = try Self.header(names: ["a", "b", "c"], deviceBytes: 1 << 20, majorityLease: lease)
+var device = MemoryDevice(bytes: [UInt8](repeating: 0, count: 1 << 20))
+try device.format(header)
+#expect(try device.read().majorityLease == lease)
+}
 
-    @Test("[VIEW-7]: no pool configuration turns the majority lease on where older programs can join")
-    func olderHeader() throws {
-        for (formatted, inForce) in [(TimeSpan.zero, TimeSpan.zero), (.seconds(120), .seconds(300))] {
-            let header = try Self.header(names: ["a"], deviceBytes: 1 << 20, majorityLease: formatted)
-            let named = header.naming(
-                ["a"],
-                largestD: .seconds(11),
-                majorityLease: .seconds(300),
-                timing: .fast
-            )
-            #expect(named.majorityLease == inForce)
-        }
-    }
+@Test("the statefile of an older version is recognised and refused", arguments: [1, 2, 3] as [UInt8])
+func olderHeader(version: UInt8) throws {
+let header = try Self.header(names: ["a"], deviceBytes: 1 << 20)
+var device = MemoryDevice(bytes: [UInt8](repeating: 0, count: 1 << 20))
+try device.format(header)
+(device.bytes[4], device.bytes[6]) = (version, version)
+device.bytes = withChecksum(device.bytes)
+#expect(device.content == .olderFormat(header))
+#expect(throws: StatefileHeaderError.olderFormat) { try device.read() }
+}
 
     @Test(
         "after format every slot is valid and empty, every index has ballot record 1, copies are empty"
@@ -202,7 +195,7 @@ struct HeaderTests {
         #expect(device.content == .damaged(.wrongChecksum))
         #expect(throws: StatefileHeaderError.unreadable(.wrongChecksum)) { try device.read() }
         device.bytes = withChecksum(good)
-        device.bytes[6] = 4
+        device.bytes[6] = 5
         device.bytes = withChecksum(device.bytes)
         #expect(device.content == .newerFormat)
         device.bytes[0] = 0
@@ -219,7 +212,7 @@ struct HeaderTests {
         )
         var device = MemoryDevice(bytes: [UInt8](repeating: 0, count: 1 << 20))
         try device.format(header)
-        var expected: [UInt8] = Array("HFhd".utf8) + [1, 0, 1, 0]
+        var expected: [UInt8] = Array("HFhd".utf8) + [4, 0, 4, 0]
         expected += [
             0x00, 0x11, 0x22, 0x33, 0x44, 0x55, 0x66, 0x77, 0x88, 0x99, 0xAA, 0xBB, 0xCC, 0xDD, 0xEE, 0xFF,
         ]

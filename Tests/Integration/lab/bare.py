@@ -9,6 +9,16 @@ from lab.commands import expect, run, within
 from lab.pool import Pool
 
 
+def setup_words(settings, file):
+    """The options that give a lab host its emulated devices and its folders."""
+    words = ["--name", settings["host"]["name"], "--config", file, "--yes"]
+    for section in ("host", "statefile", "fencing", "paths", "manager"):
+        for key, value in settings[section].items():
+            if key not in ("name", "url", "path"):
+                words += ["--set", f"{section}.{key}={json.dumps(value)}"]
+    return words
+
+
 class BarePool(Pool):
     defaults = {"bare": True, "vms": 3}
 
@@ -26,14 +36,7 @@ class BarePool(Pool):
         return statefile.get("url") or statefile["path"]
 
     def setup(self, host):
-        """The options that give a lab host its emulated devices and its folders."""
-        sample = self.sample(host)
-        words = ["--name", host, "--config", self.configuration(host), "--yes"]
-        for section in ("host", "statefile", "fencing", "paths", "manager"):
-            for key, value in sample[section].items():
-                if key not in ("name", "url", "path"):
-                    words += ["--set", f"{section}.{key}={json.dumps(value)}"]
-        return words
+        return setup_words(self.sample(host), self.configuration(host))
 
     def create_command(self, *words):
         limits = [f"--set=policy.{limit}-limit=0" for limit in ("removal", "self-fence", "crash")]

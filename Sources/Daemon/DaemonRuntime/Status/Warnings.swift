@@ -123,8 +123,8 @@ enum SafetyWarnings {
     /// The statefile does not allow the majority lease that the settings ask for.
     static func otherMajorityLease(_ settings: DaemonSettings, _ header: StatefileHeader) -> WarningReport? {
         let (wanted, stated) = (settings.timing.majorityLease, header.majorityLease)
-        // While a pool changes the setting, its largest value is above the one in use.
-        guard settings.pool == nil ? wanted != stated : wanted > stated,
+        // A pool configuration states the value itself.
+guard settings.pool == nil, wanted != stated,
             header.hostNames.count(where: { !$0.isEmpty }) > 2
         else {
             return nil
@@ -133,15 +133,11 @@ enum SafetyWarnings {
             wanted > stated
             ? "if a host's death stalls the storage, the others fence themselves sooner than you asked"
             : "when most hosts fail together, their VMs still wait that long"
-        let remedy =
-            settings.xapi != nil
-            ? "upgrade every host, then run 'xe pool-ha-disable' and 'xe pool-ha-enable'"
-            : "upgrade every host, then run 'holdfast statefile move'"
+        let remedy = "run 'xe pool-ha-disable' and 'xe pool-ha-enable'"
         return WarningReport(
             .otherMajorityLease,
             message:
                 "timing.majority-lease is \(wanted), but the statefile was formatted for \(stated)"
-                + (header.allowsMajorityLease ? "" : ", perhaps by an older version")
                 + ": \(effect); \(remedy)"
         )
     }

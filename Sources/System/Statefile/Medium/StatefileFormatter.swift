@@ -192,7 +192,7 @@ package enum StatefileFormatter {
                 generation: plan.generation ?? PoolGeneration(KernelRandom.bits128()),
                 hostNames: plan.hostNames,
                 largestD: plan.largestD ?? Timing(plan.timing).certainlyDead,
-                majorityLease: plan.hasConfiguration ? Timing.standardMajorityLease : plan.majorityLease,
+                majorityLease: plan.majorityLease,
                 timing: plan.timing,
                 createdAtUnixSeconds: WallClock.secondsSince1970,
                 geometry: geometry
