@@ -1,6 +1,7 @@
 import Control
 package import LinuxPlatform
 package import PoolChange
+import Statefile
 
 /// This host's copies of the pool configuration: the one in use, and proposals that it has agreed to.
 ///
@@ -72,10 +73,13 @@ package struct ConfigurationFolder: Sendable {
         try WholeFile.write([bytes], as: "statefile.json", in: directory)
     }
 
-    /// Removes that memory, and sets the manager's copy of the pool record aside as `record.json.old`.
+    /// Removes that memory, the host's incarnation number and the address of a moved statefile.
+///
+/// The manager's copy of the pool record is set aside as `record.json.old`.
     package func forgetFormerPool() throws(SystemError) {
         let (memory, state) = (directory + "/statefile.json", String(directory.dropLast("/pool".count)))
-        if SmallFile.exists(memory) { try SmallFile.remove(memory) }
+        let files = [memory, IncarnationFile(directory: state).path, CurrentStatefile.file(in: state).path]
+for file in files where SmallFile.exists(file) { try SmallFile.remove(file) }
         guard let copy = try? SmallFile.read(state + "/record.json", limit: 256 << 20) else { return }
         try WholeFile.write([copy], as: "record.json.old", in: state)
         try SmallFile.remove(state + "/record.json")

@@ -16,7 +16,7 @@ package struct CurrentStatefile: Equatable, Sendable {
         (self.configured, self.address, self.sinceUnixSeconds) = (configured, address, sinceUnixSeconds)
     }
 
-    private static func file(in directory: String) -> OwnFile {
+    package static func file(in directory: String) -> OwnFile {
         OwnFile(directory: directory, name: "statefile", kind: "holdfast-statefile 1")
     }
 
