@@ -24,7 +24,7 @@ extension IncarnationsReport {
             host.isCertified = !engine.liveset.contains(HostIndex(row))
             host.phase = peer.wasUnguarded ? .unguarded : PhaseWord(peer.phase)
             host.isHeard = peer.isHeard
-            host.mayHaveWithdrawn = peer.mayWithdraw ? true : nil
+            host.mayHaveWithdrawn = peer.mayWithdraw
             host.selfFences = Int(peer.selfFences)
             host.boot = String(peer.incarnation.boot.rawValue, radix: 16)
             let signs = [peer.lastHeartbeat, peer.lastSlotChange]

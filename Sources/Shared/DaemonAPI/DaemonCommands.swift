@@ -203,12 +203,12 @@ package struct GuestsCommand: AdminCommand {
     package static let name = "guests"
     /// Whether any guest runs, is being started, or may be running.
     package var running: Bool
-    /// Guests run, but none is a VM of the pool or uses a disk of one ([LEAVE-5]); nil for false.
-    package var hasOnlyOthers: Bool?
+    /// Guests run, but none is a VM of the pool or uses a disk of one ([LEAVE-5]).
+    package var hasOnlyOthers = false
     /// What this host's slot is to say of the manager; nil leaves it as it is.
     package var beat: ManagerBeat?
     /// The manager has written its record area since it last reported, so the other hosts are told.
-    package var hasWritten: Bool?
+    package var hasWritten = false
     /// Where the guests write; nil if that is not known.
     package var routes: WriteRoutes?
     /// Whether the pool's VMs that run or start here pass the gate; nil while the manager does not know them.

@@ -73,8 +73,8 @@ package struct LossReport: Codable, Hashable, Sendable {
     package var removedAtNanoseconds: Int64 = 0
     /// When this host knew that it was dead.
     package var certifiedAtNanoseconds: Int64 = 0
-    /// True if it has come back without a boot; nil otherwise.
-    package var hasStayedUp: Bool?
+    /// It has come back without a boot.
+    package var hasStayedUp = false
 
     package init() {}
 }

@@ -32,8 +32,8 @@ package struct IncarnationsReport: Codable, Sendable, Equatable {
         /// The boot id of its newest life, and its self-fences in a row.
         package var boot: String?
         package var selfFences: Int?
-        /// It had no VM of the pool, so it may be running on with others ([LEAVE-5]); nil for false.
-        package var mayHaveWithdrawn: Bool?
+        /// It had no VM of the pool, so it may be running on with others ([LEAVE-5]).
+        package var mayHaveWithdrawn = false
 
         package init(name: String, row: Int) { (self.name, self.row) = (name, row) }
     }
@@ -63,7 +63,7 @@ extension IncarnationsReport.Host {
     ///
     /// It is false for a host that was leaving, had left, was disabled, ran unguarded, or was empty.
     package var hasFailed: Bool {
-        guard !isMember, newestNumber == number, phase == .member, mayHaveWithdrawn != true else {
+        guard !isMember, newestNumber == number, phase == .member, !mayHaveWithdrawn else {
             return false
         }
         switch reason {

@@ -45,18 +45,18 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     package var generation = ""
     /// How often `pool recover` has given the pool a new statefile; nil for never.
     package var recoveries: Int?
-    /// A self-fence or the watchdog has ended this host's former boot; nil for false.
-    package var wasFenced: Bool?
+    /// A self-fence or the watchdog has ended this host's former boot.
+    package var wasFenced = false
     /// By row: what the slots say of the managers.
     package var beats: [ManagerBeat?]?
-    /// A service that restarts now would wait for a portal of the statefile; nil if it would not.
-    package var isPortalDown: Bool?
+    /// A service that restarts now would wait for a portal of the statefile.
+    package var isPortalDown = false
     /// This host has adopted no view since its start, and waits because high availability is off.
-    package var awaitsEnabling: Bool?
+    package var awaitsEnabling = false
     /// This host is stopping itself: every guest here must be stopped at once, and `guests` reported.
     package var isFencing = false
     /// Peers that reach the statefile keep this host alive without it ([LEASE-M]).
-    package var isVouched: Bool?
+    package var isVouched = false
     /// The newest loss of each host that this run of the daemon saw; nil for none.
     package var losses: [LossReport]?
     /// The lives that a view removed as failed, and that are not certified dead yet; nil for none.

@@ -163,7 +163,7 @@ struct HostLeave: OrderCommand {
     /// Waits for the end of a stand-in, which the daemon cannot tell from a guest.
     private func awaitStandIn() {
         while (try? daemon())?.hasGuests == true,
-            let status = try? connection.ask(.manager, ManagerStatusCommand()), status.hasStandIn == true,
+            let status = try? connection.ask(.manager, ManagerStatusCommand()), status.hasStandIn,
             status.daemonAgeMilliseconds ?? .max < 5000
         {
             usleep(200_000)

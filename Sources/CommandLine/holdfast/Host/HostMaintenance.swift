@@ -88,8 +88,8 @@ struct HostMaintenance: RequestCommand {
         }
         var change = MaintenanceRequest(host: target.row, isOn: state == .on)
         change.movesBack = moveBack
-        change.restarts = restart ? true : nil
-        change.ignoresDuty = ignoreCeph ? true : nil
+        change.restarts = restart
+        change.ignoresDuty = ignoreCeph
         try request(change)
         guard untilLeft > 0, !noWait, waiting.wait > 0 else { return }
         let advice = "\(name) has not left yet, and keeps trying; see 'holdfast why \(name)'"
@@ -107,7 +107,7 @@ enum EvacuationText {
     static func of(_ report: EvacuationReport, _ ink: Ink) -> String {
         var lines = report.steps.map { step in
             if let target = step.target {
-                let how = step.isRestart == true ? "is shut down, and restarted on" : "goes to"
+                let how = step.isRestart ? "is shut down, and restarted on" : "goes to"
                 return "\(ink.strong(step.vm)) \(how) \(target)"
                     + (step.waitsFor.map { ", once \($0) has ended" } ?? "")
             }

@@ -30,7 +30,7 @@ struct AlertsStatus: ParsableCommand {
     static func text(_ report: AlertsReport, _ ink: Ink) -> String {
         var lines = report.incident.map { [ink.bad("incident \($0) is open")] } ?? []
         let calm =
-            report.isUnknown == true
+            report.isUnknown
             ? "this host cannot judge the pool now; 'holdfast status' says why" : "this host sees no problem"
         lines += report.problems.isEmpty ? [calm] : report.problems.map { "problem: \($0)" }
         guard !report.receivers.isEmpty else {

@@ -92,7 +92,7 @@ struct PoolReboot: RequestCommand {
         try confirmation.ask("\(names.joined(separator: ", ")) are rebooted, one at a time.\(forecast ?? "")")
         let steps = try names.map { name in
             var step = MaintenanceRequest(host: try connection.host(name).row, isOn: true)
-            (step.rebootsFrom, step.restarts) = ("", restart ? true : nil)
+            (step.rebootsFrom, step.restarts) = ("", restart)
             return step
         }
         let sequence = SequenceRequest(

@@ -100,7 +100,7 @@ struct IncidentStory {
                 ?? losses.count
             if index == losses.count { losses.append(Loss(row: seen.index)) }
             losses[index].offAt = offAt
-            losses[index].hasStayedUp = seen.hasStayedUp == true
+            losses[index].hasStayedUp = seen.hasStayedUp
             // A host that was fenced or rebooted quickly was never silent.
             if seen.lastSignAtNanoseconds < seen.noticedAtNanoseconds {
                 losses[index].silentAt = wall(seen.lastSignAtNanoseconds)

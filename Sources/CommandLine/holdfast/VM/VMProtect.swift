@@ -237,7 +237,7 @@ struct VMProtect: RequestCommand {
         }
         // The other hosts find the first copies within seconds.
         for _ in Polling(for: .seconds(15), every: .seconds(1)) {
-            guard check.awaitsCopies == true else { break }
+            guard check.awaitsCopies else { break }
             check = try connection.check(nil)
         }
         let after = try connection.ask(.manager, VMListCommand())

@@ -96,7 +96,7 @@ enum DaemonRouter {
             let mayRun = shared.withGuests { guests in
                 guests.managerReported(
                     running: command.running,
-                    hasOnlyOthers: command.hasOnlyOthers == true,
+                    hasOnlyOthers: command.hasOnlyOthers,
                     now: BootClock().now()
                 )
                 guests.routes = command.routes
@@ -104,7 +104,7 @@ enum DaemonRouter {
                 return guests.mayRun
             }
             if let beat = command.beat { shared.parts?.beat.publish(beat) }
-            if command.hasWritten == true { shared.parts?.areaNews?.announce() }
+            if command.hasWritten { shared.parts?.areaNews?.announce() }
             if let parts = shared.parts, !shared.showGuests(to: parts.engineClient) {
                 throw AdminFailure(.timedOut, "the engine's inbox is full; report again")
             }

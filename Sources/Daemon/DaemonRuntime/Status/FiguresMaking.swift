@@ -49,7 +49,7 @@ extension LossReport {
             report.noticedAtNanoseconds = loss.noticedAt.nanoseconds
             report.removedAtNanoseconds = loss.removedAt.nanoseconds
             report.certifiedAtNanoseconds = loss.certifiedAt.nanoseconds
-            report.hasStayedUp = loss.hasStayedUp ? true : nil
+            report.hasStayedUp = loss.hasStayedUp
             return report
         }
     }

@@ -67,7 +67,7 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
     /// A `guest-state-directory` beside the disk of a VM that needs one; nil if the pool has or needs none.
     package var stateFolder: String?
     /// The pool has that folder, and a host has not found the newest copy of a VM's state there yet.
-    package var awaitsCopies: Bool?
+    package var awaitsCopies = false
     /// The VMs that no host can start.
     package var unstartable: [String] = []
     /// The VMs that no host but their home can start.
@@ -88,7 +88,7 @@ package struct ProtectionRequest: Codable, Hashable, Sendable {
     /// The settings with which they join the pool; nil releases them.
     package var spec: VMSpec?
     /// The operator has named this host as the one with their newest definitions.
-    package var isChosen: Bool?
+    package var isChosen = false
 
     package init(host: String, uuids: [String], spec: VMSpec?) {
         self.host = host

@@ -33,8 +33,8 @@ package struct HostFacts: Codable, Hashable, Sendable {
     package var agentTrust: AgentTrust?
     /// How far it has come with a request that takes long; nil if it has none.
     package var taskProgress: String?
-    /// Its daemon cannot take part in decisions yet; nil if it can.
-    package var isInQuarantine: Bool?
+    /// Its daemon cannot take part in decisions yet.
+    package var isInQuarantine = false
     /// Its NFS mounts; nil if it has none.
     package var nfsMounts: [NFSMount]?
     /// `storageDuty`, under its name in the record.

@@ -140,7 +140,7 @@ package struct ManagerStatusReport: Codable, Sendable, Equatable {
     package var epoch: UInt64 = 0
     package var running: [RunningGuest] = []
     /// A trial is under way, whose stand-in the daemon takes for a guest.
-    package var hasStandIn: Bool?
+    package var hasStandIn = false
     /// Why orders wait here, by VM.
     package var waiting: [String: String] = [:]
     /// Memory for guests on this host, in MiB.

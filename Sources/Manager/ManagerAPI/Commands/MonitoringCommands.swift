@@ -59,7 +59,7 @@ package struct AlertsReport: Codable, Sendable, Equatable {
     /// What is wrong now, as this host sees it.
     package var problems: [String] = []
     /// This host cannot judge the pool now, so `problems` may be incomplete.
-    package var isUnknown: Bool?
+    package var isUnknown = false
     package var receivers: [ReceiverReport] = []
 
     package init() {}

@@ -22,7 +22,7 @@ package struct PoolShutdown: Codable, Hashable, Sendable {
     /// Each host then powers itself off.
     package var powersOff: Bool
     /// Some VMs have not stopped in time, and the hosts wait for them no longer.
-    package var isOverdue: Bool?
+    package var isOverdue = false
 
     package init(limitSeconds: Int?, powersOff: Bool) {
         self.limitSeconds = limitSeconds

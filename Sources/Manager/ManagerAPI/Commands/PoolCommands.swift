@@ -8,9 +8,9 @@ package struct PoolPlanCommand: AdminQuestion {
     package static let name = "pool-plan"
 
     /// Only `PoolPlanReport.pool` and the failures to tolerate are wanted, as of this moment.
-    package var isFresh: Bool?
+    package var isFresh = false
 
-    package init(isFresh: Bool? = nil) { self.isFresh = isFresh }
+    package init(isFresh: Bool = false) { self.isFresh = isFresh }
 }
 
 /// `pool-get`: the settings in the pool record.
@@ -51,9 +51,9 @@ package struct HostEvacuationCommand: AdminCommand {
     package static let name = "host-evacuation"
     package var host: String
     /// As in `MaintenanceRequest`.
-    package var restarts: Bool?
+    package var restarts = false
     /// The refusal is that of `pool reboot`.
-    package var reboots: Bool?
+    package var reboots = false
 
     package init(host: String) { self.host = host }
 }
@@ -96,13 +96,13 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
         /// What a shutdown of the host does to it.
         package var atShutdown: String?
         /// It is shut down, and restarted on `target`.
-        package var isRestart: Bool?
+        package var isRestart = false
         /// What must end before it migrates.
         package var waitsFor: String?
         /// Why its last migration has failed.
         package var failure: String?
         /// The pool does not try to migrate it again.
-        package var isGivenUp: Bool?
+        package var isGivenUp = false
 
         package init(vm: String, target: String?, reason: String?, isMoving: Bool = false) {
             self.vm = vm
@@ -123,7 +123,7 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
     /// The pool's VMs that run, stop or arrive there.
     package var heldVMs: [String]?
     /// Its shutdown has been announced.
-    package var isShuttingDown: Bool?
+    package var isShuttingDown = false
     /// Why the storage that the host serves cannot do without it now; a shutdown waits for that.
     package var dutyObstacle: String?
     /// What that storage could not be asked.

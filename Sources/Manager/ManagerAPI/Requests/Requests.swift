@@ -100,11 +100,11 @@ package struct MaintenanceRequest: Request {
     /// Set for a shutdown, whose maintenance ends with the next boot; the manager fills in the present one.
     package var endingBoot: String?
     /// For a verification of the host's fence agents: the host is emptied, and stays a member.
-    package var staysMember: Bool?
+    package var staysMember = false
     /// The host may go although the storage that it serves cannot do without it.
-    package var ignoresDuty: Bool?
+    package var ignoresDuty = false
     /// VMs that cannot migrate are shut down, and restarted on other hosts.
-    package var restarts: Bool?
+    package var restarts = false
     /// Set if the empty host reboots, and then gets its VMs back; the manager fills in its present boot.
     package var rebootsFrom: String?
     /// For the ledger; the manager fills it in.

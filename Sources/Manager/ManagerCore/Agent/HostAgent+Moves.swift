@@ -65,10 +65,10 @@ extension HostAgent {
         if let shutdown = entry.poolShutdown {
             // A host may serve the disks of other hosts' VMs.
             let isQuiet = !record.vms.contains { $0.startOrders.contains { liveset.members[$0.host] != nil } }
-            return shutdown.powersOff && (isQuiet || shutdown.isOverdue == true)
+            return shutdown.powersOff && (isQuiet || shutdown.isOverdue)
                 ? .powerOff(by: entry.by) : nil
         }
-        guard entry.staysMember != true else { return liveset.phase == "left" ? .rejoin : nil }
+        guard !entry.staysMember else { return liveset.phase == "left" ? .rejoin : nil }
         if entry.rebootsFrom != nil, entry.mayReboot == true, liveset.phase == "left", running.isEmpty {
             return .reboot(by: entry.by)
         }

@@ -104,7 +104,7 @@ extension LivesetSnapshot {
         isMember =
             (report.phase == .member || report.phase == .leaving) && report.members.contains(report.own)
         phase = report.phase.rawValue
-        poolState = report.awaitsEnabling == true ? .disabled : report.poolState
+        poolState = report.awaitsEnabling ? .disabled : report.poolState
         epoch = report.epoch
         members = report.memberNumbers
         liveset = Set(report.liveset)
@@ -113,8 +113,8 @@ extension LivesetSnapshot {
         masterNumber = report.masterIncarnation ?? 0
         isActingMaster = report.isActingMaster
         isFencing = report.isFencing
-        isVouched = report.isVouched == true
-        mayRestart = report.isPortalDown != true && report.liveset.count == report.members.count
+        isVouched = report.isVouched
+        mayRestart = !report.isPortalDown && report.liveset.count == report.members.count
         generation = report.generation
         statefile = report.statefilePath
         certificates = report.certificates
@@ -122,6 +122,6 @@ extension LivesetSnapshot {
         beats = report.beats ?? []
         failed = report.failed ?? []
         recoveries = report.recoveries ?? 0
-        wasFenced = report.wasFenced == true
+        wasFenced = report.wasFenced
     }
 }

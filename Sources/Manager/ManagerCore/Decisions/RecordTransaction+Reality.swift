@@ -164,7 +164,7 @@ extension RecordTransaction {
     func mayBeOn(_ host: Int) -> Bool {
         if input.liveset.liveset.contains(host) { return true }
         guard input.liveset.hasHost(host) else { return false }
-        if let entry = record.maintenance(of: host), entry.endingBoot == nil, entry.isConfirmedOff != true {
+        if let entry = record.maintenance(of: host), entry.endingBoot == nil, !entry.isConfirmedOff {
             return true
         }
         return !input.silent.contains(host) && (input.reports[host]?.facts?.phase ?? "member") != "member"

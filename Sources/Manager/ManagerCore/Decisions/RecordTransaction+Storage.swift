@@ -25,7 +25,7 @@ extension RecordTransaction {
         }
         let entries = (record.maintenance ?? []).filter { !$0.isOver }
         guard let own = duty(host), !isShuttingDownWhole,
-            !entries.contains(where: { $0.host == host && ($0.ignoresDuty == true || $0.poolShutdown != nil) }
+            !entries.contains(where: { $0.host == host && ($0.ignoresDuty || $0.poolShutdown != nil) }
             )
         else { return nil }
         let earlier = entries.prefix { $0.host != host }.first { duty($0.host) != nil }

@@ -133,9 +133,9 @@ extension RestartDecider {
             if !transaction.input.liveset.hasHost(entry.host) { transaction.end(entry, returnsVMs: false) }
             guard let report = transaction.evidence.hasShownEpoch(entry.host) else { continue }
             let hasBooted = (entry.lastBoot ?? report.boot) != report.boot
-            if entry.isOver || hasBooted && entry.outlastsBoot != true {
-                transaction.end(entry, returnsVMs: entry.staysEmpty != true)
-            } else if hasBooted || entry.isConfirmedOff == true {
+            if entry.isOver || hasBooted && !entry.outlastsBoot {
+                transaction.end(entry, returnsVMs: !entry.staysEmpty)
+            } else if hasBooted || entry.isConfirmedOff {
                 transaction.add(.booted(host: entry.host))
             }
         }
@@ -269,7 +269,7 @@ extension RecordTransaction {
 
     /// The needs of the running VMs that maintenance is going to restart on other hosts.
     fileprivate func restarts(after ordering: RestartDecider.Ordering) -> [PlannerVM] {
-        (record.maintenance ?? []).filter { $0.restarts == true && !$0.isOver }.flatMap { entry in
+        (record.maintenance ?? []).filter { $0.restarts && !$0.isOver }.flatMap { entry in
             let vms = record.vms(toLeave: entry.host).filter { $0.startOrders.count == 1 }
             let stuck = vms.filter {
                 ordering.reasons[$0.name] != nil || $0.failedMoves != nil

@@ -49,7 +49,7 @@ extension RestartDecider {
     /// Stops what cannot migrate off a host, if the operator has allowed that and another host can start it.
     private func restartStuckVMs(_ transaction: inout RecordTransaction, _ ordering: Ordering) {
         for entry in transaction.record.maintenance ?? []
-        where entry.restarts == true && !entry.isOver && transaction.hasHeardAllMembers {
+        where entry.restarts && !entry.isOver && transaction.hasHeardAllMembers {
             let vms = transaction.record.vms(toLeave: entry.host)
             guard vms.contains(where: { ordering.reasons[$0.name] != nil || $0.failedMoves != nil }),
                 vms.allSatisfy({ $0.startOrders.count == 1 })
@@ -76,10 +76,10 @@ extension RestartDecider {
         // A new master has only the wall clock to go by.
         let watched =
             shutdownSince.values.max().map { Int((input.now - $0).nanoseconds / 1_000_000_000) } ?? 0
-        let begun = entries.filter { $0.outlastsBoot != true }.map(\.wallSeconds).max() ?? input.wallSeconds
+        let begun = entries.filter { !$0.outlastsBoot }.map(\.wallSeconds).max() ?? input.wallSeconds
         let left = limit - max(watched, Int(clamping: input.wallSeconds &- begun))
         for var entry in record.maintenance ?? []
-        where left < -20 && entry.poolShutdown != nil && entry.poolShutdown?.isOverdue == nil {
+        where left < -20 && entry.poolShutdown?.isOverdue == false {
             entry.poolShutdown?.isOverdue = true
             transaction.add(.maintenance(entry))
         }
@@ -129,7 +129,7 @@ extension RecordTransaction {
     /// An entry of `pool shutdown`, while that still waits for VMs.
     private func poolShutdown(among entries: [Maintenance]) -> Maintenance? {
         guard
-            let entry = entries.first(where: { $0.poolShutdown != nil && $0.poolShutdown?.isOverdue == nil })
+            let entry = entries.first(where: { $0.poolShutdown?.isOverdue == false })
         else { return nil }
         return record.vms.contains { !places(of: $0.name).isEmpty } ? entry : nil
     }
@@ -144,10 +144,9 @@ extension RecordTransaction {
             let former = record.maintenance(of: row)
             entry.host = row
             entry.endingBoot = report.boot
-            entry.restarts = nil
+            entry.restarts = false
             entry.outlastsBoot =
                 former?.isOver == false && (former?.endingBoot == nil || former?.outlastsBoot == true)
-                ? true : nil
             add(.maintenance(entry))
         }
     }

@@ -78,7 +78,7 @@ package struct Handovers: Codable, Hashable, Sendable {
     /// The hosts that have failed with it, and have not run it since; each may still report a departure.
     var lostOn: [Int]?
     /// One of them has done so after the VM was restarted.
-    var isDepartureLate: Bool?
+    var isDepartureLate = false
     /// By row: the `OtherDisks.digest` of a copy that the VM has overtaken, by running on its recorded disks.
     var overtakenCopies: [Int: String]?
     /// Its home before it was moved while off.

@@ -460,7 +460,7 @@ final class GuestController: LoopPart {
             isUnproved && liveset.canReport(liveset.own) && !settings.mutation.hungHostNotEmptied
             && listed(guests).contains { $0.guest.mayLeaveBeforeReset }
         let step = supervisor.resetStep(isUnproved: isUnproved, canMigrate: canMigrate, now: now)
-        hypervisor.awaitsReset = step == nil ? nil : true
+        hypervisor.awaitsReset = step != nil
         let why = "the end of a VM's writes cannot be proved"
         settle(
             "guest-storage",

@@ -80,9 +80,9 @@ final class GuestReporter: LoopPart {
         return try daemon.permit(epoch: liveset.epoch, masterNumber: liveset.masterNumber)
     }
 
-    func report(_ guests: Presence, hasWritten: Bool? = nil) {
+    func report(_ guests: Presence, hasWritten: Bool = false) {
         var command = GuestsCommand(running: guests != .none)
-        command.hasOnlyOthers = guests == .others ? true : nil
+        command.hasOnlyOthers = guests == .others
         if reader.canRead(host.now()) { command.beat = core?.slotBeat }
         command.hasWritten = hasWritten
         command.routes = routes

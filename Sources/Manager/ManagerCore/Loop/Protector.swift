@@ -54,7 +54,7 @@ final class Protector: LoopPart {
             {
                 (task.changed, task.refusals) =
                     asked.spec.map {
-                        protect(asked.uuids, $0, isChosen: asked.isChosen == true, by: request.by)
+                        protect(asked.uuids, $0, isChosen: asked.isChosen, by: request.by)
                     }
                     ?? release(asked.uuids, by: request.by)
             } else if task.answer == nil, let changed = task.changed {

@@ -16,7 +16,7 @@ struct PendingClaim {
         }
         // An area that is damaged, or still blank after `pool recover`, may lack a claim.
         // Only a member knows which hosts are dead.
-        let resting = (core.newestRecord?.maintenance ?? []).filter { $0.isConfirmedOff != true }.map(\.host)
+        let resting = (core.newestRecord?.maintenance ?? []).filter { !$0.isConfirmedOff }.map(\.host)
         let hosts = core.liveset.map { $0.isMember ? resting + $0.liveset : $0.rows }
         let isComplete = hosts?.allSatisfy {
             core.damaged[$0] == nil && (core.payloads[$0] != nil || !core.isRecovering)

@@ -136,13 +136,13 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     package var checked = RecordVersion.zero
     package var isDown = false
     /// The host is going to reset itself, so its healthy VMs migrate now ([WRITE-2]).
-    package var awaitsReset: Bool?
+    package var awaitsReset = false
     package var inspection = Inspection()
     package var drifts: [Drift] = []
     /// The changed definitions of the VMs whose home is this host, and that have no order here.
     package var edits: [NewDefinition] = []
     /// `drifts` includes what this host has kept from its earlier boots.
-    package var hasRecalled: Bool?
+    package var hasRecalled = false
     /// Nil unless its hypervisor stores definitions.
     package var homes: HomeReport?
 

@@ -58,21 +58,21 @@ package struct Maintenance: Codable, Hashable, Sendable {
     /// The maintenance ends with the next one.
     package var endingBoot: String?
     /// The shutdown came during an operator's maintenance, which goes on after the boot.
-    package var outlastsBoot: Bool?
+    package var outlastsBoot = false
     /// An operator has confirmed that the host is switched off.
-    package var isConfirmedOff: Bool?
+    package var isConfirmedOff = false
 
     /// Its fence agents are verified, so it stays a member.
-    package var staysMember: Bool?
+    package var staysMember = false
 
     /// As in `MaintenanceRequest`.
-    package var restarts: Bool?
-    package var ignoresDuty: Bool?
+    package var restarts = false
+    package var ignoresDuty = false
     package var rebootsFrom: String?
     /// The master's word for that reboot: true while the pool is whole, and nil before the host has left.
     package var mayReboot: Bool?
     /// The VMs that have left the host do not return.
-    package var staysEmpty: Bool?
+    package var staysEmpty = false
     /// The shutdown is part of that of the whole pool.
     package var poolShutdown: PoolShutdown?
 

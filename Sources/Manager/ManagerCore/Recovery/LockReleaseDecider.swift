@@ -115,6 +115,6 @@ extension IncarnationsReport.Host {
     /// A later life has the same client name, and its own mount has freed the old locks.
     fileprivate var isDeadWithLocks: Bool {
         !isMember && isCertified && newestNumber == number && reason != nil && reason != .left
-            && [.member, .fenced, .unguarded].contains(phase) && mayHaveWithdrawn != true
+            && [.member, .fenced, .unguarded].contains(phase) && !mayHaveWithdrawn
     }
 }

@@ -74,11 +74,11 @@ extension RecordTransaction {
                 isMoving: next != nil
             )
             if let vm = record.vm(step.vm), vm.startOrders.first?.host == row {
-                line.isRestart = step.isRestart ? true : nil
+                line.isRestart = step.isRestart
                 line.failure = vm.failedMoves?.text
                 if next == nil, !step.isRestart {
                     line.waitsFor = job(of: vm)?.description
-                    line.isGivenUp = hasGivenUp(vm) ? true : nil
+                    line.isGivenUp = hasGivenUp(vm)
                 }
                 line.atShutdown = atShutdown(vm, from: row, target: next?.host ?? step.target)
             }

@@ -269,7 +269,7 @@ package struct ReportBuilder {
         var report = ManagerStatusReport()
         report.host = view.host
         report.running = view.guests
-        report.hasStandIn = view.hasStandIn ? true : nil
+        report.hasStandIn = view.hasStandIn
         report.totalMiB = view.totalMiB
         report.freeMiB = view.totalMiB - view.guests.reduce(0) { $0 + $1.memoryMiB }
         func age(_ instant: MonotonicInstant?) -> Int64? {

@@ -34,7 +34,7 @@ extension MaintenanceRequest: MasterRequest, CheckedRequest {
         if let entry = transaction.record.maintenance(of: host), !entry.isOver,
             let running = transaction.record.sequence,
             entry.rebootsFrom != nil
-                || entry.staysMember == true && staysMember != true && running.outcome == nil
+                || entry.staysMember && !staysMember && running.outcome == nil
         {
             return
                 "\(name) is in maintenance for '\(running.request.title)' of \(running.by), and returns by itself;"
@@ -49,16 +49,16 @@ extension MaintenanceRequest: MasterRequest, CheckedRequest {
             $0 != host && transaction.targetObstacle($0) == nil
         }
         guard !others.isEmpty else { return "no other host could take the VMs of \(name)" }
-        if ignoresDuty != true, let obstacle = transaction.dutyObstacle(toStopping: host) {
+        if !ignoresDuty, let obstacle = transaction.dutyObstacle(toStopping: host) {
             return "\(obstacle). \(StorageDuty.remedy)"
         }
-        let stuck = Evacuation(of: host, transaction, restarts: restarts == true).stuck
+        let stuck = Evacuation(of: host, transaction, restarts: restarts).stuck
         guard stuck.isEmpty else {
             let words = stuck.map { "\($0.vm) (\($0.reason ?? "no host takes it"))" }
             return
                 "\(name) cannot be emptied: \(words.joined(separator: "; ")). Stop these VMs or make room, then"
                 + " ask again"
-                + (restarts == true
+                + (restarts
                     ? "" : "; --restart shuts down what cannot migrate, and restarts it elsewhere")
         }
         return nil
@@ -96,7 +96,7 @@ extension MaintenanceRequest: MasterRequest, CheckedRequest {
         }
         guard isOn else {
             return record.updateMaintenance(of: host) {
-                ($0.isOver, $0.staysEmpty) = (true, movesBack ? nil : true)
+                ($0.isOver, $0.staysEmpty) = (true, !movesBack)
             }
         }
         var entry = Maintenance(host: host, by: name, wallSeconds: wallSeconds)
@@ -158,13 +158,13 @@ extension MaintenanceRequest: MasterRequest, CheckedRequest {
         guard report.isInMaintenance else {
             return RequestProgress(.failed, "somebody has ended the maintenance of \(report.host)")
         }
-        if report.steps.isEmpty, report.heldVMs?.isEmpty == true, !report.isMember || staysMember == true {
+        if report.steps.isEmpty, report.heldVMs?.isEmpty == true, !report.isMember || staysMember {
             return RequestProgress(
                 .done,
                 "\(report.host) is empty" + (report.isMember ? "" : " and has left")
             )
         }
-        if restarts != true, let step = report.steps.first(where: { $0.isGivenUp == true }),
+        if !restarts, let step = report.steps.first(where: { $0.isGivenUp }),
             !report.steps.contains(where: \.isMoving)
         {
             let text =
@@ -243,7 +243,7 @@ extension EvacuationReport.Step {
     fileprivate var remark: String? {
         if isMoving { return "moving: \(vm)" }
         if target == nil { return "cannot move: \(vm): \(reason ?? "no place")" }
-        if isRestart == true { return "\(vm) is shut down for a restart" }
+        if isRestart { return "\(vm) is shut down for a restart" }
         return waitsFor.map { "\(vm) waits for \($0)" }
             ?? failure.map { "the migration of \(vm) has failed: \($0)" }
     }

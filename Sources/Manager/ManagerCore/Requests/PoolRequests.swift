@@ -142,9 +142,9 @@ extension PoolShutdownRequest: MasterRequest, CheckedRequest {
         for former in record.maintenance ?? [] where shutdown == nil && former.poolShutdown != nil {
             record.updateMaintenance(of: former.host) { entry in
                 entry.poolShutdown = nil
-                guard entry.outlastsBoot == true else { return entry.isOver = true }
+                guard entry.outlastsBoot else { return entry.isOver = true }
                 entry.endingBoot = nil
-                entry.outlastsBoot = nil
+                entry.outlastsBoot = false
             }
         }
     }

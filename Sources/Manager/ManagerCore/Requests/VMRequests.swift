@@ -168,7 +168,7 @@ extension StartRequest: MasterRequest {
             if overrides?.trustsRecord == true {
                 // The operator says that it has no run that the pool does not know.
                 entry.holds.end(with: .found)
-                entry.handovers?.isDepartureLate = nil
+                entry.handovers?.isDepartureLate = false
             }
             // An operator's start overrides the hold that reserves memory for failover.
             if entry.spec.priority == .bestEffort { entry.release?.cause = .requested }

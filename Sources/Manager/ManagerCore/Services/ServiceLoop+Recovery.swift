@@ -56,7 +56,7 @@ extension ManagerView {
     package var hostsUnderTest: [String] {
         guard let record = core?.newestRecord else { return [] }
         return (record.maintenance ?? []).filter { entry in
-            entry.staysMember == true && !entry.isOver && hosts.indices.contains(entry.host)
+            entry.staysMember && !entry.isOver && hosts.indices.contains(entry.host)
                 && !record.vms.contains { $0.startOrders.contains { $0.host == entry.host } }
                 && core?.payloads[entry.host]?.report.running.isEmpty == true
         }.map { hosts[$0.host] }

@@ -37,7 +37,7 @@ extension ManagerRouter {
     /// The commands about the pool, its hosts and moves.
     static func addPool(_ router: inout AdminRouter, _ shared: ManagerSharedState) {
         router.on(PoolPlanCommand.self) { command, _ throws(AdminFailure) in
-            if command.isFresh == true { return try reports(shared).presentPool() }
+            if command.isFresh { return try reports(shared).presentPool() }
             guard let outlook = shared.outlook else {
                 throw AdminFailure(.notReady, "the plan of the pool is being made; ask again in a moment")
             }
@@ -55,8 +55,8 @@ extension ManagerRouter {
             guard view.readAt != nil,
                 let report = ReportBuilder(view).evacuation(
                     of: try row(command.host, view),
-                    restarts: command.restarts == true,
-                    reboots: command.reboots == true
+                    restarts: command.restarts,
+                    reboots: command.reboots
                 )
             else {
                 throw AdminFailure(.notReady, "the pool record was not read yet")

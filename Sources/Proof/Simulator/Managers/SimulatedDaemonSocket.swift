@@ -62,7 +62,7 @@ final class SimulatedDaemonSocket: DaemonPort {
             world.showGate(of: host)
         }
         if let beat = guests.beat { run.round.beat = beat }
-        if guests.hasWritten == true {
+        if guests.hasWritten {
             // One datagram in four is lost, so that the slots must carry the news.
             let peers = world.all.without(host.index).subtracting(world.fabric.unreachable(from: host.index))
             for peer in peers.map({ world.hosts[$0.row] }) where !world.managerRandom.oneIn(4) {
