@@ -36,9 +36,9 @@ enum HeaderFormat {
     struct Contents: Sendable {
         var header: StatefileHeader
         var state: State
-/// A Holdfast before 3.0.0 has written it.
-var isOlder: Bool
-}
+        /// A Holdfast before 3.0.0 has written it.
+        var isOlder: Bool
+    }
 
     static let rowBytes = 64
     static let largestByteCount = byteCount(hostCount: HostIndex.limit)
@@ -132,8 +132,8 @@ var isOlder: Bool
             )
         else { return nil }
         var versionReader = ByteReader(4..<6)
-let isOlder = versionReader.readUInt16(from: record) < RecordEnvelope.headerVersion
-return Contents(header: header, state: state, isOlder: isOlder)
+        let isOlder = versionReader.readUInt16(from: record) < RecordEnvelope.headerVersion
+        return Contents(header: header, state: state, isOlder: isOlder)
     }
 
     private static func names(hostCount: Int, reader: inout ByteReader, from record: Span<UInt8>) -> [String]?

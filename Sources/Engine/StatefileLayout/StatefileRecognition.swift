@@ -12,8 +12,8 @@ public enum StatefileContent: Equatable, Sendable {
     /// The header of a statefile, torn or damaged.
     case damaged(RecordRejection)
     /// A statefile of an older Holdfast, whose hosts may still use it.
-case olderFormat(StatefileHeader)
-/// A statefile of a newer Holdfast.
+    case olderFormat(StatefileHeader)
+    /// A statefile of a newer Holdfast.
     case newerFormat
     /// Other data that must not be touched, such as a filesystem, a partition table or a disk image.
     case foreign
@@ -33,7 +33,7 @@ public enum StatefileRecognition {
         switch readHeader(first) {
         case .contents(let contents, body: _):
             if contents.isOlder { return .olderFormat(contents.header) }
-return contents.state == .ready ? .ready(contents.header) : .unfinishedFormat(contents.header)
+            return contents.state == .ready ? .ready(contents.header) : .unfinishedFormat(contents.header)
         case .rejected(.blank):
             return RecordEnvelope.areZeros(first, in: 0..<first.count) ? .empty : .foreign
         case .rejected(.newerFormat):
@@ -99,8 +99,8 @@ extension StatefileHeader {
             throw .unreadable(cause)
         case .contents(let contents, let body):
             guard !contents.isOlder else { throw .olderFormat }
-let header = contents.header
-if let cause = RecordEnvelope.check(
+            let header = contents.header
+            if let cause = RecordEnvelope.check(
                 first,
                 body: body,
                 place: .header,
@@ -125,8 +125,8 @@ public enum StatefileHeaderError: Error, BitwiseCopyable, Hashable, CustomString
     /// *Format* was interrupted.
     case unfinishedFormat
     /// A Holdfast before 3.0.0 has made it.
-case olderFormat
-/// The device has become smaller than the statefile on it.
+    case olderFormat
+    /// The device has become smaller than the statefile on it.
     case deviceShrank(deviceBytes: Int, usedBytes: Int)
 
     /// The error message, including the remedy.
@@ -139,10 +139,10 @@ case olderFormat
             "the statefile's format was interrupted before it was complete; no host can join; "
                 + "run the command that formatted it again"
         case .olderFormat:
-"an older Holdfast has made the statefile, and this version does not use it. With the older version, run"
-+ " 'holdfast pool export FILE'. Then make a new pool, and run 'holdfast pool import FILE'; the VMs"
-+ " keep running (docs/how-to/upgrade.md). Under XAPI, disable HA and enable it again"
-case .deviceShrank(let device, let used):
+            "an older Holdfast has made the statefile, and this version does not use it. With the older version, run"
+                + " 'holdfast pool export FILE'. Then make a new pool, and run 'holdfast pool import FILE'; the VMs"
+                + " keep running (docs/how-to/upgrade.md). Under XAPI, disable HA and enable it again"
+        case .deviceShrank(let device, let used):
             "the statefile's device has \(device) bytes, but it was formatted to use \(used); this "
                 + "host does not join; restore the device's size, or make the pool again"
         }

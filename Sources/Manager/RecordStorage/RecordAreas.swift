@@ -168,7 +168,7 @@ package final class RecordAreas<Authenticator: MessageAuthenticator & ~Copyable>
             guard report.host == row else { throw .malformed("it has the report of row \(report.host)") }
             next.payload = RecordPayload(report: report, master: nil)
         } else if !bytes.isEmpty {
-throw .malformed("its head cannot be read")
+            throw .malformed("its head cannot be read")
         }
         area = next
     }

@@ -116,6 +116,8 @@ extension World {
         if hosts[row].guests == 0 { hosts[row].gate?.isBypassed = true }
     }
 
+    package func endBypass(of row: Int) { hosts[row].gate?.isBypassed = false }
+
     // MARK: Oracles
 
     package func isIsolated(_ row: Int) -> Bool { hosts[row].gate?.isClosed == true }

@@ -74,12 +74,12 @@ package struct ConfigurationFolder: Sendable {
     }
 
     /// Removes that memory, the host's incarnation number and the address of a moved statefile.
-///
-/// The manager's copy of the pool record is set aside as `record.json.old`.
+    ///
+    /// The manager's copy of the pool record is set aside as `record.json.old`.
     package func forgetFormerPool() throws(SystemError) {
         let (memory, state) = (directory + "/statefile.json", String(directory.dropLast("/pool".count)))
         let files = [memory, IncarnationFile(directory: state).path, CurrentStatefile.file(in: state).path]
-for file in files where SmallFile.exists(file) { try SmallFile.remove(file) }
+        for file in files where SmallFile.exists(file) { try SmallFile.remove(file) }
         guard let copy = try? SmallFile.read(state + "/record.json", limit: 256 << 20) else { return }
         try WholeFile.write([copy], as: "record.json.old", in: state)
         try SmallFile.remove(state + "/record.json")

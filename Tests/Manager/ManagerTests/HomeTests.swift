@@ -42,9 +42,11 @@ struct HomeTests {
         pool.reports[host]?.hypervisor?.edits = edits
     }
 
-    private var formerBoot: HomeChange.Sources { .init(boot: "former", seen: pool.record.version, beats: [:]) }
+    private var formerBoot: HomeChange.Sources {
+        .init(boot: "former", seen: pool.record.version, beats: [:])
+    }
 
-private var text: String? { pool.record.vm("db").flatMap(pool.record.definition) }
+    private var text: String? { pool.record.vm("db").flatMap(pool.record.definition) }
 
     @Test("a change that stays in a dead host's report is taken once")
     mutating func once() {
@@ -58,7 +60,7 @@ private var text: String? { pool.record.vm("db").flatMap(pool.record.definition)
     mutating func order() throws {
         report(.autostart, from: 1)
         let home = try #require(pool.record.vm("db")?.home)
-report(.arrival(from: home, definition("moved"), sources: formerBoot), from: 2)
+        report(.arrival(from: home, definition("moved"), sources: formerBoot), from: 2)
         report(.release, from: 2)
         pool.decide(&decider)
         #expect(pool.record.released == [ReleasedVM(uuid: "u1", host: 2, autostarts: true)])
@@ -156,7 +158,9 @@ report(.arrival(from: home, definition("moved"), sources: formerBoot), from: 2)
 
     @Test("no order is given while the home admits a start by hand")
     mutating func handStart() {
-        pool.reports[1]?.hypervisor?.homes?.claims = [Claim(uuid: "u1", name: "db", entry: .start, stage: .admitted, boot: "b", since: 0)]
+        pool.reports[1]?.hypervisor?.homes?.claims = [
+            Claim(uuid: "u1", name: "db", entry: .start, stage: .admitted, boot: "b", since: 0)
+        ]
         pool.ask(.start(name: "db", host: 2), with: &decider)
         for isStarting in [true, false] {
             let version = pool.record.version

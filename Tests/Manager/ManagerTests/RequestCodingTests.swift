@@ -2,7 +2,6 @@ import FoundationEssentials
 import ManagerAPI
 import Testing
 
-
 @Suite("Requests between versions")
 struct RequestCodingTests {
     private func read(_ text: String) throws -> AnyRequest {
@@ -21,9 +20,9 @@ struct RequestCodingTests {
             #"{"start":{"host":1,"name":"db"}}"#, #"{"stop":{"isForced":true,"name":"db"}}"#,
             #"{"remove":{"name":"db"}}"#, #"{"move":{"name":"db"}}"#,
             #"{"set":{"settings":{"order":"1"},"target":"db"}}"#,
-#"{"poolSettings":{"isTrial":false,"settings":{}}}"#, #"{"restore":{"vms":[]}}"#,
-#"{"task":{"audit":{}}}"#, #"{"task":{"standIn":{"uuid":"u"}}}"#,
-#"{"task":{"protection":{"host":"lab1","isChosen":false,"uuids":["u"]}}}"#,
+            #"{"poolSettings":{"isTrial":false,"settings":{}}}"#, #"{"restore":{"vms":[]}}"#,
+            #"{"task":{"audit":{}}}"#, #"{"task":{"standIn":{"uuid":"u"}}}"#,
+            #"{"task":{"protection":{"host":"lab1","isChosen":false,"uuids":["u"]}}}"#,
         ]
     )
     func known(_ stored: String) throws {
@@ -42,6 +41,6 @@ struct RequestCodingTests {
         let request = AnyRequest(
             SequenceRequest(verifying: "lab2", row: 1, levels: [1, 2], tester: "lab1", token: "t")
         )
-        #expect(try read(text(request)) == request )
+        #expect(try read(text(request)) == request)
     }
 }

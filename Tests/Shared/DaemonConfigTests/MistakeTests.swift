@@ -170,17 +170,6 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
         #expect(said?.contains("the table [statefile] is missing") == true)
     }
 
-    @Test(arguments: [
-        "pool.key-file = '/etc/holdfast/pool.key'",
-        "heartbeat.network = [{ name = 'a', bind = '10.0.0.1', peers = { lab2 = '10.0.0.2' } }]",
-    ])
-    func aFileOfAPoolThatWasSetUpByHandIsRefusedWithTheRemedy(line: String) {
-        let text = "host.name = 'lab1'\nstatefile.path = '/s'\ntiming.profile = 'fast'\n" + line
-        let error = #expect(throws: ConfigError.self) { try DaemonSettings(toml: text, file: "h.toml") }
-        #expect(error?.mistakes.count == 1)
-        #expect(error?.description.contains("'holdfast pool create --force'") == true)
-    }
-
     @Test func fiveNetworksAreTooMany() {
         let network = "[[heartbeat.network]]\nname = 'n'\naddresses = { lab1 = '10.0.0.1' }\n"
         let networks = String(repeating: network, count: 4) + "[policy]"

@@ -73,7 +73,7 @@ struct AllSettings {
     func replaced(by tree: ConfigTree, file: String) throws(CommandFailure) -> AllSettings {
         var goal = AllSettings()
         if configuration != nil {
-let wanted = tree.part { SettingPlace.of($0) != .record }
+            let wanted = tree.part { SettingPlace.of($0) != .record }
             goal.configuration = try PoolSettings.read(wanted.toml, file: file)
         }
         guard record != nil else { return goal }

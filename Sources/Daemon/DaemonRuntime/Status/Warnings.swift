@@ -124,7 +124,7 @@ enum SafetyWarnings {
     static func otherMajorityLease(_ settings: DaemonSettings, _ header: StatefileHeader) -> WarningReport? {
         let (wanted, stated) = (settings.timing.majorityLease, header.majorityLease)
         // A pool configuration states the value itself.
-guard settings.pool == nil, wanted != stated,
+        guard settings.pool == nil, wanted != stated,
             header.hostNames.count(where: { !$0.isEmpty }) > 2
         else {
             return nil

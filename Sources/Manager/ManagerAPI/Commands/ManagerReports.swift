@@ -116,7 +116,7 @@ package struct LedgerReport: Codable, Sendable, Equatable {
     /// The lines, oldest first.
     package var entries: [LedgerEntry] = []
     /// Oldest first.
-package var outages: [VMOutage] = []
+    package var outages: [VMOutage] = []
     /// By VM: since when all its outages are known, in seconds since 1970; nil unless asked for a time.
     package var recordedSince: [String: Int64]?
     /// The hosts' names by row.

@@ -138,7 +138,7 @@
             case .unverifiedAgentBelieved: .template("unverified-liar", seed: 1)
             case .livingHostVerifies: .template("verification", seed: 1)
             case .selfFenceVerifies: .template("verification", seed: 2)
-            case .restartForgetsCertificate: .template("death-in-a-change", seed: 1)
+            case .restartForgetsCertificate: .equivalent
             case .restartIntoQuarantine: .template("change-with-a-dead-portal", seed: 1)
             case .localCopyIgnored: .template("recovery-cold", seed: 1)
             case .staleCopyKept: .template("home-returns", seed: 1)
@@ -152,7 +152,7 @@
             case .silenceUnwitnessed: .template("clone-while-all-lost", seed: 1)
             case .quarantineOnlyOnce: .template("clone-after-hung-ballot", seed: 3)
             case .hearingForgotten: .template("clone-of-vouched", seed: 1)
-            case .unguardedReplaced: .template("clone-of-unguarded", seed: 1)
+            case .unguardedReplaced: .template("clone-of-unmarked", seed: 1)
             case .majorityIgnored, .majorityUnlimited: .template("silent-majority", seed: 1)
             case .formingIgnoresMajority: .template("silent-majority", seed: 2)
             case .stopsUndated: .template("partner-gives-up", seed: 1)

@@ -174,9 +174,14 @@ extension Template {
             stage.mend(world)
         },
         Template("gate-before-its-mark", "a host whose gate no view marks resets as ever") { stage in
-            let isOld: (inout EngineSettings) -> Void = { $0.featureLevel = 4 }
-            guard let (world, victim) = stage.gatedPool(configure: isOld) else { return }
-            world.unplug(victim)
+            guard let (world, victim) = stage.gatedPool() else { return }
+            world.bypassGate(of: victim)
+            world.run(for: .seconds(10))
+            // Without its storage, the host cannot ask for the mark again.
+            world.cutStorage(of: victim)
+            world.endBypass(of: victim)
+            world.run(for: .seconds(3))
+            world.cutNetwork(of: victim)
             world.run(for: .seconds(20))
             stage.expect(world.fenceCount(of: victim) == 1, "it resets", in: world)
             stage.mend(world)

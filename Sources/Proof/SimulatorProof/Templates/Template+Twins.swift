@@ -144,6 +144,27 @@ extension Template {
             world.run(for: .seconds(5))
             world.request(.emergencyDisable, of: 0)
         },
+        Template("clone-of-unmarked", "a clone replaces an unguarded host that no view can mark") { stage in
+            let pool = stage.pool(hosts: 3) { ($0.majorityLease, $0.storage.portals) = (.zero, 2) }
+            guard let world = pool else { return }
+            world.setGuests(0, running: true)
+            // A daemon that starts with a dead portal stays in quarantine, and decides no view.
+            for host in 1...2 {
+                world.setPortal(0, of: host, isCut: true)
+                world.run(for: .seconds(10))
+                world.crashDaemon(host)
+                world.run(for: .seconds(10))
+            }
+            world.cutStorage(of: 0)
+            world.request(.emergencyDisable, of: 0)
+            world.run(for: .seconds(10))
+            world.cutNetwork(of: 0)
+            world.startClone(of: 0, reachesOnlyStorage: true)
+            world.run(for: .seconds(60))
+            stage.expect(world.phase(of: 0) == .unguarded, "the original runs on", in: world)
+            stage.expect(world.hasCloneWithNumber, "no mark keeps the clone out", in: world)
+            stage.keeps(world)
+        },
     ]
 
     /// Host 0 runs guests without its storage.

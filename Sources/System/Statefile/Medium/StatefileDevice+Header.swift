@@ -58,8 +58,8 @@ extension StatefileDevice where Self: ~Copyable {
         case .empty:
             throw .header(.unreadable(.blank), path: place)
         case .olderFormat:
-throw .header(.olderFormat, path: place)
-case .newerFormat:
+            throw .header(.olderFormat, path: place)
+        case .newerFormat:
             throw .header(.unreadable(.newerFormat), path: place)
         case .foreign:
             throw .header(.unreadable(.wrongMagic), path: place)
