@@ -40,6 +40,7 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
 @Suite struct ReportTests {
     @Test func aStatefileWithoutTheMajorityLeaseIsWarnedOf() throws {
         var own = try settings()
+        own.pool = nil
         let warning = try #require(SafetyWarnings.otherMajorityLease(own, try header()))
         #expect(warning.message.contains("is 120 s, but the statefile was formatted for 0 s"))
         own.timing.majorityLease = .zero
