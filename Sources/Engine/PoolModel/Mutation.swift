@@ -371,6 +371,10 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case otherDisksIgnored
         /// [OWN-4] A start does not wait for a home that lives and cannot report.
         case silentHomePassedOver
+        /// [OWN-4] A third host's list of definitions counts although it is from before the home's loss.
+        case oldListCounts
+        /// [OWN-3] No host reports a departure for a host that cannot.
+        case departureUnwatched
         /// [OWN-5] The hypervisor's description counts, and not the files that the emulator has open.
         case openFilesIgnored
         /// [REC-2] The first master of a recovered pool does not wait for the other hosts' copies.

@@ -19,8 +19,7 @@ extension LibvirtDriver {
     package func liveDefinition(of guest: PeerGuest, recorded: String) -> LiveDefinition? {
         guard let peer = peers[guest.address] else { return nil }
         var live = peer.seen(guest.uuid).flatMap { definition(of: guest, $0, recorded: recorded) }
-        // A report lists a guest for some seconds after its end.
-        if peer.hasLeft(guest.uuid, after: guest.reportedAt - .seconds(15)) {
+        if peer.hasLeft(guest.uuid, after: guest.lastRunningAt) {
             live = live ?? LiveDefinition(text: recorded, needs: needs(of: recorded))
             live?.hasLeft = true
         }

@@ -49,6 +49,16 @@ package protocol DefinitionStore: AnyObject {
 
     /// What has happened since the last call.
     func takeNews() -> [StoreNews]
+
+    /// Watches the hypervisors of other hosts at these addresses, and no others.
+    ///
+    /// Those in `polling` are also asked for changes that send no event.
+    func watchPeers(_ addresses: Set<String>, polling: Set<String>)
+
+    /// The definition that a guest of a watched host needs at its next start.
+    ///
+    /// It is nil unless this host has seen the guest after `guest.reportedAt`.
+    func liveDefinition(of guest: PeerGuest, recorded: String) -> LiveDefinition?
 }
 
 /// A VM as one host's hypervisor knows it.

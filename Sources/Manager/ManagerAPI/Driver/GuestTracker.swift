@@ -5,15 +5,6 @@ package import PoolModel
 ///
 /// No call blocks. The thread that owns the driver makes all of them.
 package protocol GuestTracker: DefinitionStore {
-
-    /// Watches the hypervisors of other hosts at these addresses, and no others.
-    ///
-    /// Those in `polling` are also asked for changes that send no event.
-    func watchPeers(_ addresses: Set<String>, polling: Set<String>)
-    /// The definition that a guest of a watched host needs at its next start.
-    ///
-    /// It is nil unless this host has seen the guest after `guest.reportedAt`.
-    func liveDefinition(of guest: PeerGuest, recorded: String) -> LiveDefinition?
     /// Why the hypervisor or this host's files rule out an operator's definition; nil if they do not.
     ///
     /// This call alone may wait, for at most 2 s in 10 s.
@@ -104,6 +95,8 @@ package struct PeerGuest: Sendable {
     package var uuid: String
     /// When its host's last report was read.
     package var reportedAt: MonotonicInstant
+    /// When it still ran for certain; a report lists a guest for some seconds after its end.
+    package var lastRunningAt: MonotonicInstant { reportedAt - .seconds(15) }
 
     package init(address: String, uuid: String, reportedAt: MonotonicInstant) {
         self.address = address

@@ -78,6 +78,8 @@ package struct HomeReport: Codable, Hashable, Sendable {
     package var others: [KnownDomain]?
     /// The UUIDs of its VMs that its hypervisor no longer has.
     package var missing: [String] = []
+    /// The UUIDs that other hosts had reported as `missing` before this host made the list in `others`.
+    var sought: [String] = []
     /// The UUIDs of its VMs that it has yet to define.
     package var unsettled: [String] = []
     /// By UUID: its stopped copies of other hosts' VMs that write other disks than the recorded definitions.

@@ -197,11 +197,14 @@ struct HomeDecider {
         let isForced = vm.isWantedOn && vm.overrides?.trustsRecord == true
         var isLast = !isForced && seen.homeLacksDefinition(of: vm.id)
         if isLast {
-            // The definition may have gone to a third host that has not said so yet.
+            // The definition may have gone to a third host. A report that is read only now can be from
+            // before that, so each host must say that it has looked since the loss.
             let since = missingSince[vm.id] ?? seen.now
             missingSince[vm.id] = since
+            let thirdHosts = seen.liveset.subtracting([home, seen.own])
+            let haveLooked = thirdHosts.allSatisfy { seen.reports[$0]?.homes?.sought.contains(vm.id) == true }
             isLast =
-                seen.liveset.subtracting([home]).isDisjoint(with: seen.unlistedHosts(since))
+                (haveLooked || mutation.oldListCounts) && thirdHosts.isDisjoint(with: seen.unlistedHosts(since))
                 && seen.reports.values.allSatisfy { $0.copy(of: vm) == nil }
         }
         return switch ownership.fate(of: copy, on: seen.own, isLast: isLast) {

@@ -35,12 +35,12 @@ final class DefinitionFollower: LoopPart {
         else { return }
         if digest.version != record.version { take(record, host: own) }
         hypervisor.hasRecalled = true
-        if definitions != nil {
+        if let definitions {
             var drifts = hypervisor.drifts.filter { $0.ownersBeat == nil }
             if !homes.isResting { (hypervisor.edits, drifts) = changes(from: record) }
             // The list may have grown too old for an answer within this turn.
-            if definitions?.revision == nil { homes.endRest() }
-            hypervisor.drifts = drifts + (tracker.map { withInherited(standIn($0), record) } ?? [])
+            if definitions.revision == nil { homes.endRest() }
+            hypervisor.drifts = drifts + withInherited(standIn(definitions), record)
         }
         guard let tracker else { return hypervisor.checked = digest.checkedFrom }
         if checking == nil, hypervisor.checked < digest.checkedFrom { checking = (digest.checkedFrom, now) }
@@ -114,7 +114,7 @@ final class DefinitionFollower: LoopPart {
     // MARK: Guests behind a silent manager (decision 0103)
 
     /// Watches the hypervisors of this host's wards, and returns the reports that their managers owe.
-    private func standIn(_ tracker: any GuestTracker) -> [HypervisorReport.Drift] {
+    private func standIn(_ definitions: any DefinitionStore) -> [HypervisorReport.Drift] {
         guard let core, let record = core.agent.record, let liveset = view.liveset else { return [] }
         let late = core.lateHosts
         var addresses: [Int: String] = [:]
@@ -122,7 +122,7 @@ final class DefinitionFollower: LoopPart {
             addresses[row] = core.payloads[row]?.report.facts?.migrationURI
         }
         let owing = addresses.filter { late.contains($0.key) || !liveset.canReport($0.key) }
-        tracker.watchPeers(Set(addresses.values), polling: Set(owing.values))
+        definitions.watchPeers(Set(addresses.values), polling: Set(owing.values))
         guard !owing.isEmpty else { return [] }
         return record.vms.compactMap { vm in
             guard let uuid = vm.uuid, let order = vm.startOrders.first, order.isRunning,
@@ -130,9 +130,9 @@ final class DefinitionFollower: LoopPart {
                 let recorded = record.definitions[vm.definitionHash]
             else { return nil }
             let guest = PeerGuest(address: address, uuid: uuid, reportedAt: reportedAt)
-            return tracker.liveDefinition(of: guest, recorded: recorded).map { live in
+            return definitions.liveDefinition(of: guest, recorded: recorded).map { live in
                 var drift = HypervisorReport.Drift(live, of: vm, order, recorded: recorded)
-                if live.hasLeft, vm.startOrders.count == 1 {
+                if live.hasLeft, vm.startOrders.count == 1, !settings.mutation.departureUnwatched {
                     drift.holds.add(.mayRunAnywhere(from: name(order.host)))
                 }
                 drift.ownersBeat = core.payloads[order.host]?.report.beat

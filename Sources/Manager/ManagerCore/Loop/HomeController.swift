@@ -20,6 +20,8 @@ final class HomeController: LoopPart {
     var listsAfter: [String: MonotonicInstant] = [:]
     /// By a guest that a migration has paused: the reading that would show its destination's claim.
     private var awaitedReadings: [String: UInt64] = [:]
+    /// By UUID: when this host learnt that the VM's home has lost its definition.
+    private var soughtSince: [String: MonotonicInstant] = [:]
     /// The VMs that this host has yet to start after its boot.
     private var autostarts: Set<String> = []
     private(set) var unprotected = UnprotectedGuests()
@@ -103,7 +105,9 @@ final class HomeController: LoopPart {
             followed.vms[$0.key] == nil && $0.value != HomeStore.orphaned
         }
         definitions.guardStarts(of: Set(followed.vms.keys).union(leaving.keys), disks: followed.disks)
+        let sought = seekLostDefinitions(definitions, now)
         guard let domains = definitions.domains else { return false }
+        report.sought = sought
         let scene = HomeDecider.Scene(
             own: own,
             record: followed.record,
@@ -141,6 +145,15 @@ final class HomeController: LoopPart {
         autostart(followed, domains)
         followRecord()
         return chores.isEmpty && report.missing.isEmpty && self.decider.missingSince.isEmpty
+            && sought.count == soughtSince.count
+    }
+
+    /// Asks for a new list when another host has lost a definition; returns `HomeReport.sought` ([OWN-4]).
+    private func seekLostDefinitions(_ definitions: any DefinitionStore, _ now: MonotonicInstant) -> [String] {
+        let others = (core?.payloads ?? [:]).filter { $0.key != core?.agent.host }
+        let lost = others.values.flatMap { $0.report.homes?.missing ?? [] }
+        soughtSince = Dictionary(lost.map { ($0, soughtSince[$0] ?? now) }) { first, _ in first }
+        return soughtSince.filter { definitions.hasListed(since: $0.value) }.keys.sorted()
     }
 
     /// The other hosts that have not said since `instant` which domains they have.

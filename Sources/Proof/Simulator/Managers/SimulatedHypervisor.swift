@@ -44,6 +44,8 @@ final class SimulatedHypervisor: HypervisorDriver {
     /// The VMs that the operator is about to release, and those that this host's manager has an order for.
     var releases: Set<String> = []
     var ordered: Set<String> = []
+    /// By the address of each hypervisor that the manager watches: when its VMs were seen to migrate away.
+    var peers: [String: [String: MonotonicInstant]] = [:]
     private var ends: [GuestEnd] = []
     private var failures: [FailedMigration] = []
     /// libvirtd is down: guests run on, but nothing can be started, stopped or migrated.
@@ -215,6 +217,7 @@ final class SimulatedHypervisor: HypervisorDriver {
         let definition = SimulatedDefinition(spec.definition)
         host.libvirt.migrations[spec.name] = nil
         unloggedMigrations.remove(spec.name)
+        tellWatchers(of: spec.name, hasLeft: false)
         guard let vm = world.vmNames.firstIndex(of: definition.original) else {
             preconditionFailure("only the simulated operator registers VMs")
         }
@@ -252,6 +255,7 @@ final class SimulatedHypervisor: HypervisorDriver {
         let end = GuestEnd(name: guest.name, orderID: guest.orderID, cause: cause, ran: ran, text: "ended")
         if !hung.holds(end, of: domain, host.settings.mutation) { ends.append(end) }
         if cause == .saved || cause == .migratedOut {
+            tellWatchers(of: guest.name, hasLeft: true)
             if host.localCopy.isFull {
                 unloggedMigrations.insert(guest.name)
             } else {

@@ -62,6 +62,7 @@ final class ManagerRun {
         var settings = ServiceLoop.Settings(host: world.hostNames[host.index.row])
         (settings.agents, settings.files) = (world.fenceAgents, Array(host.serviceFiles.values))
         settings.mutation = host.settings.mutation
+        settings.migrationURI = "\(host.place)"
         // The operator has verified the agents with which the world began.
         var trust = AgentTrust()
         for level in FenceLevel.all(of: settings.agents) where level.agents[0].options.isEmpty {
@@ -117,6 +118,7 @@ extension World {
     }
 
     func endManager(_ host: SimulatedHost) {
+        host.hypervisor?.peers = [:]
         host.manager.take()?.store.abandon()
         host.localCopy.unsaved = nil
         host.managerRun &+= 1

@@ -132,6 +132,8 @@
             case .silenceAdmits: .byHand(seed: 5)
             case .otherDisksIgnored: .byHand(seed: 11)
             case .silentHomePassedOver: .byHand(seed: 20)
+            case .oldListCounts: .template("new-disk-beside-old-copy", seed: 1)
+            case .departureUnwatched: .template("migrated-out-unheard", seed: 1)
             case .openFilesIgnored: .byHand(seed: 11)
             case .outageNotShown: .template("vm-stays-down", seed: 1)
             case .anyDiskEndsHolds: .byHand(seed: 10)

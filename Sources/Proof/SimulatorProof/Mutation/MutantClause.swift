@@ -9,8 +9,8 @@
             case .sourceFreedEarly, .resumeWithoutSource, .certificateUnrecorded: "ACT-2"
             case .oldReportTrusted, .pendingOrderLapses: "ACT-3"
             case .claimNotWritten, .rivalAdmitted, .silenceAdmits: "OWN-2"
-            case .departureForgotten: "OWN-3"
-            case .unknownCopyRemoved, .arrivalTakesRecorded, .otherDisksIgnored, .silentHomePassedOver:
+            case .departureForgotten, .departureUnwatched: "OWN-3"
+            case .unknownCopyRemoved, .arrivalTakesRecorded, .otherDisksIgnored, .silentHomePassedOver, .oldListCounts:
                 "OWN-4"
             case .leftDiskBoots, .anyDiskEndsHolds, .openFilesIgnored: "OWN-5"
             case .unverifiedAgentBelieved, .livingHostVerifies, .selfFenceVerifies: "DEAD-6"

@@ -163,6 +163,26 @@ extension Template {
             world.powerOff(2)
             world.run(for: .seconds(30))
         },
+        withVMs(
+            "migrated-out-unheard",
+            "VMs are migrated out of the pool from a host without the statefile, which then withdraws"
+        ) { world in
+            world.failStorage(of: 2)
+            world.run(for: .seconds(10))
+            world.work(.migrateOut, on: 2)
+            world.run(for: .seconds(5))
+            world.cutNetwork(of: 2)
+            world.run(for: .seconds(40))
+        },
+        withVMs(
+            "new-disk-beside-old-copy",
+            "one host has old copies of VMs, and another gets them with new disks as its manager hangs"
+        ) { world in
+            for action in [HandAction.migrateOffline, .replaceDisk] {
+                world.work(action, on: 0)
+                world.run(for: .seconds(20))
+            }
+        },
         withVMs("old-disk-put-back", "disks are moved, and a tool defines the old text again") { world in
             for action in [HandAction.copyDisk, .defineOld, .destroy] {
                 world.work(action, on: 2)
