@@ -83,11 +83,19 @@ package struct RestartDecider: Sendable {
         // A guest can have an order from before a format. Its number must not be given again.
         let highest = input.reports.values.lazy.flatMap(\.running).compactMap(\.orderID?.number).max() ?? 0
         transaction.record.nextOrderID = max(transaction.record.nextOrderID, highest + 1)
+
+        // Every host counts these changes already, so each later step must see them.
         transaction.takeHomeChanges()
+
+        // What operators want comes before any order, so that a VM is not started and stopped at once.
+        // A sequence that is cancelled, interrupted or unsafe ends before it could begin another step.
         answerRequests(&transaction)
         transaction.endInterruptedSequence()
         transaction.guardReboots()
         advanceSequence(&transaction)
+
+        // Reports about a run are found by its order, so they are taken before that order can end.
+        // Definitions come first, because they name the disks that the other steps follow.
         copies.follow(&transaction)
         transaction.followDefinitions()
         transaction.followFormerHomes()
@@ -98,9 +106,14 @@ package struct RestartDecider: Sendable {
         transaction.dateLeftDisks()
         transaction.followDiskHomes()
         transaction.followDiskClients()
+
+        // Orders that are over end, and each guest without one gets one. Homes follow the orders.
+        // From here on, a VM without an order is one that no report shows.
         settleStartOrders(&transaction)
         followFacts(&transaction)
         transaction.followHomes()
+
+        // These steps settle which VMs may start, and which hosts may take them.
         if transaction.record.restoredIn != nil, transaction.doubtAboutRecord() == nil,
             transaction.doubtAboutImport() == nil
         {
@@ -109,10 +122,15 @@ package struct RestartDecider: Sendable {
         comeBack(&transaction)
         transaction.extendPoolShutdown()
         transaction.holdStrandedVMs()
+
+        // VMs that are down get free memory before VMs that only move. A failback asks for a move,
+        // and a shutdown stops the VMs that could not move.
         var ordering = orders(&transaction)
         failBack(&transaction)
         moves(&transaction, &ordering)
         shutdowns(&transaction, ordering)
+
+        // Notes and outages describe the outcome, so they come last.
         takeNotes(&transaction, ordering)
         noteOutages(&transaction)
         let orderIDs = transaction.record.vms.flatMap(\.startOrders).map(\.orderID)

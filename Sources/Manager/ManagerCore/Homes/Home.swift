@@ -120,8 +120,7 @@ package struct HomeStore: Codable, Hashable, Sendable {
     var known: Set<String>?
     /// The last boot in which the host has dealt with autostart.
     var boot: String?
-    /// By the domain's UUID.
-    var claims: [String: Claim] = [:]
+    var claims = Claims()
     /// By UUID: the `KnownDomain.digest` of the last stored definition that the pool record was seen to have.
     var recorded: [String: String] = [:]
     /// By UUID: the `KnownDomain.digest` of each stopped copy of a VM whose home is another host.
@@ -139,7 +138,6 @@ package struct HomeStore: Codable, Hashable, Sendable {
 }
 
 extension HomeStore {
-
     mutating func forget(_ uuid: String) {
         tokens[uuid] = nil
         recorded[uuid] = nil

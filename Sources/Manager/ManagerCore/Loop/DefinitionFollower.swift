@@ -13,7 +13,7 @@ final class DefinitionFollower: LoopPart {
     /// What the previous run has seen of the guests of hosts that could not report.
     private var inheritedStandIns: [HypervisorReport.Drift] = []
     /// The `checkedFrom` that this host works on, and since when.
-    var checking: (version: RecordVersion, since: MonotonicInstant)?
+    private var checking: (version: RecordVersion, since: MonotonicInstant)?
     /// The `newsCount` at which the driver was last told the processors of other hosts' guests.
     private var processorsNews: Int?
 
@@ -51,9 +51,12 @@ final class DefinitionFollower: LoopPart {
             checking = nil
         }
         hypervisor.inspection = tracker.inspection
-        if tracker.hasInspectedAll { homes.report.checkedChange = homes.followed?.pending.last ?? 0 }
+        if tracker.hasInspectedAll { homes.noteAllInspected() }
         followProcessors(tracker)
     }
+
+    /// The statefile was formatted again.
+    func forgetRecord() { checking = nil }
 
     /// How this host's VMs differ from `record`.
     private func changes(from record: PoolRecord) -> ([NewDefinition], [HypervisorReport.Drift]) {
@@ -159,7 +162,7 @@ final class DefinitionFollower: LoopPart {
 
     /// Continues from what the previous run has kept.
     func recall() {
-        homes.decider.hasLostStore = copies?.inherited == nil
+        homes.recall(copies?.inherited)
         guard var copy = copies?.inherited, !settings.mutation.localCopyIgnored else { return }
         if copy.boot != settings.boot {
             for orderID in copy.unwatched {
@@ -171,7 +174,6 @@ final class DefinitionFollower: LoopPart {
         view.hosts = copy.hosts
         hypervisor.drifts = copy.drifts
         hypervisor.edits = copy.edits
-        homes.decider.store = copy.homes ?? HomeStore()
         inheritedStandIns = copy.drifts.filter { $0.ownersBeat != nil }
         watchedOrders = Set(
             copy.record.vms.flatMap { $0.startOrders + [$0.unreportedOrder].compactMap(\.self) }.map(
@@ -201,9 +203,7 @@ final class DefinitionFollower: LoopPart {
             guard kept?.hasNewerDisks(than: edit) != true else { continue }
             hypervisor.edits = hypervisor.edits.filter { $0 != kept } + [edit]
         }
-        let newest = homes.decider.store.changes.last?.number ?? 0
-        homes.decider.store.changes += (report.homes?.changes ?? []).filter { $0.number > newest }
-        homes.recallClaims(report)
+        homes.recall(report)
     }
 
     /// `fresh`, and what the previous run saw of other hosts' guests and those hosts have not reported since.
@@ -265,7 +265,7 @@ final class DefinitionFollower: LoopPart {
         copy.hosts = view.hosts
         copy.unwatched = []
         copy.drifts = hypervisor.drifts
-        copy.homes = definitions == nil ? nil : homes.decider.store
+        copy.homes = homes.keptState
         copy.edits = hypervisor.edits.filter { $0.diskTrail != nil }
         if let former = view.copy, former.record.version == copy.record.version, former.drifts == copy.drifts,
             former.hosts == copy.hosts, former.homes == copy.homes, former.boot == copy.boot,

@@ -65,7 +65,7 @@ final class GuestController: LoopPart {
         }
         earlyEnds = []
         for failure in driver.failedMigrations() {
-            homes.decider.store.claims[failure.name]?.note(.poolMigrationFailed)
+            homes.note(.poolMigrationFailed, of: failure.name)
             log.warning(
                 "'\(label(failure.name))' failed to migrate and keeps running here: \(failure.text)",
                 metadata: ["vm": label(failure.name), "reason": "move-failed"]
@@ -271,7 +271,7 @@ final class GuestController: LoopPart {
     }
 
     private func migrateOut(_ vm: String, _ address: String, to host: Int) {
-        if homes.decider.store.tokens[vm] != nil {
+        if homes.hasDefinition(of: vm) {
             // The destination defines it from the pool record, and its snapshots are removed here.
             if let (entry, order) = digest.own.first(where: { $0.vm.id == vm }),
                 hypervisor.drifts.contains(where: { $0.orderID == order.orderID && $0.definition != nil })
@@ -279,11 +279,11 @@ final class GuestController: LoopPart {
                 if let doubt = entry.holds.reason { core?.notMigrated(vm, doubt) }
                 return
             }
-            homes.decider.store.lacksHistory.insert(vm)
+            homes.noteLossOfHistory(of: vm)
         }
         do throws(HypervisorError) {
             try driver.migrateOut(vm, to: address)
-            homes.decider.store.claims[vm]?.note(.poolMigrationBegan)
+            homes.note(.poolMigrationBegan, of: vm)
             follower.keepCopy()
             log.notice("'\(label(vm))' is migrating to \(name(host))", metadata: ["vm": label(vm)])
         } catch {
@@ -344,7 +344,7 @@ final class GuestController: LoopPart {
                 log.error("'\(vm.name)' \(why)", metadata: ["vm": vm.name])
                 attempt(vm.name) { () throws(HypervisorError) in try driver.kill(vm.id) }
             case .abortMigration:
-                let destination = homes.decider.store.claims[vm.id]?.destination
+                let destination = homes.destination(of: vm.id)
                 tracker?.cancelMigration(
                     vm.id,
                     to: destination.flatMap { core?.payloads[$0]?.report.facts?.migrationURI }

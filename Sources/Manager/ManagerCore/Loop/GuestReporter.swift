@@ -15,7 +15,7 @@ final class GuestReporter: LoopPart {
     let shared: LoopState
     private let reader: RecordReader
     /// What the daemon was told last; nil if it must be told again.
-    var reported: Presence?
+    private(set) var reported: Presence?
     private var reportedAt = MonotonicInstant.distantPast
     /// The daemon needs them for a tombstone, so it is told of a change in the same turn ([WRITE-3]).
     var routes = WriteRoutes() { didSet { if routes != oldValue { reported = nil } } }
@@ -67,6 +67,9 @@ final class GuestReporter: LoopPart {
             host.gatePassages(of: places.union(digest.needs.storages.map { volumes[$0]?.target ?? $0 }))
         }
     }
+
+    /// The daemon may have restarted, so it is told again.
+    func repeatReport() { reported = nil }
 
     func reportIfDue(_ guests: Presence, _ now: MonotonicInstant) {
         if guests != reported || now - reportedAt > GuestReporter.interval { report(guests) }

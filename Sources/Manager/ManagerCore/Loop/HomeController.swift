@@ -6,25 +6,25 @@ import PoolModel
 final class HomeController: LoopPart {
     let shared: LoopState
     private let reader: RecordReader
-    var decider = HomeDecider()
+    private var decider = HomeDecider()
     /// Nil until this run has read the record areas.
-    var followed: FollowedRecord?
+    private(set) var followed: FollowedRecord?
     /// What `followed` was made from.
-    var basis: (version: RecordVersion, news: Int, changes: [UInt64])?
-    var report = HomeReport()
+    private var basis: (version: RecordVersion, news: Int, changes: [UInt64])?
+    private(set) var report = HomeReport()
     /// The claims of the starts that the hook has asked about.
-    var startClaims: [PendingClaim] = []
+    private var startClaims: [PendingClaim] = []
     /// By UUID: the claims for stopped VMs that move here.
-    var moves: [String: PendingClaim] = [:]
+    private var moves: [String: PendingClaim] = [:]
     /// By UUID: only a list from after this instant says what has become of a claim.
-    var listsAfter: [String: MonotonicInstant] = [:]
+    private var listsAfter: [String: MonotonicInstant] = [:]
     /// By a guest that a migration has paused: the reading that would show its destination's claim.
     private var awaitedReadings: [String: UInt64] = [:]
     /// By UUID: when this host learnt that the VM's home has lost its definition.
     private var soughtSince: [String: MonotonicInstant] = [:]
     /// The VMs that this host has yet to start after its boot.
     private var autostarts: Set<String> = []
-    private(set) var unprotected = UnprotectedGuests()
+    private var unprotected = UnprotectedGuests()
     /// What the last comparison of the hypervisor with the record was made from, if it left nothing to do.
     private var compared: Sources?
     /// This turn needs no such comparison, because nothing has changed since.
@@ -42,7 +42,61 @@ final class HomeController: LoopPart {
     init(_ shared: LoopState, reader: RecordReader) {
         self.shared = shared
         self.reader = reader
+        decider.mutation = shared.settings.mutation
     }
+
+    // MARK: For the other parts
+
+    /// What the local copy keeps for the next run; nil if the hypervisor stores no definitions.
+    var keptState: HomeStore? { definitions == nil ? nil : decider.store }
+    /// A stopped VM moves here, and its claim waits for a reading of all areas.
+    var awaitsReading: Bool { !moves.isEmpty }
+    var isIdle: Bool { moves.isEmpty && listsAfter.isEmpty && unprotected.isIdle }
+    /// As `HomeStore.known`.
+    var knownOutsiders: Set<String>? { decider.store.known }
+
+    /// Continues from the previous run's local copy; nil if there is none.
+    func recall(_ copy: LocalCopy?) {
+        decider.hasLostStore = copy == nil
+        if let store = copy?.homes, !settings.mutation.localCopyIgnored { decider.store = store }
+    }
+
+    /// The statefile was formatted again, so the record and the changes to it are void.
+    func forgetRecord() {
+        followed = nil
+        basis = nil
+        decider.store.changes = []
+    }
+
+    /// Whether this host has stored the VM's definition for the pool, and has not let go of it.
+    func hasDefinition(of uuid: String) -> Bool { decider.store.tokens[uuid] != nil }
+
+    /// Whether every later master will count all that this host has changed about the VM.
+    func areChangesRecorded(of uuid: String) -> Bool {
+        decider.store.changes.allSatisfy { $0.uuid != uuid || isRecorded($0) }
+    }
+
+    /// Puts a VM into the pool, with `own` as its home and the stored definition as the current one.
+    func protect(_ registration: Registration, uuid: String, on own: Int, by: String) {
+        decider.store.tokens[uuid] = make(.protect(registration), of: uuid, by: by).home(own).token
+    }
+
+    /// Puts the changes that were made since `keepHomes` into the next report.
+    func reportChanges() {
+        guard decider.store.changes != report.changes else { return }
+        followRecord()
+        reportClaims()
+    }
+
+    func noteKnown(outsiders: Set<String>) { decider.store.known = outsiders }
+
+    /// The driver has checked every VM of `followed`.
+    func noteAllInspected() { report.checkedChange = followed?.pending.last ?? 0 }
+
+    /// A migration is about to remove the VM's snapshots and checkpoints here.
+    func noteLossOfHistory(of uuid: String) { decider.store.lacksHistory.insert(uuid) }
+
+    // MARK: Definitions
 
     /// Brings `self.followed` up to date.
     func followRecord() {
@@ -188,7 +242,7 @@ final class HomeController: LoopPart {
     }
 
     /// Whether every later master will count a change of this host that no master has taken yet.
-    func isRecorded(_ change: HomeChange) -> Bool {
+    private func isRecorded(_ change: HomeChange) -> Bool {
         guard let core, isOff else { return false }
         return core.payloads[core.agent.host]?.report.homes?.changes.contains { $0.number == change.number }
             == true
@@ -413,10 +467,34 @@ final class HomeController: LoopPart {
         return claim
     }
 
+    /// Reports the claims of the starts that wait for an answer to the hook.
+    func announce(_ claims: [PendingClaim]) {
+        startClaims = claims
+        reportClaims()
+    }
+
+    /// The hook admits this emulator now.
+    func admit(_ claim: Claim) {
+        decider.store.claims.admit(claim)
+        listsAfter[claim.uuid] = host.now()
+    }
+
+    func note(_ event: Claim.Event, of uuid: String) { decider.store.claims.note(event, of: uuid) }
+
+    /// As `Claim.destination`.
+    func destination(of uuid: String) -> Int? { decider.store.claims[uuid]?.destination }
+
+    /// The domain's last emulator here is gone, whatever the hypervisor's list says.
+    func noteEmulatorGone(of uuid: String) {
+        noteDeparture(of: uuid)
+        if decider.store.claims[uuid]?.entry == .rival { decider.store.claims.end(uuid) }
+        followRecord()
+    }
+
     /// Makes sure that a guest that was seen at `wallSeconds` has a claim.
-    func claim(running uuid: String, named name: String, boot: String, at wallSeconds: Int64) {
+    private func claim(running uuid: String, named name: String, boot: String, at wallSeconds: Int64) {
         guard decider.store.claims[uuid] == nil else { return }
-        decider.store.claims[uuid] = Claim(
+        let claim = Claim(
             uuid: uuid,
             name: name,
             entry: .start,
@@ -425,20 +503,20 @@ final class HomeController: LoopPart {
             since: wallSeconds - Claim.listAgeSeconds,
             formerCopy: decider.store.strays[uuid]
         )
+        decider.store.claims.admit(claim)
     }
 
-    /// Continues from the claims and guests of the previous run's last report.
-    func recallClaims(_ report: AgentReport) {
+    /// Continues from the previous run's last report, which can be newer than its local copy.
+    func recall(_ report: AgentReport) {
         guard definitions != nil else { return }
-        for claim in report.homes?.claims ?? [] where !claim.isForColdMove {
-            guard decider.store.claims[claim.uuid]?.id != claim.id else { continue }
-            decider.store.claims[claim.uuid] = claim
-        }
+        let newest = decider.store.changes.last?.number ?? 0
+        decider.store.changes += (report.homes?.changes ?? []).filter { $0.number > newest }
+        for claim in report.homes?.claims ?? [] { decider.store.claims.recall(claim) }
         for guest in report.running where guest.isExecuting {
             claim(running: guest.id, named: guest.name, boot: report.boot, at: report.beatWallSeconds ?? 0)
             if guest.state == .leaving {
-                decider.store.claims[guest.id]?.note(.seenRunning)
-                decider.store.claims[guest.id]?.note(.poolMigrationBegan)
+                decider.store.claims.note(.seenRunning, of: guest.id)
+                decider.store.claims.note(.poolMigrationBegan, of: guest.id)
             }
         }
     }
@@ -452,13 +530,13 @@ final class HomeController: LoopPart {
         let begun = host.wallSeconds - end.ran.nanoseconds / 1_000_000_000
         claim(running: vm.id, named: end.name, boot: settings.boot, at: begun)
         if end.cause == .saved {
-            decider.store.claims[vm.id]?.note(.poolMigrationFailed)
+            decider.store.claims.note(.poolMigrationFailed, of: vm.id)
         } else if vm.startOrders.contains(where: { $0.arrival?.of == orderID }) {
-            decider.store.claims[vm.id]?.note(.poolMigrationBegan)
+            decider.store.claims.note(.poolMigrationBegan, of: vm.id)
         }
     }
 
-    func followClaims(_ guests: [RunningGuest], _ now: MonotonicInstant) {
+    private func followClaims(_ guests: [RunningGuest], _ now: MonotonicInstant) {
         guard let definitions else { return }
         let listed = Dictionary(guests.map { ($0.id, $0) }) { first, _ in first }
         for guest in guests where guest.isExecuting && decider.store.claims[guest.id] == nil {
@@ -467,27 +545,28 @@ final class HomeController: LoopPart {
         // Only the own record area says which numbers this host's changes have had.
         guard core != nil else { return }
         awaitedReadings = awaitedReadings.filter { listed[$0.key]?.migration != nil }
-        for (uuid, claim) in decider.store.claims.sorted(by: { $0.key < $1.key }) {
+        for claim in decider.store.claims.all {
+            let uuid = claim.uuid
             let guest = claim.boot == settings.boot ? listed[uuid] : nil
             if claim.stage == .admitted, claim.boot == settings.boot {
                 guard hasListedAnew(uuid, now), let domains = definitions.domains else { continue }
                 if domains[uuid]?.isRunning == true {
                     guard guest?.hasBegun == true, !claim.isArriving || arrive(claim) else { continue }
-                    decider.store.claims[uuid]?.note(.seenRunning)
+                    decider.store.claims.note(.seenRunning, of: uuid)
                     listsAfter[uuid] = nil
                     continue
                 }
             }
             guard let guest else {
                 noteDeparture(of: uuid)
-                decider.store.claims[uuid] = nil
+                decider.store.claims.end(uuid)
                 listsAfter[uuid] = nil
                 continue
             }
             if claim.stage == .sent, guest.state != .leaving,
                 followed?.vms[uuid]?.startOrders.allSatisfy({ $0.arrival == nil }) == true
             {
-                decider.store.claims[uuid]?.note(.poolMigrationFailed)
+                decider.store.claims.note(.poolMigrationFailed, of: uuid)
             }
             guard claim.stage != .admitted else { continue }
             followMigration(of: guest, now)
@@ -499,11 +578,11 @@ final class HomeController: LoopPart {
     /// Finds the host to which somebody migrates a guest; only that host knows the outcome ([OWN-3]).
     private func followMigration(of guest: RunningGuest, _ now: MonotonicInstant) {
         guard guest.migration != nil, guest.state == .paused, let vm = followed?.vms[guest.id] else {
-            decider.store.claims[guest.id]?.destination = nil
+            decider.store.claims.setDestination(nil, of: guest.id)
             return
         }
         if let host = workingReports.first(where: { $0.value.isReceiving(vm) })?.key {
-            decider.store.claims[guest.id]?.destination = host
+            decider.store.claims.setDestination(host, of: guest.id)
         } else if !reader.canRead(now) {
             awaitedReadings[guest.id] = 0
         } else if awaitedReadings[guest.id] == nil {
@@ -521,7 +600,7 @@ final class HomeController: LoopPart {
         var needs = GuestNeeds()
         needs.uuid = guest.uuid
         needs.disks = guest.disks
-        decider.store.claims[claim.uuid]?.sharesWith = followed.sharers(of: needs).keys.sorted()
+        decider.store.claims.setSharers(followed.sharers(of: needs).keys.sorted(), of: claim.uuid)
     }
 
     /// Whether the hypervisor has listed its domains since this was first asked.
@@ -541,12 +620,12 @@ final class HomeController: LoopPart {
         else { return listsAfter[guest.id] = nil }
         guard hasListedAnew(guest.id, now), definitions?.domains?[guest.id]?.isRunning == true, arrive(claim)
         else { return }
-        decider.store.claims[guest.id]?.note(.seenRunning)
+        decider.store.claims.note(.seenRunning, of: guest.id)
         listsAfter[guest.id] = nil
     }
 
     /// Reports that the last emulator of a domain has left this host, if the hypervisor says it may have.
-    func noteDeparture(of uuid: String) {
+    private func noteDeparture(of uuid: String) {
         guard let claim = decider.store.claims[uuid], claim.canDepart,
             followed.map({ $0.vms[uuid] != nil }) ?? true,
             definitions?.mayHaveLeft(
@@ -556,7 +635,7 @@ final class HomeController: LoopPart {
                 isThisBoot: claim.boot == settings.boot
             ) == true
         else { return }
-        decider.store.claims[uuid]?.note(.departed)
+        decider.store.claims.note(.departed, of: uuid)
         make(.departure(wasArriving: claim.isArriving), of: uuid, by: "")
     }
 
@@ -582,7 +661,7 @@ final class HomeController: LoopPart {
     }
 
     /// Makes this host the VM's home; false while the hypervisor does not describe it.
-    func arrive(_ vm: VMEntry, keepsCopy: Bool, _ followed: FollowedRecord) -> Bool {
+    private func arrive(_ vm: VMEntry, keepsCopy: Bool, _ followed: FollowedRecord) -> Bool {
         guard let core, let home = vm.home, let recorded = followed.record.definition(of: vm) else {
             return false
         }
@@ -619,8 +698,8 @@ final class HomeController: LoopPart {
     }
 
     /// Puts into the next report every claim that the list of guests does not stand for.
-    func reportClaims() {
-        let open = decider.store.claims.values.filter { $0.stage == .admitted || !$0.sharesWith.isEmpty }
+    private func reportClaims() {
+        let open = decider.store.claims.toReport
         let pending = (startClaims + moves.values).map(\.claim)
         report.set((open + pending).sorted { ($0.uuid, $0.id) < ($1.uuid, $1.id) })
         report.changes = decider.store.changes

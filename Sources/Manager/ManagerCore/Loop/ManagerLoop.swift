@@ -77,7 +77,6 @@ package final class ManagerLoop: LoopPart {
         controller = GuestController(shared, homes: homes, gate: gate, follower: follower, reporter: reporter)
         trials = TrialDirector(shared, gate: gate, follower: follower, reporter: reporter)
         intake = RequestIntake(shared, gate: gate)
-        homes.decider.mutation = settings.mutation
         shared.errors["record-opening"] =
             "the daemon has not begun to join the pool; 'holdfast status' says why"
         follower.recall()
@@ -97,13 +96,10 @@ package final class ManagerLoop: LoopPart {
         for event in store.takeEvents() { take(event) }
         let now = host.now()
         let wakeUp = operators.takeWakeUp()
-        if let wakeUp {
-            reader.announced?.formUnion(wakeUp)
-            reader.begunAt = .distantPast
-        }
+        if let wakeUp { reader.want(wakeUp) }
         if now >= reader.nextPoll || wakeUp != nil {
             pollDaemon(now)
-            reader.polledAt = now
+            reader.notePoll(at: now)
         }
         let answers = intake.takeRequests(now)
         // The operator's next question must see what the request has changed.
@@ -135,8 +131,8 @@ package final class ManagerLoop: LoopPart {
             errors: errors
         )
         let isSettled =
-            digest.isSettled && !controller.hadActions && gate.handStarts.isEmpty && homes.moves.isEmpty
-            && homes.listsAfter.isEmpty && homes.unprotected.isIdle && protector.isIdle && trials.isIdle
+            digest.isSettled && !controller.hadActions && gate.handStarts.isEmpty && homes.isIdle
+            && protector.isIdle && trials.isIdle
             && core?.hasDecided == true
             && core?.requests.isEmpty == true
         view.isIdle = rest.isIdle(
@@ -220,8 +216,7 @@ package final class ManagerLoop: LoopPart {
             core?.learn(result, isComplete: isComplete, now: host.now())
             reader.noteDamage()
         case .readingFailed(let reason):
-            reader.current = nil
-            reader.announced = nil
+            reader.noteFailure()
             settle("record-reading", reason)
         case .written(let sequence, let budget):
             view.writtenAt = host.now()
@@ -232,7 +227,7 @@ package final class ManagerLoop: LoopPart {
                 reporter.report(controller.presence, hasWritten: true)
             }
             // Read at once, so that this host also acts on the write without delay.
-            if !view.isIdle || core?.slotBeat != nil { reader.begunAt = .distantPast }
+            if !view.isIdle || core?.slotBeat != nil { reader.want([]) }
         case .writingFailed(let reason):
             settle("record-writing", reason)
             core?.writeEnded(succeeded: false)
@@ -258,12 +253,10 @@ package final class ManagerLoop: LoopPart {
             core = nil
             digest = RecordDigest()
             hypervisor = HypervisorReport()
-            follower.checking = nil
+            follower.forgetRecord()
             view.copy = nil
             view.claimed = nil
-            homes.followed = nil
-            homes.basis = nil
-            homes.decider.store.changes = []
+            homes.forgetRecord()
         }
         if core == nil, case .payload(_, let former) = opened.areas[opened.own] {
             follower.recall(former.report)
@@ -345,7 +338,7 @@ package final class ManagerLoop: LoopPart {
             if let shownAt = core?.beatShownAt { view.writtenAt = view.writtenAt.map { max($0, shownAt) } }
         } catch {
             settle("daemon", error.description)
-            reporter.reported = nil
+            reporter.repeatReport()
         }
     }
 

@@ -36,9 +36,7 @@ final class Protector: LoopPart {
         guard let followed = homes.followed, core != nil, let domains = definitions?.domains else { return }
         if !homes.isResting { protectNewVMs(followed, domains, now) }
         workOnTasks(now)
-        guard homes.decider.store.changes != homes.report.changes else { return }
-        homes.followRecord()
-        homes.reportClaims()
+        homes.reportChanges()
     }
 
     private func workOnTasks(_ now: MonotonicInstant) {
@@ -72,8 +70,8 @@ final class Protector: LoopPart {
     ) {
         let outside = Set(domains.values.filter { $0.isDefined && followed.vms[$0.uuid] == nil }.map(\.uuid))
         var settled = outside
-        defer { homes.decider.store.known = settled }
-        guard followed.record.settings.protectsNewVMs == true, let known = homes.decider.store.known else {
+        defer { homes.noteKnown(outsiders: settled) }
+        guard followed.record.settings.protectsNewVMs == true, let known = homes.knownOutsiders else {
             return
         }
         let others = workingReports.values.flatMap { $0.homes?.others ?? [] }.map(\.uuid)
@@ -150,8 +148,7 @@ final class Protector: LoopPart {
                 continue
             }
             transaction.add(.answer(request, answer))
-            homes.decider.store.tokens[uuid] =
-                homes.make(.protect(registration), of: uuid, by: by).home(own).token
+            homes.protect(registration, uuid: uuid, on: own, by: by)
             changed.append((uuid, domain.name))
         }
         return (changed, refusals)
@@ -200,13 +197,13 @@ final class Protector: LoopPart {
     ) -> HostAnswer? {
         var refusals = refusals
         for (uuid, name) in changed {
-            guard homes.decider.store.changes.allSatisfy({ $0.uuid != uuid || homes.isRecorded($0) }) else {
+            guard homes.areChangesRecorded(of: uuid) else {
                 return nil
             }
             let isInPool = homes.followed?.vms[uuid] != nil
             if isInPool == isRelease {
                 refusals.append("'\(name)' was changed by somebody else at the same time; try again")
-            } else if isRelease, homes.decider.store.tokens[uuid] != nil {
+            } else if isRelease, homes.hasDefinition(of: uuid) {
                 return nil
             }
         }

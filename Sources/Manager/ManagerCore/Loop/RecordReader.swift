@@ -6,17 +6,17 @@ final class RecordReader: LoopPart {
     let shared: LoopState
     private let store: any RecordPort
     /// When the last reading began, or `distantPast` if the next one is due at once.
-    var begunAt = MonotonicInstant.distantPast
+    private var begunAt = MonotonicInstant.distantPast
     /// The reading that is under way.
-    var current: (scope: ReadingScope, since: MonotonicInstant)?
+    private(set) var current: (scope: ReadingScope, since: MonotonicInstant)?
     /// The rows whose hosts have announced a change; nil if all areas must be read.
-    var announced: Set<Int>?
+    private var announced: Set<Int>?
     private var absentReadAt = MonotonicInstant.distantPast
     /// Paces the readings of managers that are late; on slow storage all of them are.
     private var late = DutyCycle(longestPause: RecordReader.absentInterval)
     private var checkedAt = MonotonicInstant.distantPast
     /// When the daemon was last asked.
-    var polledAt = MonotonicInstant.distantPast
+    private var polledAt = MonotonicInstant.distantPast
 
     /// How often the areas of hosts are read that are off.
     private static let absentInterval = TimeSpan.seconds(5)
@@ -26,6 +26,20 @@ final class RecordReader: LoopPart {
     init(_ shared: LoopState, store: any RecordPort) {
         self.shared = shared
         self.store = store
+    }
+
+    /// Makes a reading due at once, with these rows besides those that have changed.
+    func want(_ rows: Set<Int>) {
+        announced?.formUnion(rows)
+        begunAt = .distantPast
+    }
+
+    func notePoll(at now: MonotonicInstant) { polledAt = now }
+
+    /// The current reading has failed, so the next one takes all areas.
+    func noteFailure() {
+        current = nil
+        announced = nil
     }
 
     func wantAll() {

@@ -38,9 +38,7 @@ final class StartGate: LoopPart {
     let shared: LoopState
     private let homes: HomeController
     private let reporter: GuestReporter
-    private(set) var handStarts: [HandStart] = [] {
-        didSet { homes.startClaims = handStarts.compactMap(\.pending) }
-    }
+    private(set) var handStarts: [HandStart] = []
     /// By order: the reading after which this host would know of a start by hand.
     private var lookouts: [StartOrderID: UInt64] = [:]
 
@@ -55,7 +53,7 @@ final class StartGate: LoopPart {
 
     /// Whether a start waits for the next reading.
     var awaitsReading: Bool {
-        !handStarts.isEmpty || !homes.moves.isEmpty
+        !handStarts.isEmpty || homes.awaitsReading
             || lookouts.values.contains { $0 > core?.lastReading ?? 0 }
     }
 
@@ -71,7 +69,7 @@ final class StartGate: LoopPart {
         guard !handStarts.isEmpty else { return }
         view.interimRefusals = [:]
         handStarts = handStarts.compactMap { advance($0, now) }
-        homes.reportClaims()
+        homes.announce(handStarts.compactMap(\.pending))
     }
 
     /// Returns nil once the hook has its answer.
@@ -96,8 +94,7 @@ final class StartGate: LoopPart {
         } else if let refusal {
             log.warning("the start of '\(start.needs.name ?? "")' is refused: \(refusal)")
         } else if let claim = start.pending?.claim {
-            homes.decider.store.claims[claim.uuid] = claim
-            homes.listsAfter[claim.uuid] = host.now()
+            homes.admit(claim)
         }
         operators.settle(
             HostAnswer(id: start.request.id, isAccepted: refusal == nil, text: refusal ?? "it may start")
@@ -118,12 +115,10 @@ final class StartGate: LoopPart {
             return .wait("its former run \(GuestSupervisor.unsentWrites): \(risk); wait, or reboot this host")
         }
         // The hook's question proves that the domain's last emulator here is gone, whatever the list says.
-        homes.noteDeparture(of: uuid)
-        if homes.decider.store.claims[uuid]?.entry == .rival { homes.decider.store.claims[uuid] = nil }
-        homes.followRecord()
+        homes.noteEmulatorGone(of: uuid)
         guard let followed = homes.followed else { return nil }
         let vm = followed.vms[uuid]
-        if vm == nil, !start.attempt.isIncoming, homes.decider.store.tokens[uuid] != nil,
+        if vm == nil, !start.attempt.isIncoming, homes.hasDefinition(of: uuid),
             let release = followed.record.released?.first(where: {
                 $0.uuid == uuid && $0.host != core?.agent.host
             })
