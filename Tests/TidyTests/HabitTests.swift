@@ -125,14 +125,9 @@ struct HabitTests {
 
     @Test("no two types share a name")
     func typeNamesAreUnique() throws {
-        let kinds: Set<Substring> = ["struct", "class", "enum", "protocol", "actor", "typealias"]
-        var homes: [Substring: String] = [:]
+        var homes: [String: String] = [:]
         for file in try SourceTree.files(in: "Sources") {
-            for line in file.codeLines where !line.hasPrefix(" ") && !line.contains("import ") {
-                let words = line.split(whereSeparator: { " :<".contains($0) })
-                guard let name = words.drop(while: { !kinds.contains($0) }).dropFirst().first else {
-                    continue
-                }
+            for name in file.typeNames {
                 let other = homes.updateValue(file.path, forKey: name)
                 #expect(other == nil, "\(name) is in \(file.path) and in \(other ?? "")")
             }

@@ -32,6 +32,31 @@ struct LayerTests {
         }
     }
 
+    @Test("the folders of the manager's core depend on each other in one direction")
+    func managerRolesAreLayers() throws {
+        let files = try SourceTree.files(in: "Sources").filter { $0.target == "ManagerCore" }
+        let byRole = Dictionary(grouping: files) { String($0.path.split(separator: "/")[3]) }
+        #expect(Set(byRole.keys) == Set(Layers.managerRoles))
+        var higherTypes: Set<String> = []
+        for role in Layers.managerRoles.reversed() {
+            for file in byRole[role] ?? [] {
+                for (line, type) in file.uses(of: higherTypes) {
+                    Issue.record("\(file.path):\(line): \(type) is in a layer above \(role)")
+                }
+            }
+            higherTypes.formUnion((byRole[role] ?? []).flatMap(\.typeNames))
+        }
+        #expect(higherTypes.isSuperset(of: ["PoolRecord", "RestartDecider", "ManagerLoop", "ReportBuilder"]))
+    }
+
+    @Test("no program links all of Foundation, which brings 34 MB of Unicode tables")
+    func onlyEssentialsOfFoundation() throws {
+        let large = ["Foundation", "FoundationInternationalization", "FoundationNetworking", "FoundationXML"]
+        for file in try SourceTree.files(in: "Sources") {
+            #expect(!file.imports.contains { large.contains($0.module) }, "\(file.path)")
+        }
+    }
+
     @Test("the deciders and loops do not wait, print, sleep or start tasks")
     func lowerLayersAreSynchronous() throws {
         let banned: Set = [

@@ -19,6 +19,9 @@ enum Layers {
         "FailoverPlanner", "ManagerCore", "RecordStorage",
     ]
 
+    /// The folders of `ManagerCore`, lowest first; a file names no type of a later one.
+    static let managerRoles = ["Record", "Master", "Host", "Reports", "Services"]
+
     /// The targets that may import each C module.
     static let importers: [String: Set<String>] = [
         "CLinux": ["LinuxPlatform", "Statefile"],

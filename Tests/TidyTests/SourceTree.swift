@@ -32,6 +32,15 @@ struct SourceFile {
         return found
     }
 
+    /// The types that the file declares at its top level.
+    var typeNames: [String] {
+        let kinds: Set<Substring> = ["struct", "class", "enum", "protocol", "actor", "typealias"]
+        return codeLines.filter { !$0.hasPrefix(" ") && !$0.contains("import ") }.compactMap { line in
+            let words = line.split(whereSeparator: { " :<".contains($0) })
+            return words.drop { !kinds.contains($0) }.dropFirst().first.map(String.init)
+        }
+    }
+
     /// The modules that the file imports.
     var imports: [(line: Int, module: String)] {
         let modifiers: Set<Substring> = [

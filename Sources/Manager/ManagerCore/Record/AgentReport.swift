@@ -1,4 +1,5 @@
 package import ManagerAPI
+package import PoolModel
 
 /// The outcome of an order on the host that it was for; once reported, the order is never carried out again.
 package struct StartOrderResult: Codable, Hashable, Sendable {
@@ -89,6 +90,9 @@ package struct AgentReport: Codable, Hashable, Sendable {
     package var facts: HostFacts?
     /// Nil until its manager has asked the hypervisor.
     package var hypervisor: HypervisorReport?
+
+    /// A manager counts as silent when its area has not changed for this long.
+    package static let silence = TimeSpan.seconds(20)
 
     package struct FormerLife: Codable, Hashable, Sendable {
         package var number: UInt32

@@ -91,6 +91,20 @@ extension VMEntry {
     package var uuid: String? { needs?.uuid }
     package var id: String { uuid ?? name }
     var hookProvidesDisks: Bool { spec.policy?.hookProvidesDisks == true }
+
+    /// It has left a host without a known end, and may run anywhere ([OWN-3]).
+    package var hasLeft: Bool { holds.contains { if case .mayRunAnywhere = $0 { true } else { false } } }
+
+    /// The host to which it is bound if anything binds it; nil before it has one.
+    var boundHost: Int? {
+        startOrders.first?.host ?? (overrides?.trustsRecord == true ? homeHost : nil) ?? home?.host
+            ?? release?.host ?? homeHost
+    }
+
+    /// The restarts for a silent guest agent in the hour before `wallSeconds`.
+    func heartbeatRestarts(before wallSeconds: Int64) -> [Int64] {
+        (heartbeatRestarts ?? []).filter { wallSeconds - $0 < 3600 }
+    }
 }
 
 extension RunningGuest {

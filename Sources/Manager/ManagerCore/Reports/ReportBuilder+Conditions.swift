@@ -56,7 +56,7 @@ extension ReportBuilder {
         if let error = view.errors["hypervisor"] {
             found.append(Condition(.libvirtDown, own, ["error": error]))
         }
-        if let turnedAt = view.turnedAt, now - turnedAt > ManagerState.silence {
+        if let turnedAt = view.turnedAt, now - turnedAt > AgentReport.silence {
             found.append(Condition(.managerSilent, own))
         }
         return found

@@ -13,12 +13,9 @@ package struct ReportBuilder {
 
     package init(_ view: ManagerView) {
         self.view = view
-        var liveset =
-            view.liveset ?? LivesetSnapshot(hosts: view.hosts, own: view.core?.agent.host ?? 0, boot: "")
-        if liveset.hosts.isEmpty { liveset.hosts = view.hosts }
-        self.liveset = liveset
+        liveset = view.knownLiveset
         record = view.record
-        reports = view.core?.payloads.mapValues(\.report) ?? [:]
+        reports = view.reports
     }
 
     func name(_ row: Int) -> String { liveset.name(row) }
@@ -128,7 +125,7 @@ package struct ReportBuilder {
 
     /// The settings in the pool record; nil unless the record areas were read a moment ago.
     package func settings(now: MonotonicInstant) -> RecordSettings? {
-        guard let core = view.core, let readAt = view.readAt, now - readAt <= ManagerState.silence,
+        guard let core = view.core, let readAt = view.readAt, now - readAt <= AgentReport.silence,
             view.errors["record-reading"] == nil
         else { return nil }
         // A pool that was never enabled has no record.
@@ -198,17 +195,8 @@ package struct ReportBuilder {
             : "cannot take it: it needs \(entry.spec.memoryMiB) MiB, \(max(free, 0)) are free"
     }
 
-    func transaction(_ record: PoolRecord, budget: RecordBudget? = nil) -> RecordTransaction {
-        var input = DecisionInput(
-            liveset: liveset,
-            record: record,
-            reports: reports,
-            now: .distantPast,
-            wallSeconds: 0
-        )
-        input.silent = view.core?.silentHosts ?? []
-        input.budget = budget ?? input.budget
-        return RecordTransaction(input)
+    func transaction(_ record: PoolRecord) -> RecordTransaction {
+        RecordTransaction(asking: record, liveset: liveset, reports: reports, silent: view.core?.silentHosts)
     }
 
     // MARK: Hosts, ledger, status

@@ -1,0 +1,498 @@
+import DaemonAPI
+import FailoverPlanner
+import ManagerAPI
+import PoolModel
+
+/// Starts, stops, migrates and supervises this host's guests, as its orders say.
+final class GuestController: LoopPart {
+    let shared: LoopState
+    private let homes: HomeController
+    private let gate: StartGate
+    private let follower: DefinitionFollower
+    private let reporter: GuestReporter
+    private var supervisor = GuestSupervisor()
+    private var starts = StartTimer()
+    /// The version of the record whose ended orders are forgotten.
+    private var keptVersion: RecordVersion?
+    /// Ends that the driver has reported before the record areas were open.
+    private var earlyEnds: [GuestEnd] = []
+    /// A driver may need an action repeated although nothing has changed.
+    private(set) var hadActions = false
+    private var nextLeaving = MonotonicInstant.distantPast
+
+    init(
+        _ shared: LoopState,
+        homes: HomeController,
+        gate: StartGate,
+        follower: DefinitionFollower,
+        reporter: GuestReporter
+    ) {
+        self.shared = shared
+        self.homes = homes
+        self.gate = gate
+        self.follower = follower
+        self.reporter = reporter
+    }
+
+    func forgetEndedOrders() {
+        guard digest.version != nil, exchange(&keptVersion, with: digest.version) != digest.version else {
+            return
+        }
+        let orderIDs = Set(digest.own.map(\.order.orderID))
+        supervisor.keep(orderIDs)
+        starts.keep(orderIDs)
+        gate.keep(orderIDs)
+    }
+
+    func takeEnds() {
+        earlyEnds += driver.ended()
+        guard core != nil else { return }
+        for end in earlyEnds {
+            log.notice("'\(end.name)' \(end.text)", metadata: ["vm": end.name, "reason": "ended"])
+            guard let orderID = end.orderID.flatMap({ StartOrderID($0) }) else { continue }
+            homes.noteEnd(end, of: orderID)
+            let kill = supervisor.states[orderID]?.kill
+            core?.ended(
+                end.name,
+                orderID,
+                kill == nil ? StartOrderResult.Outcome(end.cause) : .ended,
+                ranSeconds: end.ran.nanoseconds / 1_000_000_000,
+                kill?.why ?? end.text
+            )
+            if let mark = end.cause == .destroyed ? .byHand : kill?.mark { core?.mark(orderID, as: mark) }
+            let since = end.unwatched.map { host.wallSeconds - $0.nanoseconds / 1_000_000_000 - 1 }
+            core?.date(orderID, at: host.wallSeconds, unwatchedSince: since)
+        }
+        earlyEnds = []
+        for failure in driver.failedMigrations() {
+            homes.note(.poolMigrationFailed, of: failure.name)
+            log.warning(
+                "'\(label(failure.name))' failed to migrate and keeps running here: \(failure.text)",
+                metadata: ["vm": label(failure.name), "reason": "move-failed"]
+            )
+            let arrival = digest.own.first { $0.vm.id == failure.name }?.vm.startOrders.last?.arrival
+            core?.notMigrated(failure.name, arrival?.cancellation ?? failure.text)
+        }
+    }
+
+    /// Which guests may be in the guests' cgroup, or appear there; an unknown one counts as the pool's.
+    var presence: GuestReporter.Presence {
+        guard gate.handStarts.isEmpty, homes.report.claims == nil, !view.hasStandIn else { return .pool }
+        let guests = driver.guests()
+        guard !guests.isEmpty else { return .none }
+        guard let followed = homes.followed, !hypervisor.isDown else { return .pool }
+        let others = Set((hypervisor.inspection.unmanaged ?? []).filter(followed.isUnrelated).map(\.uuid))
+        return guests.allSatisfy { $0.orderID == nil && $0.uuid.map(others.contains) == true }
+            ? .others : .pool
+    }
+
+    func listed(_ guests: [Guest]) -> [ListedGuest] {
+        guests.map { guest in
+            var listed = ListedGuest(guest)
+            guard let index = guest.orderID.flatMap({ digest.ownIndex[$0] }) else { return listed }
+            let state = listed.guest.orderID.flatMap { supervisor.states[$0] }
+            listed.guest.error = state?.error
+            if guest.lateWrites != nil, state?.error != nil { listed.guest.hasLateWrites = true }
+            if state?.awaitsReadiness
+                ?? supervisor.awaitsReadiness(digest.own[index].vm, digest.own[index].order)
+            {
+                listed.guest.awaitsReadiness = true
+            }
+            return listed
+        }
+    }
+
+    /// The name to log for a guest that the driver knows by this id.
+    private func label(_ id: String) -> String { core?.agent.record?.vm(uuid: id)?.name ?? id }
+
+    func dealWithGuests() {
+        if core?.agent.record?.maintenance == nil { shared.errors["power-off"] = nil }
+        let guests = driver.guests()
+        for case let orderID? in guests.filter(\.isWatched).map({ $0.orderID.flatMap { StartOrderID($0) } }) {
+            starts.queue(orderID, now: host.now())
+        }
+        let running = listed(guests)
+        let begun = Set(running.compactMap(\.guest.orderID))
+        let limit = core?.agent.record?.settings.parallelStarts ?? 1
+        var starting = running.count { $0.guest.state == .starting }
+        let actions = core?.actions(running) ?? earlyActions(running)
+        hadActions = !actions.isEmpty
+        for action in actions {
+            host.showLife()
+            switch action {
+            case .start(let spec, let order) where starting >= limit && !begun.contains(order.orderID):
+                starts.queue(order.orderID, now: host.now())
+                wait(spec, order, "\(limit) starts are under way there, which is the limit (parallel-starts)")
+            case .start(let spec, let order):
+                start(spec, order, hasBegun: begun.contains(order.orderID))
+                starting = driver.guests().count { $0.state == .starting }
+            case .adopt(let spec, let order): adopt(spec, order)
+            case .stop(let vm, let grace, let why):
+                log.notice("'\(label(vm))' is asked to stop: \(why)", metadata: ["vm": label(vm)])
+                attempt(vm) { () throws(HypervisorError) in
+                    try driver.stop(vm, grace: .milliseconds(grace * 1000))
+                }
+            case .kill(let vm, let why):
+                log.warning("'\(label(vm))' is stopped at once: \(why)", metadata: ["vm": label(vm)])
+                attempt(vm) { () throws(HypervisorError) in try driver.kill(vm) }
+            case .prepareIncoming(let spec, let order): prepareIncoming(spec, order)
+            case .resume(let spec, let order): resume(spec, order)
+            case .migrateOut(let vm, let address, let host): migrateOut(vm, address, to: host)
+            case .leave(let by): leave(by)
+            case .rejoin: rejoin()
+            case .powerOff(let by): shutDown(reboots: false, by)
+            case .reboot(let by): shutDown(reboots: true, by)
+            }
+        }
+    }
+
+    /// Before the record is open nothing starts, but a host that fences or has a new life stops its guests.
+    private func earlyActions(_ running: [ListedGuest]) -> [AgentAction] {
+        guard let liveset = view.liveset else { return [] }
+        var agent = HostAgent(host: liveset.own, boot: settings.boot, previous: nil)
+        agent.learn(liveset)
+        return agent.actions(running)
+    }
+
+    func attempt(_ vm: String, _ body: () throws(HypervisorError) -> Void) {
+        do throws(HypervisorError) { try body() } catch {
+            log.error("'\(label(vm))': \(error)", metadata: ["vm": label(vm)])
+        }
+    }
+
+    private func adopt(_ spec: GuestSpec, _ order: StartOrder) {
+        // It may have been released while no master acts.
+        guard homes.followed.map({ spec.uuid == nil || $0.vms[spec.id] != nil }) ?? true else { return }
+        do throws(HypervisorError) {
+            try driver.adopt(spec)
+            let text = "'\(spec.name)', started by somebody else, runs by order \(order.orderID) from now on"
+            log.notice(text, metadata: ["vm": spec.name])
+        } catch {
+            // The guest keeps running in any case, so the order has not failed.
+            if case .preparing = error { return }
+            log.error("\(error)", metadata: ["vm": spec.name])
+        }
+    }
+
+    private func start(_ spec: GuestSpec, _ order: StartOrder, hasBegun: Bool) {
+        switch starts.step(order.orderID, hasBegun: hasBegun, now: host.now()) {
+        case .attempt: break
+        case .wait: return wait(spec, order, "")
+        case .giveUp(let seconds):
+            let text =
+                "it did not start within \(seconds) s: \(view.core?.agent.waiting[spec.name] ?? "no reason is known")"
+            log.error("'\(spec.name)': \(text)", metadata: ["vm": spec.name])
+            // The order ends only when no guest is listed for it any more.
+            core?.failed(spec.name, order.orderID, text)
+            if hasBegun { attempt(spec.id) { () throws(HypervisorError) in try driver.kill(spec.id) } }
+            return
+        }
+        var spec = spec
+        // Its home may have reported a change that the record does not have yet.
+        if let followed = homes.followed, let vm = followed.vms[spec.id],
+            let text = followed.record.definition(of: vm)
+        {
+            spec.definition = text
+            spec.memoryMiB = vm.spec.memoryMiB
+            spec.deviceMap = followed.record.settings.deviceMap(of: vm, on: settings.host)
+        }
+        spec.formerClients.deadHostIP = order.unrecordedClientIP(of: spec.id) { core?.payloads[$0]?.report }
+        carryOut(spec, order, "is started here") { () throws(HypervisorError) in
+            if !hasBegun, let obstacle = gate.obstacle(to: order, spec) { throw obstacle }
+            try driver.start(spec) { () throws(StartRefusal) in try permit(order) }
+        }
+    }
+
+    /// Reports a running guest before it asks for the permit, so that the host cannot leave in between.
+    private func permit(_ order: StartOrder) throws(StartRefusal) -> MonotonicInstant {
+        reporter.report(.pool)
+        if settings.mutation.permitSkipped { return .distantFuture }
+        return try daemon.permit(epoch: order.permitEpoch, masterNumber: order.masterNumber)
+    }
+
+    private func carryOut(
+        _ spec: GuestSpec,
+        _ order: StartOrder,
+        _ deed: String,
+        _ body: () throws(HypervisorError) -> Void
+    ) {
+        do throws(HypervisorError) {
+            try body()
+            let text = "'\(spec.name)' \(deed) by order \(order.orderID)"
+            log.notice(text, metadata: ["vm": spec.name, "epoch": "\(order.permitEpoch)"])
+        } catch {
+            switch error {
+            case .notPermitted(let reason), .preparing(_, let reason):
+                wait(spec, order, reason)
+            case .locked where starts.metLock(order, now: host.now(), wallSeconds: host.wallSeconds):
+                wait(spec, order, "")
+            case .held(_, let hold):
+                log.error("\(error)", metadata: ["vm": spec.name])
+                core?.failed(spec.name, order.orderID, hold.description)
+                core?.mark(order.orderID, as: .doubted, hold: hold)
+            case .stillRuns(_, let detail):
+                core?.refused(spec.name, "its previous run is still being cleaned up (\(detail))")
+            case .badDefinition, .failed, .unusable, .locked:
+                log.error("\(error)", metadata: ["vm": spec.name, "epoch": "\(order.permitEpoch)"])
+                core?.failed(spec.name, order.orderID, error.description)
+            }
+        }
+        // Return an unused permit at once, so that a fence need not allow for a late start.
+        reporter.report(presence)
+    }
+
+    /// Reports why an order waits; a disk lock outranks any other reason.
+    private func wait(_ spec: GuestSpec, _ order: StartOrder, _ reason: String) {
+        let reason = starts.lock(of: order.orderID) ?? reason
+        if view.core?.agent.waiting[spec.name] != reason { log.info("'\(spec.name)' waits: \(reason)") }
+        core?.refused(spec.name, reason)
+    }
+
+    // MARK: Moves
+
+    private func prepareIncoming(_ spec: GuestSpec, _ order: StartOrder) {
+        carryOut(spec, order, "is expected here from another host") { () throws(HypervisorError) in
+            if let obstacle = gate.obstacle(to: order, spec) { throw obstacle }
+            try driver.prepareIncoming(spec)
+        }
+    }
+
+    private func resume(_ spec: GuestSpec, _ order: StartOrder) {
+        carryOut(spec, order, "has migrated here and was resumed") { () throws(HypervisorError) in
+            // A disabled pool gives no permit, and restarts nothing. The guest must not stay paused for that.
+            let vm = homes.followed?.vms[spec.id]
+            let needsNoPermit =
+                isOff && vm?.hasLeft != true
+                && vm.flatMap { homes.ownership(of: $0) }?.isUnused(besides: order.host) != false
+            try driver.resume(spec.id) { () throws(StartRefusal) in
+                needsNoPermit ? .distantFuture : try permit(order)
+            }
+        }
+    }
+
+    private func migrateOut(_ vm: String, _ address: String, to host: Int) {
+        if homes.hasDefinition(of: vm) {
+            // The destination defines it from the pool record, and its snapshots are removed here.
+            if let (entry, order) = digest.own.first(where: { $0.vm.id == vm }),
+                hypervisor.drifts.contains(where: { $0.orderID == order.orderID && $0.definition != nil })
+            {
+                if let doubt = entry.holds.reason { core?.notMigrated(vm, doubt) }
+                return
+            }
+            homes.noteLossOfHistory(of: vm)
+        }
+        do throws(HypervisorError) {
+            try driver.migrateOut(vm, to: address)
+            homes.note(.poolMigrationBegan, of: vm)
+            follower.keepCopy()
+            log.notice("'\(label(vm))' is migrating to \(name(host))", metadata: ["vm": label(vm)])
+        } catch {
+            core?.notMigrated(vm, error.description)
+        }
+    }
+
+    /// How often the daemon is asked to leave or to join again.
+    private static let leavingInterval = TimeSpan.seconds(5)
+
+    private func leave(_ by: String) {
+        guard host.now() >= nextLeaving, !view.hasStandIn else { return }
+        nextLeaving = host.now() + GuestController.leavingInterval
+        // The daemon leaves only when it knows that no guest runs here.
+        reporter.report(.none)
+        do throws(DaemonFailure) {
+            try daemon.leave(by: by)
+            log.notice("this host is empty and leaves the liveset for its maintenance")
+        } catch {
+            log.warning("this host cannot leave the liveset for its maintenance: \(error)")
+        }
+    }
+
+    private func shutDown(reboots: Bool, _ by: String) {
+        // After a stall of this manager, the master may have taken its word back.
+        guard host.now() >= nextLeaving, !reboots || host.now() - (view.readAt ?? .distantPast) < .seconds(2)
+        else { return }
+        nextLeaving = host.now() + GuestController.leavingInterval
+        let (verb, cause) = reboots ? ("reboot", "reboots") : ("power off", "shuts down")
+        if errors["power-off"] == nil {
+            log.notice("this host is to \(verb), because \(by) \(cause) the pool")
+        }
+        settle("power-off", host.shutDown(reboots: reboots).map { "\(settings.host) cannot \(verb): \($0)" })
+    }
+
+    private func rejoin() {
+        guard host.now() >= nextLeaving else { return }
+        nextLeaving = host.now() + GuestController.leavingInterval
+        do throws(DaemonFailure) {
+            try daemon.rejoin()
+            log.notice("the maintenance of this host is over: it joins the liveset again")
+        } catch {
+            log.warning("this host cannot join the liveset again: \(error)")
+        }
+    }
+
+    // MARK: Supervising
+
+    func supervise(_ guests: [Guest], _ missing: MissingStorages, _ now: MonotonicInstant) {
+        guard let liveset = view.liveset, liveset.isMember, liveset.poolState == .active else { return }
+        for guest in guests {
+            guard let index = guest.orderID.flatMap({ digest.ownIndex[$0] }) else { continue }
+            if missing.all.isEmpty, digest.healthy[index] == guest { continue }
+            let (vm, order) = digest.own[index]
+            cancelMove(of: vm, order, guest)
+            switch supervisor.look(observe(vm, order, guest, missing), now: now) {
+            case .kill(let why):
+                log.error("'\(vm.name)' \(why)", metadata: ["vm": vm.name])
+                attempt(vm.name) { () throws(HypervisorError) in try driver.kill(vm.id) }
+            case .abortMigration:
+                let destination = homes.destination(of: vm.id)
+                tracker?.cancelMigration(
+                    vm.id,
+                    to: destination.flatMap { core?.payloads[$0]?.report.facts?.migrationURI }
+                )
+            case .unpause:
+                // Without a permit it stays paused, and the supervisor tries again.
+                try? tracker?.unpause(vm.id) { () throws(StartRefusal) in
+                    try daemon.permit(epoch: liveset.epoch, masterNumber: liveset.masterNumber)
+                }
+            case nil: break
+            }
+            let state = supervisor.states[order.orderID]
+            let isPlain =
+                vm.spec.policy == nil && vm.startOrders.count == 1 && guest.state == .running
+                && guest.migration == nil && vm.outdatedDisk == nil
+            digest.healthy[index] = isPlain && state?.error == nil && state?.kill == nil ? guest : nil
+        }
+    }
+
+    private func observe(_ vm: VMEntry, _ order: StartOrder, _ guest: Guest, _ missing: MissingStorages)
+        -> GuestSupervisor.Observation
+    {
+        var seen = GuestSupervisor.Observation(vm: vm, order: order, guest: guest)
+        seen.wallSeconds = host.wallSeconds
+        seen.isHypervisorDown = hypervisor.isDown
+        seen.job = hypervisor.inspection.jobs?[vm.id]
+        if guest.migration != nil, let core, let liveset = view.liveset, let record = core.agent.record {
+            let evidence = Evidence(liveset: liveset, reports: core.payloads.mapValues(\.report))
+            seen.hasPartner = !evidence.migrationPartners(of: vm, besides: order.host, in: record).isEmpty
+        }
+        seen.hasStatefile = view.liveset.map { $0.canReport($0.own) } ?? false
+        if supervisor.awaitsReadiness(vm, order),
+            let check = vm.spec.policy?.ready.flatMap(ReadinessCheck.init)
+        {
+            seen.isReady =
+                guest.state == .running
+                && (check == .agent
+                    ? tracker?.askAgent(vm.id) != nil
+                    : host.isReady(check, vm: vm.name, orderID: order.orderID))
+        }
+        if (vm.spec.policy?.heartbeatSeconds ?? 0) > 0 { seen.agentAnsweredAt = tracker?.askAgent(vm.id) }
+        // A path that has only vanished may still be open and working.
+        let lost = guest.pause == .diskError ? missing.all : missing.failing
+        // Boot files are read only at the start.
+        seen.lostDisk =
+            lost.isEmpty
+            ? nil
+            : vm.needs?.storages.first {
+                lost.contains($0) && (vm.needs?.disks?[$0] != nil || !$0.hasPrefix("/"))
+            }
+        seen.lostDisk = guest.lostDisk ?? seen.lostDisk
+        if let disk = seen.lostDisk {
+            seen.hasRefuge = hasRefuge(vm, disk, needsLogin: guest.lostDisk != nil)
+            seen.storageLossSeconds = core?.agent.record?.settings.storageLossSeconds
+        }
+        return seen
+    }
+
+    /// Whether the master would restart the VM on a host that has `disk`.
+    private func hasRefuge(_ vm: VMEntry, _ disk: String, needsLogin: Bool) -> Bool {
+        guard var liveset = view.liveset, let core, let record = core.agent.record, vm.holds.isEmpty
+        else { return false }
+        var reports = core.payloads.mapValues(\.report)
+        if !liveset.storageLive.contains(liveset.own) {
+            // The reports are old then. Vouches show that the other hosts still have their storage.
+            guard liveset.isVouched else { return false }
+            liveset.storageLive = Set(liveset.members.keys)
+            for row in reports.keys { reports[row]?.epoch = liveset.epoch }
+        }
+        var barred = [liveset.own: "has lost the disk"]
+        for (row, report) in reports where report.facts?.gaps?.storages.contains(disk) != false {
+            barred[row] = "may have lost it too"
+        }
+        // A host that logs in to such storage reports a loss as an obstacle, which the plan heeds.
+        for (row, report) in reports where needsLogin && report.hypervisor?.inspection.clientIP == nil {
+            barred[row] = "does not check such disks"
+        }
+        var input = DecisionInput(
+            liveset: liveset,
+            record: record,
+            reports: reports,
+            now: host.now(),
+            wallSeconds: 0
+        )
+        input.silent = core.silentHosts
+        // Only whether it fits counts here, and that is quick to answer.
+        var quick = RecordTransaction(input)
+        quick.record.settings.failuresToTolerate = nil
+        return quick.plan([quick.need(of: vm, barred: barred)]).unplaced.isEmpty
+    }
+
+    private func cancelMove(of vm: VMEntry, _ order: StartOrder, _ guest: Guest) {
+        let arrival = vm.startOrders.first { $0.arrival?.of == order.orderID }?.arrival
+        if guest.state == .leaving {
+            // Without an order, the destination has failed.
+            guard arrival?.cancellation != nil || arrival?.stage ?? .withdrawn == .withdrawn else { return }
+            tracker?.cancelMigration(vm.id, to: nil)
+        } else if let reason = arrival?.cancellation {
+            core?.notMigrated(vm.id, reason)
+        }
+    }
+
+    /// Empties and resets this host if it cannot prove that a guest's writes are over ([WRITE-2]).
+    func watchWrites(_ guests: [Guest], _ now: MonotonicInstant) {
+        reporter.routes = guests.reduce(into: WriteRoutes()) { $0.formUnion($1.routes) }
+        guard let liveset = view.liveset else { return }
+        // The report on the statefile proves that a guest is gone. Without it only a fence does.
+        let written = core?.payloads[liveset.own]?.report
+        let isUnproved =
+            liveset.isMember && liveset.poolState == .active && !settings.mutation.hungWritesKeepHost
+            && supervisor.overdue(now: now).contains { written?.result(of: $0) == nil }
+        let canMigrate =
+            isUnproved && liveset.canReport(liveset.own) && !settings.mutation.hungHostNotEmptied
+            && listed(guests).contains { $0.guest.mayLeaveBeforeReset }
+        let step = supervisor.resetStep(isUnproved: isUnproved, canMigrate: canMigrate, now: now)
+        hypervisor.awaitsReset = step != nil
+        let why = "the end of a VM's writes cannot be proved"
+        settle(
+            "guest-storage",
+            step.map { _ in
+                "\(why): this host migrates its other VMs for up to \(GuestSupervisor.emptyingLimit) and then"
+                    + " fences itself, so that the VM can restart"
+            }
+        )
+        guard step == .reset, !liveset.isFencing,
+            liveset.isVouched || liveset.storageLive.contains(liveset.own)
+        else { return }
+        try? daemon.fence(host: settings.host, why: why)
+    }
+}
+
+extension StartOrderResult.Outcome {
+    /// The end as the driver reports it.
+    init(_ cause: GuestEnd.Cause) {
+        switch cause {
+        case .stopped: self = .stopped
+        case .shutDown: self = .shutDown
+        case .crashed, .destroyed: self = .ended
+        case .saved: self = .saved
+        case .migratedOut: self = .migratedOut
+        }
+    }
+}
+
+extension ListedGuest {
+    /// The guest as the driver lists it.
+    init(_ guest: Guest) {
+        let number = guest.incarnation == .none ? nil : guest.incarnation.rawValue
+        self.init(guest: RunningGuest(guest), number: number)
+    }
+}

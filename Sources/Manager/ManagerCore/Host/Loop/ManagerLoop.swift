@@ -1,0 +1,376 @@
+import DaemonAPI
+package import ManagerAPI
+package import PoolModel
+
+/// The manager's loop: asks the daemon, reads and writes the record, drives the guests, decides as master.
+///
+/// One ordinary thread owns the loop, the driver and the core, so a start and a report never overlap.
+package final class ManagerLoop: LoopPart {
+    package struct Settings: Sendable {
+        /// This host's name in the host table.
+        package var host: String
+        package var boot: String
+        /// How often the record areas are read: half a statefile round.
+        package var readInterval: TimeSpan
+        package var mutation = Mutation()
+
+        package init(host: String, boot: String, readInterval: TimeSpan) {
+            self.host = host
+            self.boot = boot
+            self.readInterval = readInterval
+        }
+    }
+
+    let shared: LoopState
+    private let store: any RecordPort
+    private let reader: RecordReader
+    private let reporter: GuestReporter
+    private let homes: HomeController
+    private let protector: Protector
+    private let gate: StartGate
+    private let follower: DefinitionFollower
+    private let controller: GuestController
+    private let trials: TrialDirector
+    private let intake: RequestIntake
+    /// The generation of the statefile whose areas are open; nil before.
+    private var generation: PoolGeneration?
+    /// Since when the master's manager is silent, or when this host last asked to replace it.
+    private var masterSilentSince: MonotonicInstant?
+    private var rest = IdleMonitor()
+    private var beats: [ManagerBeat?] = []
+    private var writeFailedAt = MonotonicInstant.distantPast
+    /// The areas are being opened on another statefile.
+    private var isMoving = false
+
+    /// How often the daemon is asked.
+    package static let pollInterval = TimeSpan.milliseconds(200)
+    /// How often an idle manager asks the daemon and reads the record areas.
+    package static let idleInterval = TimeSpan.seconds(1)
+    /// How long a host that has just become master has to show a sign of life.
+    private static let masterTimeout = TimeSpan.seconds(5)
+
+    package init(
+        settings: Settings,
+        daemon: any DaemonPort,
+        driver: any HypervisorDriver,
+        store: any RecordPort,
+        host: any HostPort,
+        operators: any OperatorPort,
+        copies: (any LocalCopyPort)? = nil,
+        log: LoopLog
+    ) {
+        shared = LoopState(
+            settings: settings,
+            daemon: daemon,
+            driver: driver,
+            host: host,
+            operators: operators,
+            log: log
+        )
+        self.store = store
+        reader = RecordReader(shared, store: store)
+        reporter = GuestReporter(shared, reader: reader)
+        homes = HomeController(shared, reader: reader)
+        protector = Protector(shared, homes: homes, reporter: reporter)
+        gate = StartGate(shared, homes: homes, reporter: reporter)
+        follower = DefinitionFollower(shared, homes: homes, copies: copies)
+        controller = GuestController(shared, homes: homes, gate: gate, follower: follower, reporter: reporter)
+        trials = TrialDirector(shared, gate: gate, follower: follower, reporter: reporter)
+        intake = RequestIntake(shared, gate: gate)
+        shared.errors["record-opening"] =
+            "the daemon has not begun to join the pool; 'holdfast status' says why"
+        follower.recall()
+    }
+
+    /// Finds the guests that run already.
+    ///
+    /// Call it once, before the first turn.
+    package func begin() throws(HypervisorError) {
+        for sentence in try driver.recoverGuests() { log.notice("\(sentence)") }
+        log.info("\(driver.summary)")
+    }
+
+    /// One turn; returns when the next is due unless the waker is called before.
+    package func turn() -> MonotonicInstant {
+        host.showLife()
+        for event in store.takeEvents() { take(event) }
+        let now = host.now()
+        let wakeUp = operators.takeWakeUp()
+        if let wakeUp { reader.want(wakeUp) }
+        if now >= reader.nextPoll || wakeUp != nil {
+            pollDaemon(now)
+            reader.notePoll(at: now)
+        }
+        let answers = intake.takeRequests(now)
+        // The operator's next question must see what the request has changed.
+        if !answers.isEmpty { publish() }
+        answers.forEach(operators.settle)
+        controller.takeEnds()
+        homes.keepHomes(now)
+        protector.work(now)
+        follower.followHypervisor(now)
+        controller.forgetEndedOrders()
+        gate.answerHandStarts(now)
+        trials.runTrials(now)
+        follower.keepCopy()
+        let missing = digest.needs.missing(places: tracker?.volumes ?? [:], probe: host.missingStorages)
+        let guests = driver.guests()
+        reporter.watchGate(now)
+        controller.supervise(guests, missing, now)
+        controller.watchWrites(guests, now)
+        watchMaster(now)
+        let services = operators.services
+        let inputs = IdleMonitor.Inputs(
+            liveset: view.liveset,
+            guests: controller.listed(guests),
+            newsCount: core?.newsCount,
+            silent: core?.silentHosts,
+            facts: facts(services.facts, missing),
+            answers: services.answers + (protector.answers + trials.answers).sorted { $0.id < $1.id },
+            hypervisor: hypervisor,
+            errors: errors
+        )
+        let isSettled =
+            digest.isSettled && !controller.hadActions && gate.handStarts.isEmpty && homes.isIdle
+            && protector.isIdle && trials.isIdle
+            && core?.hasDecided == true
+            && core?.requests.isEmpty == true
+        view.isIdle = rest.isIdle(
+            inputs,
+            isSettled: isSettled,
+            isWoken: core?.agent.record != nil,
+            now: now
+        )
+        if !rest.hasWork {
+            core?.keepBeating(now: now, wallSeconds: host.wallSeconds)
+        } else {
+            view.changeCount = rest.changeCount
+            controller.dealWithGuests()
+            decide(inputs, now)
+        }
+        // The word that only other guests run is renewed with each report, so it is checked each time.
+        let isKnown = !rest.hasWork && reporter.reported != .others
+        reporter.reportIfDue((isKnown ? reporter.reported : nil) ?? controller.presence, now)
+        exchange(now)
+        publish()
+        guard core != nil, reader.current == nil, !isMoving else { return reader.nextPoll }
+        return min(reader.nextPoll, reader.nextReading(isAwaited: gate.awaitsReading))
+    }
+
+    /// This host's facts, including what it lacks for the pool's VMs.
+    private func facts(_ surveyed: HostFacts?, _ missing: MissingStorages) -> HostFacts? {
+        guard var facts = surveyed else { return nil }
+        facts.taskProgress = errors["power-off"] ?? facts.taskProgress
+        guard digest.version != nil else { return facts }
+        facts.gaps = digest.needs.gaps(driver.capabilities, missing: missing.all)
+        return facts
+    }
+
+    /// Replaces a master whose manager is silent.
+    ///
+    /// The working member in the lowest row does that.
+    private func watchMaster(_ now: MonotonicInstant) {
+        guard let liveset = view.liveset, let master = liveset.master, let silent = core?.silentHosts,
+            silent.contains(master),
+            liveset.poolState == .active, liveset.phase == "member", let writtenAt = view.writtenAt,
+            now - writtenAt < AgentReport.silence,
+            liveset.members.keys.filter({ !silent.contains($0) && liveset.canReport($0) }).min()
+                == liveset.own
+        else { return masterSilentSince = nil }
+        guard let since = masterSilentSince else { return masterSilentSince = now }
+        guard now - since > ManagerLoop.masterTimeout else { return }
+        masterSilentSince = now
+        let why = "the manager of \(name(master)), the master, is silent"
+        log.warning("\(why): this host asks to become master")
+        try? daemon.takeMastership(host: settings.host, why: why)
+    }
+
+    /// Notes that nobody watches this host's guests from now on; call it when the manager is stopped.
+    package func stopWatching() { follower.stopWatching() }
+
+    /// What the daemon said last.
+    package var liveset: LivesetSnapshot? { view.liveset }
+
+    package var publishedView: ManagerView { view }
+
+    /// How many guests run here, or may.
+    package var guestCount: Int { driver.guests().count }
+
+    /// Whether this host's record area may be opened and written ([REC-1]).
+    ///
+    /// Until the daemon has a number, another machine with this host's name may be using the area ([INC-2]).
+    package var ownsRecordArea: Bool {
+        (view.liveset?.ownNumber ?? 0) != 0 || settings.mutation.areaOfAnotherLife
+    }
+
+    // MARK: Storage
+
+    private func take(_ event: RecordEvent) {
+        switch event {
+        case .opened(let opened):
+            open(opened)
+        case .reading(let result):
+            let isComplete = reader.end(now: host.now())
+            view.readAt = host.now()
+            settle("record-reading", nil)
+            core?.learn(result, isComplete: isComplete, now: host.now())
+            reader.noteDamage()
+        case .readingFailed(let reason):
+            reader.noteFailure()
+            settle("record-reading", reason)
+        case .written(let sequence, let budget):
+            view.writtenAt = host.now()
+            settle("record-writing", nil)
+            core?.writeEnded(succeeded: true, sequence: sequence)
+            core?.budget = budget
+            if core?.slotBeat != nil, errors["daemon"] == nil {
+                reporter.report(controller.presence, hasWritten: true)
+            }
+            // Read at once, so that this host also acts on the write without delay.
+            if !view.isIdle || core?.slotBeat != nil { reader.want([]) }
+        case .writingFailed(let reason):
+            settle("record-writing", reason)
+            core?.writeEnded(succeeded: false)
+            writeFailedAt = host.now()
+        case .waiting(let reason):
+            settle("record-opening", reason)
+        }
+    }
+
+    private func open(_ opened: OpenedAreas) {
+        settle("record-opening", nil)
+        // A move copies the areas, and after a recovery the hosts fill them. Otherwise a blank area means a
+        // new format, in which no old epoch or order counts.
+        if generation != nil, generation != opened.generation, opened.areas[opened.own] == .blank,
+            view.liveset?.recoveries == 0
+        {
+            let text =
+                "the statefile was formatted again, so this request and the pool record are gone;"
+                + " run 'holdfast pool import', then repeat the command"
+            for request in core?.requests ?? [] {
+                operators.settle(HostAnswer(id: request.id, isAccepted: false, text: text))
+            }
+            core = nil
+            digest = RecordDigest()
+            hypervisor = HypervisorReport()
+            follower.forgetRecord()
+            view.copy = nil
+            view.claimed = nil
+            homes.forgetRecord()
+        }
+        if core == nil, case .payload(_, let former) = opened.areas[opened.own] {
+            follower.recall(former.report)
+        }
+        generation = opened.generation
+        view.hosts = opened.hostNames
+        reader.restart(now: host.now())
+        isMoving = false
+        settle("record-place", nil)
+        let budget = opened.budget
+        var core =
+            core
+            ?? ManagerState(
+                host: opened.own,
+                boot: settings.boot,
+                content: opened.areas[opened.own],
+                budget: budget,
+                mutation: settings.mutation
+            )
+        core.areasChanged(keeping: view.copy?.record)
+        core.budget = budget
+        core.learn(beats, now: host.now())
+        if let liveset = view.liveset, isOfOpenAreas(liveset) { core.learn(liveset) }
+        self.core = core
+        let newest = opened.areas.compactMap { area in
+            if case .payload(_, let payload) = area { payload.master?.version } else { nil }
+        }.max()
+        log.info(
+            "pool record open: \(view.hosts.count) areas, newest record \(newest ?? .zero)"
+        )
+    }
+
+    /// Whether the daemon uses the statefile whose areas are open.
+    ///
+    /// No host would see decisions written to a previous statefile.
+    private func isOfOpenAreas(_ liveset: LivesetSnapshot) -> Bool {
+        guard let generation, !liveset.generation.isEmpty else { return true }
+        return liveset.generation == generation.uuid
+    }
+
+    /// Follows the daemon to another statefile.
+    private func follow(_ liveset: LivesetSnapshot) {
+        settle("record-place", "the pool's statefile is \(liveset.statefile) now: its record is opened there")
+        if !isMoving { isMoving = store.move(to: liveset.statefile) }
+    }
+
+    private func exchange(_ now: MonotonicInstant) {
+        guard core != nil, !isMoving else { return }
+        if ownsRecordArea, now - writeFailedAt >= ManagerLoop.pollInterval, let write = core?.nextWrite() {
+            store.write(write.payload)
+        }
+        reader.beginReading(isAwaited: gate.awaitsReading, now)
+    }
+
+    // MARK: Daemon
+
+    private func pollDaemon(_ now: MonotonicInstant) {
+        do throws(DaemonFailure) {
+            var liveset = try daemon.liveset()
+            beats = Swift.exchange(&liveset.beats, with: [])
+            view.daemonAnsweredAt = now
+            settle("daemon", nil)
+            checkName(liveset)
+            if liveset.epoch != view.liveset?.epoch || liveset.hosts != view.liveset?.hosts
+                || liveset.isActingMaster != view.liveset?.isActingMaster
+                || liveset.certificates != view.liveset?.certificates
+            {
+                reader.wantAll()
+            }
+            // The areas may still be sought on a statefile that the pool has left.
+            if generation == nil, liveset.statefile != view.liveset?.statefile {
+                _ = store.move(to: liveset.statefile)
+            }
+            view.liveset = liveset
+            guard isOfOpenAreas(liveset) else { return follow(liveset) }
+            if core != nil { view.hosts = liveset.hosts }
+            core?.learn(liveset)
+            core?.learn(beats, now: now)
+            if let shownAt = core?.beatShownAt { view.writtenAt = view.writtenAt.map { max($0, shownAt) } }
+        } catch {
+            settle("daemon", error.description)
+            reporter.repeatReport()
+        }
+    }
+
+    private func checkName(_ liveset: LivesetSnapshot) {
+        let isSame = core == nil || liveset.own == core?.agent.host
+        settle(
+            "host-table",
+            isSame
+                ? nil
+                : "the daemon says that this host is row \(liveset.own) of the host table, the statefile says another"
+        )
+    }
+
+    // MARK: Deciding
+
+    private func decide(_ inputs: IdleMonitor.Inputs, _ now: MonotonicInstant) {
+        core?.answers = inputs.answers
+        core?.hypervisor = hypervisor
+        let running = controller.listed(driver.guests())
+        core?.facts = inputs.facts
+        core?.turn(running, totalMiB: driver.totalMiB, now: now, wallSeconds: host.wallSeconds)
+        for change in core?.takeJournal() ?? [] { note(change) }
+        if let role = core?.role, role != view.core?.role ?? .none { note(role) }
+    }
+
+    /// Hands the present view to the other threads.
+    package func publish() {
+        view.core = core
+        view.errors = errors
+        view.turnedAt = host.now()
+        view.totalMiB = driver.totalMiB
+        if rest.hasWork { view.guests = driver.guests().map { RunningGuest($0) } }
+        operators.publish(view)
+    }
+}

@@ -1,0 +1,325 @@
+import ManagerAPI
+import PoolModel
+
+/// A claim on its way to the statefile.
+struct PendingClaim {
+    let claim: Claim
+    /// The first reading that began after the statefile had the claim.
+    private var reading: UInt64?
+
+    init(_ claim: Claim) { self.claim = claim }
+
+    /// Whether the claim is written, and a reading of all areas has followed.
+    mutating func isRecorded(_ core: ManagerState) -> Bool {
+        if reading == nil, core.payloads[core.agent.host]?.report.homes?.claims?.contains(claim) == true {
+            reading = core.readings + 1
+        }
+        // An area that is damaged, or still blank after `pool recover`, may lack a claim.
+        // Only a member knows which hosts are dead.
+        let resting = (core.newestRecord?.maintenance ?? []).filter { !$0.isConfirmedOff }.map(\.host)
+        let hosts = core.liveset.map { $0.isMember ? resting + $0.liveset : $0.rows }
+        let isComplete = hosts?.allSatisfy {
+            core.damaged[$0] == nil && (core.payloads[$0] != nil || !core.isRecovering)
+        }
+        return isComplete == true && reading.map { core.lastReading >= $0 } == true
+    }
+}
+
+/// A start that the hypervisor's hook has asked about.
+struct HandStart {
+    let request: HostRequest
+    let attempt: StartAttempt
+    let needs: GuestNeeds
+    var pending: PendingClaim?
+}
+
+/// Every emulator on a disk of the pool begins with `Ownership.refusal` ([OWN-2]).
+final class StartGate: LoopPart {
+    let shared: LoopState
+    private let homes: HomeController
+    private let reporter: GuestReporter
+    private(set) var handStarts: [HandStart] = []
+    /// By order: the reading after which this host would know of a start by hand.
+    private var lookouts: [StartOrderID: UInt64] = [:]
+
+    init(_ shared: LoopState, homes: HomeController, reporter: GuestReporter) {
+        self.shared = shared
+        self.homes = homes
+        self.reporter = reporter
+    }
+
+    func add(_ start: HandStart) { handStarts.append(start) }
+    func keep(_ orderIDs: Set<StartOrderID>) { lookouts = lookouts.filter { orderIDs.contains($0.key) } }
+
+    /// Whether a start waits for the next reading.
+    var awaitsReading: Bool {
+        !handStarts.isEmpty || homes.awaitsReading
+            || lookouts.values.contains { $0 > core?.lastReading ?? 0 }
+    }
+
+    private enum Verdict {
+        case admit
+        /// The hook learns the text at once, and takes it as the answer if no other one comes.
+        case wait(String)
+        case refuse(String)
+    }
+
+    /// Answers the hook; it asks the hypervisor nothing, because that waits for the hook.
+    func answerHandStarts(_ now: MonotonicInstant) {
+        guard !handStarts.isEmpty else { return }
+        view.interimRefusals = [:]
+        handStarts = handStarts.compactMap { advance($0, now) }
+        homes.announce(handStarts.compactMap(\.pending))
+    }
+
+    /// Returns nil once the hook has its answer.
+    private func advance(_ start: HandStart, _ now: MonotonicInstant) -> HandStart? {
+        var start = start
+        let age = now - start.request.askedAt
+        var refusal: String? = "the hook has given up"
+        if age < StartHook.limit {
+            switch verdict(on: &start) {
+            case nil: return start
+            case .wait(let text) where age <= StartHook.decisionLimit:
+                view.interimRefusals[start.request.id] = text
+                return start
+            case .wait(let text), .refuse(let text): refusal = text
+            case .admit: refusal = nil
+            }
+        }
+        if age >= StartHook.limit {
+            log.info(
+                "the hook has decided about the start of '\(start.needs.name ?? "")' without this manager"
+            )
+        } else if let refusal {
+            log.warning("the start of '\(start.needs.name ?? "")' is refused: \(refusal)")
+        } else if let claim = start.pending?.claim {
+            homes.admit(claim)
+        }
+        operators.settle(
+            HostAnswer(id: start.request.id, isAccepted: refusal == nil, text: refusal ?? "it may start")
+        )
+        return nil
+    }
+
+    /// Nil while this host knows nothing for or against the start; the hook then decides by its own lists.
+    private func verdict(on start: inout HandStart) -> Verdict? {
+        if settings.mutation.hookAdmitsAll { return .admit }
+        guard let uuid = start.needs.uuid, core != nil else { return nil }
+        // `obstacle(to:)` has admitted the pool's own starts and migrations.
+        let expected: Guest.State = start.attempt.isIncoming ? .incoming : .starting
+        if driver.guests().contains(where: { $0.uuid == uuid && $0.orderID != nil && $0.state == expected }) {
+            return .admit
+        }
+        if let risk = driver.guests().first(where: { $0.uuid == uuid })?.lateWrites {
+            return .wait("its former run \(GuestSupervisor.unsentWrites): \(risk); wait, or reboot this host")
+        }
+        // The hook's question proves that the domain's last emulator here is gone, whatever the list says.
+        homes.noteEmulatorGone(of: uuid)
+        guard let followed = homes.followed else { return nil }
+        let vm = followed.vms[uuid]
+        if vm == nil, !start.attempt.isIncoming, homes.hasDefinition(of: uuid),
+            let release = followed.record.released?.first(where: {
+                $0.uuid == uuid && $0.host != core?.agent.host
+            })
+        {
+            return .refuse(
+                "this definition is out of date; the VM has left the pool, and is on \(name(release.host))"
+            )
+        }
+        var shared = followed.sharers(of: start.needs)
+        var storage: Verdict?
+        switch tracker?.checkDisks(
+            of: start.attempt.definition,
+            request: start.request.id,
+            isIncoming: start.attempt.isIncoming
+        ) {
+        case .checked(let found, let local):
+            shared = followed.sharers(of: start.needs, local: local).merging(found) { first, _ in first }
+        case .refused(let reason): storage = .refuse(reason)
+        // Storage that hangs proves nothing, but the hook may have its own proof.
+        case .pending where vm == nil && shared.isEmpty: return nil
+        case .pending(let reason): storage = .wait(reason)
+        case nil: break
+        }
+        guard vm != nil || !shared.isEmpty else {
+            start.pending = nil
+            return storage ?? .admit
+        }
+        claim(&start, uuid, isPoolVM: vm != nil, followed, shared)
+        let isRecorded = core.map { start.pending?.isRecorded($0) == true } ?? false
+        if let refusal = ownersVerdict(on: start, followed, shared, isRecorded: isRecorded) { return refusal }
+        // A forced start passes without the statefile, but not before the claim has had its time.
+        if start.attempt.isAllowed, !isRecorded, host.now() - start.request.askedAt <= StartHook.decisionLimit
+        {
+            return nil
+        }
+        // The reports that this host has may be old.
+        if start.attempt.isAllowed, !isRecorded { return storage ?? .admit }
+        return storage ?? vm.flatMap { hostsVerdict(on: start, $0, followed) } ?? .admit
+    }
+
+    /// Makes the start's claim, unless it has the right one.
+    private func claim(
+        _ start: inout HandStart,
+        _ uuid: String,
+        isPoolVM: Bool,
+        _ followed: FollowedRecord,
+        _ shared: [String: String]
+    ) {
+        let former = start.pending?.claim
+        guard former?.sharesWith != shared.keys.sorted() || former?.entry == .rival && isPoolVM else {
+            return
+        }
+        let entry: Ownership.Entry = !isPoolVM ? .rival : start.attempt.isIncoming ? .arrival : .start
+        var claim = homes.newClaim(entry, uuid, named: start.needs.name ?? uuid)
+        claim.id = start.request.id
+        claim.sharesWith = shared.keys.sorted()
+        if !shared.isEmpty { claim.disks = start.needs.disks?.keys.sorted() }
+        let written = start.needs.writtenDisks
+        if shared.allSatisfy({
+            start.needs.disks?[$1] == .read
+                && written.isDisjoint(with: (followed.vms[$0]?.needs?.disks ?? [:]).keys)
+        }) {
+            claim.sharing = .reader
+        }
+        start.pending = PendingClaim(claim)
+    }
+
+    /// Asks the decider of the VM itself, and of each VM in `shared`, which names the disk in common.
+    private func ownersVerdict(
+        on start: HandStart,
+        _ followed: FollowedRecord,
+        _ shared: [String: String],
+        isRecorded: Bool
+    ) -> Verdict? {
+        guard let core, let claim = start.pending?.claim else { return nil }
+        // The reports that this host has may be old.
+        if start.attempt.isAllowed, !isRecorded { return nil }
+        for var vm in ([claim.uuid] + claim.sharesWith).compactMap({ followed.vms[$0] }) {
+            let entry = vm.id == claim.uuid ? claim.entry : claim.sharing
+            // Only the home's definition can start; another host's says nothing about the VM.
+            if entry == .arrival || entry == .start && followed.ownVMs.contains(vm.id) {
+                vm.holds = vm.holds(booting: start.needs)
+            }
+            guard var ownership = homes.ownership(of: vm) else { return .wait("the daemon does not answer") }
+            // A forced start needs no claim, so this host's last report may lack it.
+            if entry.isOtherDomain, driver.guests().contains(where: { $0.uuid == vm.id }) {
+                ownership.uses.append(Ownership.Use(.guest, on: core.agent.host))
+            }
+            if entry == .arrival {
+                let source = sourceVerdict(of: vm, ownership, request: start.request.id)
+                guard source != .pending else {
+                    return .wait("the home of '\(vm.name)' has not answered yet")
+                }
+                ownership.ownerKeepsRunning = source == .keepsRunning
+            }
+            if start.attempt.isAllowed {
+                // The operator answers for what no host can tell, but not against a host that works.
+                vm.holds.removeAll { $0.ends(with: .found) || $0.hostOfCopy != nil }
+                ownership.hasOutdatedDisk = false
+                ownership.hasLeft = false
+                ownership.isHeld = !vm.holds.isEmpty
+                ownership.owner = entry == .start ? core.agent.host : ownership.owner
+                ownership.uses.removeAll { core.silentHosts.contains($0.host) }
+            }
+            guard let refusal = ownership.refusal(of: entry, on: core.agent.host, isRecorded: isRecorded)
+            else { continue }
+            let clash = shared[vm.id].map {
+                "'\(claim.name)' uses the disk \($0) of '\(vm.name)', and two users would destroy it; "
+            }
+            let text = (clash ?? "") + refusal.sentence(about: vm, on: settings.host, name)
+            return refusal.mayPass ? .wait(text) : .refuse(text)
+        }
+        return nil
+    }
+
+    /// Asks the VM's home whether the guest that arrives is its own; nil if there is nobody to ask.
+    private func sourceVerdict(of vm: VMEntry, _ owner: Ownership, request: String) -> SourceVerdict? {
+        guard let core, let home = owner.owner, home != core.agent.host,
+            owner.uses.contains(where: { $0.host == home }),
+            let address = core.payloads[home]?.report.facts?.migrationURI
+        else { return nil }
+        return tracker?.checkSource(of: vm.id, at: address, request: request)
+    }
+
+    /// Whether this host is fit for the VM; nil if it is.
+    private func hostsVerdict(on start: HandStart, _ vm: VMEntry, _ followed: FollowedRecord) -> Verdict? {
+        let isAllowed = start.attempt.isAllowed
+        guard let core, let liveset = view.liveset else {
+            return isAllowed ? nil : .wait("the daemon does not answer")
+        }
+        let own = core.agent.host
+        let transaction = view.transaction(followed.record, budget: core.budget)
+        // A disk that is plugged into a running domain has no claim.
+        let users = DiskUsers(transaction, vms: [], besides: isAllowed ? core.silentHosts : [])
+        if !start.attempt.isIncoming, let rival = users.rival(of: vm) { return .wait(rival) }
+        guard !isAllowed else { return nil }
+        if !start.attempt.isIncoming {
+            guard homes.isSettled(vm) else {
+                return .wait("'\(vm.name)' is being defined on this host; try again")
+            }
+            if vm.diskHistory?.unwatched != nil, vm.release?.host != own {
+                return .refuse(
+                    "the last host of '\(vm.name)' has failed, so its disks must be checked;"
+                        + " start it with 'holdfast vm start'"
+                )
+            }
+            if liveset.hasHost(own), let obstacle = transaction.fitness.firmwareObstacle(vm, on: own) {
+                return .refuse("this host \(obstacle)")
+            }
+        }
+        guard !isOff else { return nil }
+        guard liveset.isMember, !followed.record.isInMaintenance(own) else {
+            let state =
+                followed.record.isInMaintenance(own) ? "in maintenance" : "not a member of the pool now"
+            return .refuse(
+                "\(name(own)) is \(state), so '\(vm.name)' would not be protected here; use another host, or"
+                    + " 'holdfast vm start'"
+            )
+        }
+        do throws(StartRefusal) {
+            _ = try reporter.permit([start.needs], in: liveset)
+            return nil
+        } catch {
+            return .wait("this host may not start a VM now: \(error)")
+        }
+    }
+
+    /// Why an order must not be carried out yet, or at all; nil if it may.
+    func obstacle(to order: StartOrder, _ spec: GuestSpec) -> HypervisorError? {
+        guard let core, let liveset = view.liveset, let followed = homes.followed else { return nil }
+        guard let vm = followed.vms[spec.id], let ownership = homes.ownership(of: vm, asking: order.orderID)
+        else {
+            return spec.uuid == nil ? nil : .failed(name: spec.name, reason: "it has left the pool")
+        }
+        guard !vm.hasMovedOn(from: order.host) else {
+            return .failed(name: vm.name, reason: "somebody has migrated it since the order was given")
+        }
+        if order.arrival == nil, let doubt = vm.holds.first(where: { $0.hostOfCopy != nil }) {
+            return .held(name: vm.name, doubt)
+        }
+        if let domain = definitions?.domains?[spec.id], !domain.isRunning, !homes.isSettled(vm),
+            !settings.mutation.staleCopyKept
+        {
+            return .preparing(name: vm.name, reason: "this host's old definition of it is being removed")
+        }
+        // Only a living owner admits a start by hand, and an incoming guest waits for its source's word.
+        var isRecorded = order.arrival != nil || vm.home.map { liveset.liveset.contains($0.host) } != true
+        if !isRecorded {
+            let reading = lookouts[order.orderID] ?? core.readings + 1
+            lookouts[order.orderID] = reading
+            isRecorded = core.lastReading >= reading
+        }
+
+        let entry: Ownership.Entry = order.arrival == nil ? .order : .arrival
+        switch ownership.refusal(of: entry, on: core.agent.host, isRecorded: isRecorded) {
+        case nil: return nil
+        case .inUse(let use) where use.kind != .guest && use.kind != .order:
+            return .preparing(name: vm.name, reason: "it \(use.words(name))")
+        case let refusal? where isRecorded:
+            return .failed(name: vm.name, reason: refusal.sentence(about: vm, on: settings.host, name))
+        case _?: return .preparing(name: vm.name, reason: "it makes sure that nobody else starts it")
+        }
+    }
+}

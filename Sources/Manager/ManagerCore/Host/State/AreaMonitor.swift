@@ -1,0 +1,80 @@
+import PoolModel
+
+/// Keeps what the areas and the slots say of each manager, and knows which areas can have changed ([REC-4]).
+struct AreaMonitor: Sendable {
+    /// The newest payload of each host's area, with its newest beat.
+    private(set) var payloads: [Int: RecordPayload] = [:]
+    private(set) var damaged: [Int: String] = [:]
+    /// Grows whenever a reading shows more than signs of life.
+    private(set) var newsCount = 0
+    /// When each host last gave a sign of life.
+    private(set) var changedAt: [Int: MonotonicInstant] = [:]
+    /// What each slot says, and since when.
+    private(set) var beats: [Int: (beat: ManagerBeat, since: MonotonicInstant)] = [:]
+    private var sequences: [Int: UInt64] = [:]
+    private var watchedSince: [Int: MonotonicInstant] = [:]
+    private var readAt = MonotonicInstant.distantPast
+
+    /// After this time a manager has missed a sign of life.
+    static let lateness = ManagerState.beatInterval + .seconds(3)
+
+    mutating func forgetAreas() {
+        payloads = [:]
+        sequences = [:]
+        beats = [:]
+    }
+
+    mutating func learn(_ slots: [ManagerBeat?], now: MonotonicInstant) {
+        for case (let row, let beat?) in slots.enumerated() where beats[row]?.beat != beat {
+            // The first one may be of any age.
+            beats[row] = (beat, beats[row] == nil ? .distantPast : now)
+        }
+    }
+
+    mutating func learn(_ areas: [AreaContent], now: MonotonicInstant) {
+        damaged = [:]
+        // While this host could not read, the others may have been unable to write.
+        if now - readAt > AgentReport.silence / 2 {
+            let silent = hosts(silentFor: AgentReport.silence)
+            for row in areas.indices where !silent.contains(row) { watchedSince[row] = now }
+        }
+        readAt = now
+        for (row, area) in areas.enumerated() {
+            switch area {
+            case .blank: break
+            case .damaged(let reason): damaged[row] = reason
+            case .payload(let sequence, var payload):
+                // Skip a copy older than one already seen. The newer one is being written or is briefly
+                // unreadable.
+                guard sequence >= sequences[row] ?? 0 else { continue }
+                let former = payloads[row]
+                // That keeps its last beat, and its record if the reader now skips that as out of date.
+                if sequence == sequences[row], let former, former.master != nil || payload.master == nil {
+                    payload = former
+                }
+                if let beat = beats[row]?.beat, beat.sequence == sequence, beat.count > payload.report.beat {
+                    payload.report.beat = beat.count
+                    payload.report.beatWallSeconds = beat.wallSeconds
+                }
+
+                if sequence != sequences[row] || payload.report.beat > former?.report.beat ?? 0 {
+                    changedAt[row] = now
+                    watchedSince[row] = now
+                }
+                if former?.saysTheSame(as: payload) != true { newsCount += 1 }
+                sequences[row] = sequence
+                payloads[row] = payload
+            }
+        }
+    }
+
+    /// When the slot of `row` last said anew that its area is as it was read; nil if it does not say so.
+    func unchangedAt(_ row: Int) -> MonotonicInstant? {
+        guard let (beat, since) = beats[row], damaged[row] == nil else { return nil }
+        return beat.sequence <= sequences[row] ?? 0 ? since : nil
+    }
+
+    func hosts(silentFor span: TimeSpan) -> Set<Int> {
+        Set(watchedSince.filter { readAt - $0.value > span }.keys)
+    }
+}

@@ -1,0 +1,238 @@
+import ManagerAPI
+import PoolModel
+
+/// Decides about guests that exist but do not serve: not ready, paused, without a disk, or hung.
+struct GuestSupervisor {
+    /// What is known about one guest of this host at one moment.
+    struct Observation {
+        var vm: VMEntry
+        var order: StartOrder
+        var guest: Guest
+        var isReady = true
+        /// When its guest agent last answered.
+        var agentAnsweredAt: MonotonicInstant?
+        var isHypervisorDown = false
+        var hasStatefile = true
+        /// A disk of it that this host has lost.
+        var lostDisk: String?
+        /// Another host has its disks, and room for it.
+        var hasRefuge = false
+        /// The pool's `on-guest-storage-loss`.
+        var storageLossSeconds: Int?
+        var wallSeconds: Int64 = 0
+        var job: GuestJob?
+        /// Another host of the pool has the other end of its migration by hand.
+        var hasPartner = false
+    }
+
+    enum Step: Equatable {
+        case unpause
+        case abortMigration
+        case kill(why: String)
+    }
+
+    struct State {
+        let firstSeen: MonotonicInstant
+        var awaitsReadiness: Bool
+        /// Silence of the agent counts only after this.
+        var excusedAt: MonotonicInstant
+        var strandedSince: MonotonicInstant?
+        /// Since when its I/O fails, although this host reads its disks.
+        var failingSince: MonotonicInstant?
+        /// Since when it is paused for none of the reasons in `Guest.Pause`.
+        var stalledSince: MonotonicInstant?
+        /// Its present migration by hand has had its other end in the pool, and since when that is gone.
+        var hadPartner = false
+        var aloneSince: MonotonicInstant?
+        var unpausedAt = MonotonicInstant.distantPast
+        var error: String?
+        var kill: (why: String, at: MonotonicInstant, mark: StartOrderResult.Mark?)?
+        /// Since when its restart waits only for the proof that its writes are over.
+        var unprovedSince: MonotonicInstant?
+        var proofLimit = GuestSupervisor.proofLimit
+    }
+
+    enum ResetStep { case migrate, reset }
+
+    /// Where the guests of this host write; nil before the first list.
+    var routes: WriteRoutes?
+    private var emptyingSince: MonotonicInstant?
+
+    private(set) var states: [StartOrderID: State] = [:]
+
+    static let unsentWrites = "has ended, but its last writes may still reach its disk"
+    /// Snapshots and migrations pause a guest for a moment.
+    private static let stallLimit = TimeSpan.seconds(20)
+    /// Longer than a probe needs to find a disk lost.
+    private static let failureLimit = TimeSpan.seconds(30)
+    /// The two ends of a migration do not report its outcome at the same moment.
+    private static let aloneLimit = TimeSpan.seconds(10)
+    private static let unpauseInterval = TimeSpan.seconds(2)
+    /// How long a guest that was killed, or has ended, may take to be proved gone.
+    static let proofLimit = TimeSpan.seconds(30)
+    /// The same for writes in a closed socket, which the kernel gives up by itself.
+    private static let socketLimit = TimeSpan.seconds(180)
+    /// How long the other VMs may migrate after that.
+    static let emptyingLimit = TimeSpan.seconds(120)
+
+    func awaitsReadiness(_ vm: VMEntry, _ order: StartOrder) -> Bool {
+        states[order.orderID]?.awaitsReadiness
+            ?? (!order.isRunning && order.arrival == nil && vm.spec.policy?.ready?.isEmpty == false)
+    }
+
+    mutating func look(_ seen: Observation, now: MonotonicInstant) -> Step? {
+        var state =
+            states[seen.order.orderID]
+            ?? State(firstSeen: now, awaitsReadiness: awaitsReadiness(seen.vm, seen.order), excusedAt: now)
+        defer { states[seen.order.orderID] = state }
+        let (guest, policy) = (seen.guest, seen.vm.spec.policy ?? VMPolicy())
+        let readySeconds = policy.readyTimeoutSeconds ?? VMPolicy.defaultReadyTimeoutSeconds
+        if seen.isReady || now - state.firstSeen > .milliseconds(readySeconds * 1000) {
+            state.awaitsReadiness = false
+        }
+        state.error = seen.error
+        let migrationStep = followPause(seen, &state, now: now)
+        state.unprovedSince = seen.needsProof ? state.unprovedSince ?? now : nil
+        // The kernel needs time to free the memory of a large guest.
+        state.proofLimit =
+            guest.lateWrites == .socket && seen.hasStatefile
+            ? GuestSupervisor.socketLimit
+            : GuestSupervisor.proofLimit + .milliseconds(guest.memoryMiB / 4096 * 1000)
+        if guest.state != .running || guest.pause != nil || seen.lostDisk != nil || seen.isHypervisorDown {
+            state.excusedAt = now
+        }
+        state.strandedSince = seen.lostDisk != nil && seen.hasRefuge ? state.strandedSince ?? now : nil
+        let isFailing =
+            guest.pause == .diskError && guest.hasFailedIO && seen.lostDisk == nil && seen.hasStatefile
+            && seen.job != .backup
+        state.failingSince = isFailing ? state.failingSince ?? now : nil
+        if let migrationStep, state.kill == nil {
+            if case .kill(let why) = migrationStep { state.kill = (why, now, nil) }
+            return migrationStep
+        }
+        guard seen.vm.isWantedOn, seen.vm.spec.priority != .unprotected, seen.vm.startOrders.count == 1,
+            guest.state == .running || guest.state == .paused, state.kill == nil
+        else { return nil }
+
+        let limit =
+            policy.storageLossSeconds ?? seen.storageLossSeconds ?? RecordSettings.defaultStorageLossSeconds
+        if let ban = guest.writeBan {
+            state.kill = ("was killed because \(ban), so it could never write again", now, nil)
+        } else if let disk = seen.lostDisk, let since = state.strandedSince, limit > 0,
+            now - since >= .milliseconds(limit * 1000)
+        {
+            state.kill = ("was killed because only this host had lost \(disk), for \(limit) s", now, nil)
+        } else if let (cause, standing) = ailment(seen, state, now: now) {
+            if seen.vm.holds.isEmpty,
+                seen.vm.heartbeatRestarts(before: seen.wallSeconds).count < policy.restartBudget
+                    ?? VMPolicy.defaultRestartBudget
+            {
+                state.kill = ("was killed because \(cause)", now, .heartbeat)
+            } else {
+                state.error = "\(standing): " + (seen.vm.holds.reason ?? "its restart-budget is used up")
+            }
+        }
+        if let kill = state.kill { return .kill(why: kill.why) }
+        guard guest.state == .paused, guest.pause == .diskError || guest.pause == .asleep,
+            now - state.unpausedAt >= GuestSupervisor.unpauseInterval
+        else { return nil }
+        state.unpausedAt = now
+        return .unpause
+    }
+
+    /// Follows a guest that its hypervisor has paused, or that a migration by hand has divided.
+    private func followPause(_ seen: Observation, _ state: inout State, now: MonotonicInstant) -> Step? {
+        let (guest, hasMovedOn) = (seen.guest, seen.vm.hasMovedOn(from: seen.order.host))
+        state.hadPartner = guest.migration != nil && (state.hadPartner || seen.hasPartner)
+        state.aloneSince = state.hadPartner && !seen.hasPartner ? state.aloneSince ?? now : nil
+        let isAlone = now - (state.aloneSince ?? now) > GuestSupervisor.aloneLimit
+        if guest.migration == .postCopy || guest.migration == .postCopyInterrupted {
+            // A destination that has all of the memory just goes on, so it waits for libvirt's word.
+            guard isAlone, guest.migration == .postCopyInterrupted || hasMovedOn else { return nil }
+            return .kill(why: "was killed because it has lost a part of its memory in a post-copy migration")
+        }
+        let isMigrating = seen.hasPartner && !hasMovedOn
+        state.stalledSince =
+            guest.state == .paused && guest.pause == nil && !isMigrating ? state.stalledSince ?? now : nil
+        if now - (state.stalledSince ?? now) > GuestSupervisor.stallLimit {
+            // 'virsh resume' would put its old memory over newer disks.
+            if hasMovedOn {
+                return .kill(why: "was killed here because it has migrated, and this copy is old")
+            }
+            state.error =
+                guest.migration == nil
+                ? "is paused by its hypervisor (a watchdog device, a snapshot or a dump), and left alone"
+                : "is paused by a migration, and left alone; resume it only if it has never run at the destination"
+        }
+        // The destination would open the disk that libvirt names, and may have admitted it before the hold.
+        let leadsBack = seen.hasPartner && seen.vm.outdatedDisk != nil
+        return (isAlone || leadsBack) && !hasMovedOn ? .abortMigration : nil
+    }
+
+    /// A fault that a restart may cure, in words for the kill and for a guest that is left alone.
+    private func ailment(_ seen: Observation, _ state: State, now: MonotonicInstant) -> (String, String)? {
+        // An NFS client that has lost its locks with its lease fails the open file for good.
+        if now - (state.failingSince ?? now) > GuestSupervisor.failureLimit {
+            return (
+                "its disk works again, but not through its open file", "is paused by an I/O error that lasts"
+            )
+        }
+        guard let limit = seen.vm.spec.policy?.heartbeatSeconds, limit > 0,
+            let answeredAt = seen.agentAnsweredAt,
+            now - max(answeredAt, state.excusedAt) > .milliseconds(limit * 1000)
+        else { return nil }
+        return ("its guest agent was silent for \(limit) s", "has a silent guest agent, and is left running")
+    }
+
+    /// The orders whose guests should have been proved gone by now.
+    func overdue(now: MonotonicInstant) -> [StartOrderID] {
+        states.filter { _, state in
+            let killedAt = state.kill.flatMap { $0.mark == nil ? $0.at : nil }
+            return (killedAt ?? state.unprovedSince).map { now - $0 > state.proofLimit } == true
+        }.map(\.key)
+    }
+
+    /// What a host does about an overdue guest; a late proof calls the reset off.
+    mutating func resetStep(isUnproved: Bool, canMigrate: Bool, now: MonotonicInstant) -> ResetStep? {
+        emptyingSince = isUnproved ? emptyingSince ?? now : nil
+        return emptyingSince.map {
+            canMigrate && now - $0 < GuestSupervisor.emptyingLimit ? .migrate : .reset
+        }
+    }
+
+    mutating func keep(_ orderIDs: Set<StartOrderID>) { states = states.filter { orderIDs.contains($0.key) } }
+}
+
+extension GuestSupervisor.Observation {
+    /// Whether a reset of this host would let the VM run again.
+    fileprivate var needsProof: Bool {
+        guest.lateWrites != nil && vm.isWantedOn && vm.spec.priority != .unprotected
+            && (lostDisk == nil || hasRefuge)
+    }
+
+    fileprivate var error: String? {
+        if let risk = guest.lateWrites { return "\(GuestSupervisor.unsentWrites): \(risk)" }
+        if let ban = guest.writeBan { return "cannot write until it is restarted, because \(ban)" }
+        if guest.migration == .postCopyInterrupted {
+            return
+                "is in a post-copy migration that is interrupted; if both hosts live, end neither emulator, and"
+                + " run 'virsh migrate --postcopy-resume' on the source"
+        }
+        let acts = vm.spec.priority != .unprotected
+        switch guest.pause {
+        case .diskError where job == .backup && lostDisk == nil:
+            return
+                "is paused by a disk error during a backup, probably because the backup's scratch file is full;"
+                + " make room there, or end the backup with 'virsh domjobabort'"
+        case .diskError:
+            return "is paused by a disk error (I/O error or no space)"
+                + (acts ? ", and resumes when the storage is back" : "")
+        case .asleep: return "has gone to sleep" + (acts ? ", and is woken" : "")
+        case .person: return "is paused by somebody else, and left alone"
+        case nil: break
+        }
+        if let lostDisk { return "cannot use its disk \(lostDisk)" }
+        return guest.hadDiskErrors
+            ? "has had disk errors, so its file systems may refuse writes; restart it" : nil
+    }
+}

@@ -1,0 +1,176 @@
+import FailoverPlanner
+import ManagerAPI
+import PoolModel
+
+/// Where the VMs of a host can go when it is taken into maintenance.
+package struct Evacuation: Codable, Hashable, Sendable {
+    package struct Step: Codable, Hashable, Sendable {
+        package var vm: String
+        /// The host that takes it; nil when none can.
+        package var target: Int?
+        /// Why it cannot move; nil when it can.
+        package var reason: String?
+        /// It cannot migrate, so it is shut down and restarted on `target`.
+        package var isRestart = false
+    }
+    /// The host's VMs that must keep running, in migration order.
+    package var steps: [Step]
+
+    /// The VMs that cannot move.
+    package var stuck: [Step] { steps.filter { $0.target == nil } }
+
+    /// The plan for `host` as things are.
+    ///
+    /// A VM that is being stopped need not move.
+    init(of host: Int, _ transaction: RecordTransaction, restarts: Bool) {
+        let vms = transaction.record.vms(toLeave: host).sorted(by: Evacuation.isEarlier)
+        var reasons: [String: String] = [:]
+        for vm in vms {
+            reasons[vm.name] = transaction.migrationObstacle(of: vm)
+            if restarts, reasons[vm.name] == nil { reasons[vm.name] = vm.failedMoves?.text }
+        }
+        var plan = transaction.plan(
+            vms.filter { reasons[$0.name] == nil }.map { transaction.migrationNeed(of: $0) }
+        )
+        for missing in plan.unplaced { reasons[missing.name] = missing.sentence }
+        let stuck = restarts ? Set(reasons.keys.flatMap(transaction.fitness.rules.group)) : []
+        if !stuck.isEmpty {
+            plan = transaction.plan(
+                vms.map {
+                    stuck.contains($0.name)
+                        ? transaction.need(of: $0, barred: [host: "is the host that it leaves"])
+                        : transaction.migrationNeed(of: $0)
+                }
+            )
+            reasons = Dictionary(uniqueKeysWithValues: plan.unplaced.map { ($0.name, $0.sentence) })
+            // It would be stopped, and not started again.
+            for vm in vms where stuck.contains(vm.name) {
+                reasons[vm.name] = vm.holds.reason ?? reasons[vm.name]
+            }
+        }
+        steps = vms.map { vm in
+            let target = reasons[vm.name] == nil ? plan.placements[vm.name]?.row : nil
+            return Step(
+                vm: vm.name,
+                target: target,
+                reason: reasons[vm.name],
+                isRestart: stuck.contains(vm.name)
+            )
+        }
+        // Unmanaged guests also keep the host from leaving.
+        let running = transaction.evidence.report(of: host)?.running ?? []
+        for guest in running where transaction.record.vm(of: guest) == nil {
+            let reason = "the pool does not know it: stop it there, or register it"
+            steps.append(Step(vm: guest.name, target: nil, reason: reason))
+        }
+    }
+
+    /// Protected VMs go first; within a rank, large VMs go first while there is still room.
+    static func isEarlier(_ left: VMEntry, _ right: VMEntry) -> Bool {
+        if left.rank < right.rank { return true }
+        if right.rank < left.rank { return false }
+        return left.spec.memoryMiB == right.spec.memoryMiB
+            ? left.name < right.name : left.spec.memoryMiB > right.spec.memoryMiB
+    }
+}
+
+extension PoolRecord {
+    /// The VMs running or starting on a host that must migrate when it is evacuated.
+    func vms(toLeave host: Int) -> [VMEntry] {
+        vms.filter { $0.isWantedOn && $0.startOrders.first?.host == host }
+    }
+}
+
+extension RecordTransaction {
+    /// The job that must end before a running VM can migrate; nil if it has none.
+    func job(of vm: VMEntry) -> GuestJob? {
+        vm.startOrders.first.flatMap { input.reports[$0.host]?.hypervisor?.inspection.jobs?[vm.id] }
+    }
+
+    /// Why a running VM cannot leave its host as things are; nil when it can.
+    func migrationObstacle(of vm: VMEntry) -> String? {
+        if let blocker = migrationBlocker(of: vm) ?? migrationRefusal(of: vm) { return blocker }
+        guard evidence.guest(of: vm)?.state == .paused else { return nil }
+        return evidence.guest(of: vm)?.pause == .diskError
+            ? "a disk error has paused it" : "somebody paused it: resume it, or stop it"
+    }
+}
+
+extension RecordTransaction {
+    /// Where the VMs of a host go, or would.
+    func evacuation(of row: Int, restarts: Bool = false, reboots: Bool = false) -> EvacuationReport {
+        let liveset = input.liveset
+        var report = EvacuationReport()
+        report.host = name(row)
+        report.shutdownSeconds =
+            record.settings.shutdownMigrationLimit + record.settings.stopGraceSeconds + 30
+        report.heldVMs = record.vms.filter { $0.startOrders.contains { $0.host == row } }.map(\.name)
+        report.isShuttingDown = isShuttingDown(row)
+        report.isInMaintenance = record.isInMaintenance(row)
+        // A host that has left can still be a member of the last view that it knows.
+        report.isMember = liveset.members[row] != nil && !(row == liveset.own && liveset.phase == "left")
+        report.outcomes = outcomes(on: row)
+        let restarts = restarts || record.maintenance(of: row)?.restarts == true
+        report.steps = Evacuation(of: row, self, restarts: restarts).steps.map { step in
+            let next = record.vm(step.vm)?.startOrders.first { $0.arrival != nil }
+            var line = EvacuationReport.Step(
+                vm: step.vm,
+                target: (next?.host ?? step.target).map(name),
+                reason: next == nil ? step.reason : nil,
+                isMoving: next != nil
+            )
+            if let vm = record.vm(step.vm), vm.startOrders.first?.host == row {
+                line.isRestart = step.isRestart
+                line.failure = vm.failedMoves?.text
+                if next == nil, !step.isRestart {
+                    line.waitsFor = job(of: vm)?.description
+                    line.isGivenUp = hasGivenUp(vm)
+                }
+                line.atShutdown = atShutdown(vm, from: row, target: next?.host ?? step.target)
+            }
+            return line
+        }
+        report.dutyObstacle = dutyObstacle(toStopping: row)
+        report.dutyNotChecked = input.reports[row]?.facts?.storageDuty?.notChecked
+        report.refusal = refusal(ofMaintenance: row, restarts: restarts, reboots: reboots)
+        return report
+    }
+
+    private func outcomes(on row: Int) -> [String: String]? {
+        guard let since = record.maintenance(of: row)?.wallSeconds else { return nil }
+        var outcomes: [String: String] = [:]
+        for line in record.ledger.entries where line.host == row && line.wallSeconds >= since {
+            if line.kind == .stopped { outcomes[line.vm] = "was shut down" }
+            if line.kind == .moved, let order = record.vm(line.vm)?.startOrders.first {
+                outcomes[line.vm] = "has migrated to \(name(order.host))"
+            }
+        }
+        return outcomes
+    }
+
+    /// Why the master's rules would refuse the maintenance; nil if they would not.
+    private func refusal(ofMaintenance row: Int, restarts: Bool, reboots: Bool) -> String? {
+        guard reboots || !record.isInMaintenance(row) else { return nil }
+        guard input.liveset.poolState != .disabled else { return RequestRules.whileDisabled }
+        var request = MaintenanceRequest(host: row, isOn: true)
+        request.restarts = restarts
+        request.rebootsFrom = reboots ? "" : nil
+        let answer = RequestRules.answer(
+            HostRequest(id: "", by: "", kind: request),
+            self
+        )
+        return answer.isAccepted ? nil : answer.text
+    }
+
+    /// What a shutdown of its host would do to a VM that finds `target`, or none.
+    private func atShutdown(_ vm: VMEntry, from row: Int, target: Int?) -> String {
+        if vm.migratesAtShutdown, let target { return "migrates to \(name(target))" }
+        let plan = plan([need(of: vm, barred: [row: "shuts down"])])
+        guard vm.spec.policy?.onHostShutdown != .wait,
+            let host = plan.placements[vm.name]
+        else {
+            return "is shut down, and starts again when \(name(row)) is back"
+        }
+        return "is shut down, and restarted on \(name(host.row))"
+    }
+}

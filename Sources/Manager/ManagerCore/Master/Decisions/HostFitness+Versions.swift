@@ -1,0 +1,21 @@
+import ManagerAPI
+
+extension HostFitness {
+    /// Why the versions of `host` rule out a migration of the running VM; nil if they are not known to.
+    ///
+    /// QEMU 10 reports the flag `ht` that QEMU 7 hides, and libvirt takes that for another CPU. It was seen
+    /// in both directions between libvirt 9.0 and 11.3.
+    func versionWarning(_ vm: VMEntry, on host: Int) -> String? {
+        guard let source = vm.startOrders.first?.host, source != host,
+            let hasFlag = inspections[source]?.htFlags?[vm.id],
+            let versions = inspections[host]?.versions, let major = versions.qemu.first
+        else { return nil }
+        let isRefused =
+            hasFlag
+            ? major <= 7 && inspections[source]?.versions?.qemu.first ?? 0 >= 10
+            : major >= 10 && versions.libvirt.lexicographicallyPrecedes([11, 4])
+        guard isRefused else { return nil }
+        return "has \(versions), and these refuse a guest with several cores that"
+            + " \(hasFlag ? "a newer" : "an older") QEMU has started; restart the VM there"
+    }
+}

@@ -1,0 +1,161 @@
+import DaemonAPI
+import FailoverPlanner
+import ManagerAPI
+import PoolModel
+
+/// The next pool record; each change is applied to a copy at once, so that later changes see it.
+struct RecordTransaction {
+    let input: DecisionInput
+    let evidence: Evidence
+    private(set) var fitness: HostFitness
+    var record: PoolRecord
+    private(set) var changes: [RecordChange] = []
+
+    init(_ input: DecisionInput) {
+        self.input = input
+        evidence = Evidence(liveset: input.liveset, reports: input.reports, mutation: input.mutation)
+        fitness = HostFitness(input.reports, hosts: input.liveset.hosts, record: input.record)
+        record = input.record
+        record.version = input.record.version.next
+    }
+
+    var isActive: Bool {
+        switch input.liveset.poolState {
+        case .active: true
+        case .enabling, .disabled: false
+        }
+    }
+
+    func name(_ row: Int) -> String { input.liveset.name(row) }
+
+    mutating func add(_ change: RecordChange) {
+        record.apply(change, wallSeconds: input.wallSeconds, name: input.liveset.name)
+        changes.append(change)
+        switch change {
+        case .answer, .redefine, .rename, .homeChange: fitness.follow(record)
+        default: break
+        }
+    }
+
+    /// Changes fields of a VM's entry, if that makes a difference.
+    mutating func amend(_ name: String, _ text: String? = nil, _ change: (inout VMEntry) -> Void) {
+        guard let former = record.vm(name) else { return }
+        var entry = former
+        change(&entry)
+        if entry != former { add(.amend(entry, text: text)) }
+    }
+
+    func startOrder(
+        host: Int,
+        number: UInt32,
+        orderID: StartOrderID,
+        cause: StartCause,
+        proofs: [CertificateReport]
+    ) -> StartOrder {
+        StartOrder(
+            host: host,
+            number: number,
+            orderID: orderID,
+            masterNumber: input.liveset.masterNumber,
+            issued: record.version,
+            cause: cause,
+            proofs: proofs,
+            wallSeconds: input.wallSeconds
+        )
+    }
+
+    /// Why no VM may be started because the record may be an old one; nil when there is no doubt.
+    ///
+    /// A lost area may have held a newer record with a start order. Once a host has adopted a record of this
+    /// master, it ignores lost orders and reports what it runs. Every host that may be alive must do so
+    /// first.
+    func doubtAboutRecord() -> String? {
+        guard let since = [input.doubtedBefore, record.restoredIn].compactMap({ $0 }).max() else {
+            return nil
+        }
+        let mute = input.liveset.liveset.filter { host in
+            guard let report = evidence.hasShownEpoch(host) else { return true }
+            return report.seen < since
+        }
+        guard !mute.isEmpty else { return nil }
+        let why =
+            input.doubtedBefore == nil ? "VMs came from a backup" : "a record area could not be read"
+        return
+            "\(why), so nothing is started until every host of the liveset has said what it runs; waiting for"
+            + " \(mute.sorted().map(name).joined(separator: ", "))"
+    }
+
+    /// The hosts of a backup may run its VMs without being members of this pool.
+    func doubtAboutImport() -> String? {
+        guard let since = record.restoredIn else { return nil }
+        let missing = (record.awaitedHosts ?? []).filter { name in
+            let report = input.liveset.hosts.firstIndex(of: name).flatMap { input.reports[$0] }
+            return report?.seen ?? .zero < since
+        }
+        guard !missing.isEmpty else { return nil }
+        return
+            "waits for \(missing.joined(separator: ", ")), where the imported VMs may still run; let each join"
+            + " the pool, or switch it off and run 'holdfast host confirm-off HOST'"
+    }
+
+    /// Why no VM can go to a host at the moment; nil for a target.
+    func targetObstacle(_ host: Int) -> String? {
+        let liveset = input.liveset
+        guard liveset.members[host] != nil else {
+            return liveset.liveset.contains(host)
+                ? "was removed and is not certified dead" : "is not in the liveset"
+        }
+        guard !record.isInMaintenance(host) else { return "is in maintenance" }
+        guard liveset.storageLive.contains(host) else { return "has lost its storage" }
+        guard let report = evidence.hasShownEpoch(host) else {
+            return "its manager has not reported since the pool last changed"
+        }
+        guard !input.silent.contains(host) else { return "its manager is silent" }
+        guard report.hypervisor?.isDown != true else { return "its hypervisor does not answer" }
+        guard !awaitsReset(host) else { return "is about to reset, because a write of a VM hangs there" }
+        return report.totalMiB > 0 ? nil : "takes no VMs"
+    }
+
+    /// The hosts with the memory that no start order and no guest takes.
+    func plannerHosts() -> [PlannerHost] {
+        input.liveset.hosts.indices.map { row in
+            var host = PlannerHost(index: HostIndex(row), name: name(row), freeMiB: freeMiB(row))
+            host.isInService = input.liveset.members[row] != nil && !record.isInMaintenance(row)
+            return host
+        }
+    }
+
+    private func freeMiB(_ row: Int) -> Int {
+        guard let report = evidence.report(of: row) else { return 0 }
+        var taken: [String: Int] = [:]
+        for guest in report.running { taken[record.vm(of: guest)?.id ?? guest.id] = guest.memoryMiB }
+        for vm in record.vms where taken[vm.id] == nil {
+            for startOrder in vm.startOrders
+            where startOrder.host == row && startOrder.number == report.number {
+                taken[vm.id] = vm.spec.memoryMiB
+            }
+        }
+        return report.totalMiB - taken.values.reduce(0, +)
+    }
+}
+
+extension VMEntry {
+    /// Its place when memory is scarce and in the order of the restart.
+    var rank: PlannerRank { PlannerRank(isBestEffort: spec.priority != .restart, order: spec.order) }
+}
+
+extension RecordTransaction {
+    /// For questions about the pool, on any host; it knows no time, and its changes are never written.
+    init(
+        asking record: PoolRecord,
+        liveset: LivesetSnapshot,
+        reports: [Int: AgentReport],
+        silent: Set<Int>? = nil,
+        budget: RecordBudget? = nil
+    ) {
+        var input = DecisionInput(liveset: liveset, record: record, reports: reports, now: .distantPast, wallSeconds: 0)
+        input.silent = silent ?? []
+        input.budget = budget ?? input.budget
+        self.init(input)
+    }
+}

@@ -1,0 +1,298 @@
+import DaemonAPI
+import FailoverPlanner
+import ManagerAPI
+import PoolModel
+
+extension RestartDecider {
+    /// Migrates VMs on an operator's request, and off hosts in maintenance.
+    ///
+    /// Restarts that have a place go first. A restart without a place does not block migrations, because one
+    /// of them may make room for it. Only a few VMs migrate at once. The change made here counts the VM on
+    /// both hosts, and the migration begins only after that change is written.
+    mutating func moves(_ transaction: inout RecordTransaction, _ ordering: inout Ordering) {
+        let requests = transaction.record.vms.filter { isToMove($0, transaction) }
+        guard transaction.isActive, !requests.isEmpty else { return }
+        if let reason = transaction.doubtAboutRecord()
+            ?? ordering.next.first.map({ "\($0) is restarted first" })
+        {
+            for vm in requests { ordering.delays[vm.name] = reason }
+            return
+        }
+        let now = transaction.input.now
+        var ready: [VMEntry] = []
+        for vm in requests {
+            if let migrationObstacle = transaction.migrationObstacle(of: vm) {
+                ordering.reasons[vm.name] = migrationObstacle
+            } else if let failed = vm.failedMoves, transaction.hasGivenUp(vm) {
+                ordering.reasons[vm.name] = "\(failed.count) migrations have failed: \(failed.text)"
+            } else if let job = transaction.job(of: vm) {
+                ordering.delays[vm.name] = "\(job) has to end first"
+            } else if pacing.mustStay(vm.name, now: now) {
+                ordering.delays[vm.name] =
+                    "its last move failed: \(vm.failedMoves?.text ?? "see 'holdfast history --steps'")"
+            } else if isSteady(vm, transaction) {
+                ready.append(vm)
+            }
+        }
+        // A group leaves as one, so a VM waits for a mate that is only delayed.
+        for vm in ready {
+            let late = transaction.placedMates(of: vm).first { mate in
+                requests.contains { $0.name == mate.name } && ordering.reasons[mate.name] == nil
+                    && !ready.contains { $0.name == mate.name }
+            }
+            if let late { ordering.delays[vm.name] = "it moves together with \(late.name)" }
+        }
+        // What is restarted elsewhere keeps its place there, as in the dry run.
+        let restarting = transaction.restarts(after: ordering)
+        for vm in ready where restarting.contains(where: { $0.name == vm.name }) {
+            ordering.reasons[vm.name] = "it is restarted elsewhere"
+        }
+        ready.removeAll { ordering.delays[$0.name] != nil || ordering.reasons[$0.name] != nil }
+        let plan = transaction.plan(
+            ready.map { need(toMove: $0, transaction) } + ordering.expected + restarting
+        )
+        let names = Set(ready.map(\.name))
+        for missing in plan.unplaced where names.contains(missing.name) {
+            ordering.reasons[missing.name] = missing.sentence
+        }
+        let most = transaction.record.settings.parallelMoves ?? RecordSettings.defaultParallelMoves
+        var underWay = transaction.record.vms.flatMap(\.startOrders).filter { $0.arrival != nil }.count
+        var begun: Set<String> = []
+        for vm in ready.sorted(by: Evacuation.isEarlier) where underWay < most || begun.contains(vm.name) {
+            guard let place = plan.placements[vm.name], begin(vm, to: place.row, &transaction) else {
+                continue
+            }
+            underWay += 1
+            begun.formUnion(transaction.fitness.rules.group(of: vm.name))
+        }
+        for vm in requests { giveUp(vm, ordering, &transaction) }
+    }
+
+    private func isToMove(_ vm: VMEntry, _ transaction: RecordTransaction) -> Bool {
+        guard vm.isWantedOn, vm.startOrders.count == 1, let startOrder = vm.startOrders.first,
+            startOrder.isRunning, startOrder.mustStop == nil
+        else { return false }
+        if transaction.isShuttingDown(startOrder.host), !vm.migratesAtShutdown { return false }
+        if let request = vm.moveTo { return request.host != startOrder.host }
+        return transaction.record.isInMaintenance(startOrder.host)
+            || transaction.awaitsReset(startOrder.host)
+                && transaction.evidence.guest(of: vm)?.mayLeaveBeforeReset == true
+    }
+
+    /// Its host says that it runs, and nothing else is going on with it.
+    private func isSteady(_ vm: VMEntry, _ transaction: RecordTransaction) -> Bool {
+        guard let startOrder = vm.startOrders.first,
+            case .running(let guest) = transaction.evidence.standing(of: startOrder, on: vm)
+        else { return false }
+        return guest.state == .running
+    }
+
+    private func need(toMove vm: VMEntry, _ transaction: RecordTransaction) -> PlannerVM {
+        var barred: [Int: String] = [:]
+        for host in pacing.barredHosts(vm.name, now: transaction.input.now) {
+            barred[host] =
+                "the last move to it failed (\(vm.failedMoves?.text ?? "no reason is known")), the next one waits"
+        }
+        // A VM that has to leave does not wait for the host to which it was to return.
+        let mustLeave = vm.startOrders.contains {
+            transaction.record.isInMaintenance($0.host) || transaction.awaitsReset($0.host)
+        }
+        let target = mustLeave && vm.moveTo?.isReturn == true ? nil : vm.moveTo?.host
+        return transaction.migrationNeed(of: vm, to: target, barred: barred)
+    }
+
+    private mutating func begin(_ vm: VMEntry, to host: Int, _ transaction: inout RecordTransaction) -> Bool {
+        guard let number = transaction.input.liveset.members[host], let source = vm.startOrders.first else {
+            return false
+        }
+        var startOrder = transaction.startOrder(
+            host: host,
+            number: number,
+            orderID: transaction.record.takeOrderID(),
+            cause: .moved,
+            proofs: []
+        )
+        startOrder.arrival = Arrival(of: source.orderID, epoch: transaction.input.liveset.epoch)
+        transaction.add(.move(vm: vm.name, .begin(startOrder)))
+        pacing.ordered(startOrder.orderID, now: transaction.input.now)
+        return true
+    }
+
+    /// An operator's migration is tried once; migrations for maintenance are retried.
+    private func giveUp(_ vm: VMEntry, _ ordering: Ordering, _ transaction: inout RecordTransaction) {
+        guard let request = vm.moveTo, let reason = ordering.reasons[vm.name] else { return }
+        // The reboots must see that it has failed.
+        guard !request.isReturn || transaction.record.rebootingHost != request.host else { return }
+        guard transaction.hasGivenUp(vm) || !request.isReturn && !transaction.follows(vm) else { return }
+        transaction.add(.move(vm: vm.name, .forgotten(reason)))
+    }
+
+    func comeBack(_ transaction: inout RecordTransaction) {
+        for entry in transaction.record.maintenance ?? [] {
+            // A host that was removed for good no longer counts as a failure.
+            if !transaction.input.liveset.hasHost(entry.host) { transaction.end(entry, returnsVMs: false) }
+            guard let report = transaction.evidence.hasShownEpoch(entry.host) else { continue }
+            let hasBooted = (entry.lastBoot ?? report.boot) != report.boot
+            if entry.isOver || hasBooted && !entry.outlastsBoot {
+                transaction.end(entry, returnsVMs: !entry.staysEmpty)
+            } else if hasBooted || entry.isConfirmedOff {
+                transaction.add(.booted(host: entry.host))
+            }
+        }
+    }
+
+    // MARK: Arrivals
+
+    /// Updates the start order of a migration's destination.
+    mutating func settleArrival(
+        _ name: String,
+        _ orderID: StartOrderID,
+        _ transaction: inout RecordTransaction
+    ) {
+        // Read the VM again, to include what was just decided about the source.
+        guard let vm = transaction.record.vm(name),
+            let startOrder = vm.startOrders.first(where: { $0.orderID == orderID }),
+            let arrival = startOrder.arrival
+        else { return }
+        let source = vm.startOrders.first { $0.orderID == arrival.of }
+        let standing = transaction.evidence.standing(of: startOrder, on: vm)
+        if case .running(let guest) = standing, guest.state == .incoming {
+            if arrival.epoch < transaction.input.liveset.epoch,
+                !transaction.input.mutation.migrationNotRenewed
+            {
+                transaction.add(.move(vm: name, .renewed(orderID)))
+            }
+            let limit = transaction.record.settings.migrationLimit
+            if pacing.age(of: orderID, now: transaction.input.now) > .milliseconds(limit * 1000) {
+                transaction.amend(name) { $0.cancelMove("it took longer than migration-limit = \(limit) s") }
+            }
+            return withdrawInVain(vm, startOrder, arrival, source, isSilent: false, &transaction)
+        }
+        // After the source is freed, this is the VM's only start order.
+        if arrival.stage == .freed { return settle(vm, startOrder, standing, &transaction) }
+        switch standing {
+        case .running:
+            // It was resumed after the source's confirmation, which this reading may not show yet.
+            if source == nil { settle(vm, startOrder, standing, &transaction) }
+        case .hostDead(let proof):
+            if transaction.isActive { clear(vm, startOrder, proof.sentence, &transaction) }
+        case .done(let result):
+            // Only the source knows why a transfer broke off, and it may report that later.
+            let refusal = source.flatMap { transaction.evidence.refusal(of: startOrder, by: $0) }
+            if refusal == nil, source != nil, arrival.stage == .preparing, arrival.cancellation == nil,
+                transaction.evidence.guest(of: vm)?.state == .leaving,
+                pacing.mayWaitForReport(on: orderID, now: transaction.input.now)
+            {
+                return
+            }
+            clear(vm, startOrder, arrival.failure == nil ? refusal ?? result.text : result.text, &transaction)
+        case .lapsed where arrival.cancellation == nil && arrival.failure == nil:
+            // Nothing has failed, so the request stands.
+            transaction.add(.move(vm: name, .cleared(orderID, "the order to prepare for it is void")))
+        case .lapsed: clear(vm, startOrder, "the order to prepare for it is void", &transaction)
+        case .withdrawn: clear(vm, startOrder, "the VM is to be off", &transaction)
+        case .pending, .unknown:
+            let isSilent = pacing.age(of: orderID, now: transaction.input.now) >= StartPacing.longestHold
+            withdrawInVain(vm, startOrder, arrival, source, isSilent: isSilent, &transaction)
+        }
+    }
+
+    /// Cancels a migration that cannot complete, so that the destination cleans up.
+    private func withdrawInVain(
+        _ vm: VMEntry,
+        _ startOrder: StartOrder,
+        _ arrival: Arrival,
+        _ source: StartOrder?,
+        isSilent: Bool,
+        _ transaction: inout RecordTransaction
+    ) {
+        guard arrival.stage == .preparing else { return }
+        let reason: String
+        if let source {
+            if let refusal = transaction.evidence.refusal(of: startOrder, by: source) {
+                reason = refusal
+            } else if isSilent {
+                reason = "\(transaction.name(startOrder.host)) did not prepare for it"
+            } else {
+                return
+            }
+        } else {
+            // Without the source's confirmation, the received memory may be older than the disk.
+            reason = "its host lost it before the migration completed"
+        }
+        transaction.add(.move(vm: vm.name, .withdrawn(startOrder.orderID, reason)))
+    }
+
+    private mutating func clear(
+        _ vm: VMEntry,
+        _ startOrder: StartOrder,
+        _ text: String,
+        _ transaction: inout RecordTransaction
+    ) {
+        // The destination can report the end of a cancelled migration before the source says why.
+        let text = startOrder.arrival?.cancellation.map { "\(text) (\($0))" } ?? text
+        transaction.add(.move(vm: vm.name, .cleared(startOrder.orderID, text)))
+        let failed = FailedMoves(
+            count: (vm.failedMoves?.count ?? 0) + 1,
+            text: String((startOrder.arrival?.failure ?? text).prefix(400))
+        )
+        transaction.amend(vm.name) { $0.failedMoves = failed }
+        let longest = transaction.record.settings.longestWaitSeconds
+        pacing.moveFailed(vm.name, to: startOrder.host, longestSeconds: longest, now: transaction.input.now)
+        guard let request = vm.moveTo, !request.isReturn,
+            !transaction.follows(vm) || startOrder.arrival?.cancellation != nil
+        else { return }
+        transaction.add(.move(vm: vm.name, .forgotten(text)))
+    }
+}
+
+extension RecordTransaction {
+    /// Whether the pool has stopped trying to migrate the VM; nobody watches the verification of a fence
+    /// agent.
+    func hasGivenUp(_ vm: VMEntry) -> Bool {
+        guard let failed = vm.failedMoves, let host = vm.startOrders.first?.host else { return false }
+        return failed.count >= FailedMoves.limit && record.maintenance(of: host)?.staysMember != true
+    }
+
+    fileprivate mutating func end(_ entry: Maintenance, returnsVMs: Bool) {
+        for vm in record.vms where vm.movedFrom == entry.host {
+            // One that waits for a start prefers its former host anyway.
+            let returns =
+                returnsVMs && vm.moveTo == nil && vm.startOrders.last.map { $0.host != entry.host } == true
+            amend(vm.name) {
+                $0.movedFrom = nil
+                if returns { $0.moveTo = MoveRequest(host: entry.host, isReturn: true) }
+            }
+        }
+        add(.returned(host: entry.host))
+    }
+
+    /// The needs of the running VMs that maintenance is going to restart on other hosts.
+    fileprivate func restarts(after ordering: RestartDecider.Ordering) -> [PlannerVM] {
+        (record.maintenance ?? []).filter { $0.restarts && !$0.isOver }.flatMap { entry in
+            let vms = record.vms(toLeave: entry.host).filter { $0.startOrders.count == 1 }
+            let stuck = vms.filter {
+                ordering.reasons[$0.name] != nil || $0.failedMoves != nil
+                    || $0.startOrders[0].mustStop == true
+            }
+            let names = Set(stuck.flatMap { fitness.rules.group(of: $0.name) })
+            return vms.filter { names.contains($0.name) }.map { need(of: $0) }
+        }
+    }
+
+    /// Whether a VM with which it must run has left its host, or is leaving.
+    fileprivate func follows(_ vm: VMEntry) -> Bool {
+        placedMates(of: vm).contains { $0.startOrders.last?.host != vm.startOrders.first?.host }
+    }
+}
+
+extension RunningGuest {
+    /// Whether a host that must reset waits for its migration.
+    var mayLeaveBeforeReset: Bool {
+        state == .leaving || state == .running && orderID != nil && error == nil && migrationBlocker == nil
+    }
+}
+
+extension RecordTransaction {
+    func awaitsReset(_ host: Int) -> Bool { evidence.report(of: host)?.hypervisor?.awaitsReset == true }
+}

@@ -1,0 +1,144 @@
+import DaemonAPI
+import ManagerAPI
+import PoolModel
+
+extension Ownership {
+    /// What the pool record alone says, without the uses.
+    init(_ vm: VMEntry, mutation: Mutation) {
+        self.init(owner: vm.home?.host ?? vm.startOrders.first?.host, mutation: mutation)
+        hasLeft = vm.hasLeft
+        isHeld = !vm.holds.isEmpty
+        hasOutdatedDisk = vm.outdatedDisk != nil
+        isWantedOn = vm.isWantedOn
+        arrivalNumber = vm.handovers?.number ?? 0
+        formerHosts = Set((vm.handovers?.beats ?? [:]).keys)
+    }
+}
+
+extension VMEntry {
+    /// The hold for a disk that its definition has, and that it has left.
+    var outdatedDisk: Hold? { holds.first { $0.ends(with: .trailCompared) } }
+
+    /// The pool restarted it before it learnt that the lost run had left; only the operator ends this.
+    var mayRunTwice: Bool { hasLeft && handovers?.isDepartureLate == true }
+
+    /// Continues a sentence about the VM with its holds and their remedies.
+    func holdSentence(_ name: (Int) -> String) -> String {
+        let place = home.map { name($0.host) } ?? "its home"
+        return "needs the operator: "
+            + holds.map { "\($0); \($0.remedy(home: place))" }.joined(separator: "; also, ")
+    }
+}
+
+extension Evidence {
+    /// What the record and the reports say of a VM, apart from the order `asking`.
+    ///
+    /// A silent host's last report counts like any other.
+    func ownership(of vm: VMEntry, in record: PoolRecord, asking: StartOrderID? = nil) -> Ownership {
+        var ownership = Ownership(vm, mutation: mutation)
+        ownership.ownerLacksDefinition =
+            vm.home.flatMap { reports[$0.host] }?.homes?.missing.contains(vm.id) == true
+        for order in vm.startOrders where order.orderID != asking && mayRun(vm, by: order) {
+            ownership.uses.append(Ownership.Use(.order, on: order.host))
+        }
+        for host in liveset.rows {
+            guard let report = reports[host], let homes = report.homes, counts(report, in: record)
+            else { continue }
+            var kinds = homes.entries(for: vm.id).map(Ownership.Use.Kind.claim)
+            // While a master acts, the order stands for its guest.
+            if let guest = index.guest(of: vm, in: report), guest.orderID == nil || homes.mode == .off {
+                kinds.append(.guest)
+            }
+            // A forced start answers for the VM on a host that is no member, but not for other domains.
+            if vm.overrides?.trustsRecord == true, homes.mode == .outside, !liveset.liveset.contains(host) {
+                kinds.removeAll { $0 != .claim(.rival) && $0 != .claim(.reader) }
+            }
+            if vm.outdates(report) { kinds.removeAll { $0 == .guest || $0 == .claim(.start) } }
+            ownership.uses += kinds.map { Ownership.Use($0, on: host) }
+        }
+        return ownership
+    }
+
+    /// The hosts besides `host` that have an emulator of the VM, or wait for one, as far as they have said.
+    func migrationPartners(of vm: VMEntry, besides host: Int, in record: PoolRecord) -> [Int] {
+        liveset.rows.filter { row in
+            guard row != host, let report = reports[row], counts(report, in: record) else { return false }
+            return report.isReceiving(vm) || index.guest(of: vm, in: report) != nil
+        }
+    }
+
+    /// Continues a sentence about a VM that somebody migrates within the pool; nil if nobody does.
+    ///
+    /// That state lasts until the destination says how it has ended ([OWN-3]).
+    func migrationByHand(of vm: VMEntry, silent: Set<Int>) -> String? {
+        let receiver = liveset.liveset.sorted().first {
+            !silent.contains($0) && reports[$0]?.isReceiving(vm) == true
+        }
+        let isDivided = guest(of: vm)?.migration == .postCopy
+        guard let host = receiver ?? (isDivided ? vm.home?.host : nil) else { return nil }
+        return "is being migrated by hand to \(liveset.name(host))"
+            + (isDivided ? " with post-copy, and needs both of its emulators" : "")
+    }
+
+    private func mayRun(_ vm: VMEntry, by order: StartOrder) -> Bool {
+        guard let report = reports[order.host] else { return true }
+        if index.guest(of: vm, in: report) != nil { return !vm.outdates(report) }
+        return report.result(of: order.orderID) == nil && report.homes?.mode != .off
+    }
+
+    /// Whether a report may still be true.
+    ///
+    /// A view says nothing of a report from a later one, and a host that has just booted has no view.
+    /// A certificate ends only what a watchdog has guarded, so it says nothing of a host that was no member.
+    func counts(_ report: AgentReport, in record: PoolRecord) -> Bool {
+        if liveset.liveset.contains(report.host) || report.epoch > liveset.epoch { return true }
+        guard let mode = report.homes?.mode else { return false }
+        // A pool becomes active only with every host that runs something ([JOIN-3]).
+        guard liveset.poolState == .active, liveset.isMember else { return true }
+        return mode == .outside && record.maintenance(of: report.host)?.isConfirmedOff != true
+    }
+}
+
+extension Ownership.Refusal {
+    /// Whether the next reports may well end it, as they do right after a migration or a stop.
+    var mayPass: Bool {
+        switch self {
+        case .notRecorded, .inUse, .wantedOn: true
+        case .notOwner, .mayRunAnywhere, .held: false
+        }
+    }
+
+    func sentence(about vm: VMEntry, on own: String, _ name: (Int) -> String) -> String {
+        switch self {
+        case .notOwner:
+            guard let home = vm.home?.host ?? vm.startOrders.first?.host else {
+                return
+                    "the pool has not chosen a home for '\(vm.name)' yet; start it with 'holdfast vm start'"
+            }
+            return "the home of '\(vm.name)' is \(name(home)), and this host's definition may be out of date;"
+                + " start it on \(name(home)), or with 'holdfast vm start --host \(own)'"
+        case .mayRunAnywhere, .held:
+            return "'\(vm.name)' \(vm.holdSentence(name))"
+        case .inUse(let use):
+            return "'\(vm.name)' \(use.words(name)); see 'holdfast why \(vm.name)'"
+        case .wantedOn: return "the pool is to start '\(vm.name)'; stop it first with 'holdfast vm stop'"
+        case .notRecorded:
+            return
+                "\(own) cannot record on the statefile that it takes '\(vm.name)', so another host could start"
+                + " a second copy; see 'holdfast status'. For an emergency, see 'holdfast vm allow-start --help'"
+        }
+    }
+}
+
+extension Ownership.Use {
+    /// Continues a sentence about the VM.
+    func words(_ name: (Int) -> String) -> String {
+        switch kind {
+        case .order, .claim(.order): "is being started or run by the pool on \(name(host))"
+        case .guest: "runs on \(name(host)), outside the pool's orders"
+        case .claim(.start): "is being started by hand on \(name(host))"
+        case .claim(.arrival): "is being moved by hand to \(name(host))"
+        case .claim(.rival), .claim(.reader): "shares a disk with another domain that runs on \(name(host))"
+        }
+    }
+}

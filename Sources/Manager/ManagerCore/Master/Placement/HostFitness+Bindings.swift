@@ -1,0 +1,66 @@
+import FailoverPlanner
+import ManagerAPI
+
+/// What binds a VM to some hosts: the operator's word, its devices, and required rules.
+extension HostFitness {
+    /// Why the VM may never start on `host`, as a sentence about the host; nil if it may.
+    func restriction(of vm: VMEntry, on host: Int) -> String? {
+        if let reason = binding(of: vm, on: host) ?? rules.obstacle(to: vm.name, on: host) { return reason }
+        guard !boundMates.isEmpty else { return nil }
+        let mate = rules.group(of: vm.name).first { name in
+            name != vm.name
+                && boundMates[name].map { $0.boundHost != nil && binding(of: $0, on: host) != nil } == true
+        }
+        return mate.map { "cannot run \($0), with which it must run" }
+    }
+
+    func binding(of vm: VMEntry, on host: Int) -> String? {
+        guard let reason = vm.agileObstacle, vm.boundHost != host else { return nil }
+        if vm.spec.migrationBlocker == nil, let devices = vm.needs?.devices, vm.spec.devices != nil {
+            let map = settings.deviceMap(of: vm, on: hosts[host])
+            return devices.first { map[$0] == nil }.map { "has no mapping for its device \($0)" }
+        }
+        guard let own = vm.boundHost, hosts.indices.contains(own), !hosts[own].isEmpty else {
+            // The first start decides where the operator's word binds it. A device is never guessed.
+            return vm.boundHost == nil && vm.needs?.migrationBlocker == nil
+                ? nil
+                : "is not known to be its host (\(reason)); name one with 'holdfast vm start --force --host'"
+        }
+        return "is not \(hosts[own]), to which it is bound: \(reason)"
+    }
+
+    /// Why the VM runs on one host at most; nil if it is not bound.
+    func tie(of vm: VMEntry) -> String? {
+        guard let reason = vm.agileObstacle else { return nil }
+        let count = hosts.indices.count { !hosts[$0].isEmpty && binding(of: vm, on: $0) == nil }
+        return count > 1 && vm.spec.migrationBlocker == nil ? nil : reason
+    }
+}
+
+extension RecordTransaction {
+    /// Holds the bound VMs of a host that was removed, because a new host can get its row.
+    mutating func holdStrandedVMs() {
+        for vm in record.vms where vm.agileObstacle != nil && vm.startOrders.isEmpty {
+            guard let row = vm.boundHost, !input.liveset.hasHost(row),
+                !input.liveset.rows.contains(where: { fitness.binding(of: vm, on: $0) == nil })
+            else { continue }
+            amend(vm.name, Hold.boundHostRemoved.description) { $0.holds.add(.boundHostRemoved) }
+        }
+    }
+}
+
+extension RecordSettings {
+    /// The address on `host` for each of the VM's devices that has one.
+    ///
+    /// The definition has the addresses of the host on which it ran last. An address that could stand for two
+    /// of the VM's names is left out.
+    func deviceMap(of vm: VMEntry, on host: String) -> [String: String] {
+        guard vm.spec.devices != nil, let own = hosts?[host]?.devices else { return [:] }
+        return (vm.needs?.devices ?? []).reduce(into: [:]) { map, address in
+            let names = vm.spec.deviceNames.filter { name in
+                hosts?.values.contains { $0.devices?[name] == address } == true
+            }
+            if names.count == 1 { map[address] = own[names[0]] }
+        }
+    }
+}

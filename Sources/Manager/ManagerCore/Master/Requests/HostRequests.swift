@@ -1,0 +1,266 @@
+import DaemonAPI
+import Health
+import ManagerAPI
+
+extension MaintenanceRequest: MasterRequest {
+    var words: String {
+        let deed =
+            rebootsFrom != nil ? "reboot" : endingBoot != nil ? "shut down" : "begin the maintenance of"
+        return "\(isOn ? deed : "end the maintenance of") \(hostName ?? "a host")"
+    }
+
+    func refusal(_ transaction: RecordTransaction) -> String? {
+        let liveset = transaction.input.liveset
+        if let reason = RequestRules.wrongHost(host, liveset) { return reason }
+        let name = transaction.name(host)
+        // A shutdown happens in any case.
+        guard isOn, endingBoot == nil else { return nil }
+        if rebootsFrom != nil, let reason = transaction.obstacleToReboots(besides: nil) {
+            return "\(name) is not rebooted: \(reason)"
+        }
+        // The pool ends such a maintenance by itself, and must not do so under this operator's hands.
+        if let entry = transaction.record.maintenance(of: host), !entry.isOver,
+            let running = transaction.record.sequence,
+            entry.rebootsFrom != nil
+                || entry.staysMember && !staysMember && running.outcome == nil
+        {
+            return
+                "\(name) is in maintenance for '\(running.request.title)' of \(running.by), and returns by itself;"
+                + " nothing was changed. Ask again when it is back"
+        }
+        guard !transaction.record.isInMaintenance(host) else { return nil }
+        guard transaction.isActive else { return "the pool is \(liveset.poolState.rawValue), not active" }
+        guard liveset.members[host] != nil else {
+            return "\(name) is not a member of the liveset: there is nothing to take out of it"
+        }
+        let others = liveset.members.keys.filter {
+            $0 != host && transaction.targetObstacle($0) == nil
+        }
+        guard !others.isEmpty else { return "no other host could take the VMs of \(name)" }
+        if !ignoresDuty, let obstacle = transaction.dutyObstacle(toStopping: host) {
+            return "\(obstacle). \(StorageDuty.remedy)"
+        }
+        let stuck = Evacuation(of: host, transaction, restarts: restarts).stuck
+        guard stuck.isEmpty else {
+            let words = stuck.map { "\($0.vm) (\($0.reason ?? "no host takes it"))" }
+            return
+                "\(name) cannot be emptied: \(words.joined(separator: "; ")). Stop these VMs or make room, then"
+                + " ask again"
+                + (restarts
+                    ? "" : "; --restart shuts down what cannot migrate, and restarts it elsewhere")
+        }
+        return nil
+    }
+
+    func addsLoad(to record: PoolRecord) -> Bool {
+        isOn && endingBoot == nil && !record.isInMaintenance(host)
+    }
+
+    func acceptance(_ transaction: RecordTransaction) -> String {
+        let name = transaction.name(host)
+        if endingBoot != nil { return "\(name) is being emptied for its shutdown" }
+        guard isOn else {
+            return transaction.record.maintenance(of: host) == nil
+                ? "\(name) is not in maintenance"
+                : "the maintenance of \(name) is over; it joins the liveset again"
+        }
+        guard !transaction.record.isInMaintenance(host) else {
+            return "\(name) is in maintenance already"
+        }
+        let count = transaction.record.vms(toLeave: host).count
+        let notChecked = transaction.input.reports[host]?.facts?.storageDuty?.notChecked
+        let moves = count == 1 ? "1 VM moves to another host" : "\(count) VMs move to other hosts"
+        return "\(name) is in maintenance: \(moves), then it leaves the pool and may be switched off"
+            + (notChecked.map { "; \($0)" } ?? "")
+    }
+
+    func apply(to record: inout PoolRecord, by name: String, wallSeconds: Int64) {
+        for vm in record.vms(toLeave: host) { record.update(vm.name) { $0.failedMoves = nil } }
+        if endingBoot != nil, record.maintenance(of: host)?.isOver == false {
+            return record.updateMaintenance(of: host) { entry in
+                if entry.lastBoot == nil { entry.outlastsBoot = true }
+                entry.endingBoot = endingBoot
+            }
+        }
+        guard isOn else {
+            return record.updateMaintenance(of: host) {
+                ($0.isOver, $0.staysEmpty) = (true, !movesBack)
+            }
+        }
+        var entry = Maintenance(host: host, by: name, wallSeconds: wallSeconds)
+        entry.endingBoot = endingBoot
+        entry.staysMember = staysMember
+        entry.restarts = restarts
+        entry.ignoresDuty = ignoresDuty
+        entry.rebootsFrom = rebootsFrom
+        record.maintenance = (record.maintenance ?? []).filter { $0.host != host } + [entry]
+    }
+
+    func progress(_ transaction: RecordTransaction) -> RequestProgress {
+        let (name, liveset) = (transaction.name(host), transaction.input.liveset)
+        guard rebootsFrom == nil else { return rebootProgress(transaction) }
+        guard !isOn else { return evacuationProgress(transaction) }
+        // The view of a host that has left still shows the pool as it was.
+        let phase = transaction.input.reports[host]?.facts?.phase ?? PhaseWord.member.rawValue
+        guard liveset.isMember, liveset.members[host] != nil, phase == PhaseWord.member.rawValue else {
+            return RequestProgress(.stalled, "\(name) has not joined yet")
+        }
+        let returning = movesBack ? "; its VMs move back now" : ""
+        return RequestProgress(.done, "\(name) has joined the pool again" + returning)
+    }
+
+    private func rebootProgress(_ transaction: RecordTransaction) -> RequestProgress {
+        let (name, report) = (transaction.name(host), transaction.input.reports[host])
+        guard report?.boot != rebootsFrom else {
+            var progress = evacuationProgress(transaction)
+            progress.message = "\(name): \(progress.message)"
+            guard progress.state == .done else { return progress }
+            let wait = transaction.obstacleToReboots(besides: host).map {
+                "the reboot of \(name) waits: \($0)"
+            }
+            return RequestProgress(.working, report?.facts?.taskProgress ?? wait ?? "\(name) reboots")
+        }
+        let wait = transaction.record.maintenance(of: host).map { _ in "has not joined yet" }
+        if let reason = wait ?? transaction.ailment(of: host) ?? transaction.dutyObstacle(toStopping: host) {
+            return RequestProgress(.working, "\(name) has booted, and the pool waits: \(reason)")
+        }
+        let away = transaction.record.vms.filter { vm in
+            vm.moveTo == MoveRequest(host: host, isReturn: true)
+                && transaction.migrationBlocker(of: vm) == nil
+                || vm.startOrders.contains { $0.host == host && !$0.isRunning }
+        }
+        if let vm = away.first(where: transaction.hasGivenUp) {
+            return RequestProgress(
+                .failed,
+                "\(vm.name) does not return to \(name): \(vm.failedMoves?.text ?? "")"
+            )
+        }
+        return away.first.map {
+            RequestProgress(.working, "\(name) gets its VMs back; \($0.name) \($0.note)")
+        }
+            ?? RequestProgress(.done, "\(name) has rebooted")
+    }
+
+    private func evacuationProgress(_ transaction: RecordTransaction) -> RequestProgress {
+        let report = transaction.evacuation(of: host)
+        guard report.isInMaintenance else {
+            return RequestProgress(.failed, "somebody has ended the maintenance of \(report.host)")
+        }
+        if report.steps.isEmpty, report.heldVMs?.isEmpty == true, !report.isMember || staysMember {
+            return RequestProgress(
+                .done,
+                "\(report.host) is empty" + (report.isMember ? "" : " and has left")
+            )
+        }
+        if !restarts, let step = report.steps.first(where: { $0.isGivenUp }),
+            !report.steps.contains(where: \.isMoving)
+        {
+            let text =
+                "\(step.vm) does not migrate: \(step.failure ?? ""). \(report.host) stays in maintenance."
+                + " Remove the cause"
+                + (rebootsFrom == nil ? "" : ", run 'holdfast host maintenance off \(report.host)'")
+                + " and repeat the command,"
+                + " or add --restart to shut the VM down and restart it elsewhere"
+            return RequestProgress(.failed, text)
+        }
+        let moved = transaction.record.vms.count {
+            $0.movedFrom == host && !$0.startOrders.contains { $0.host == host }
+        }
+        let total = moved + report.steps.count
+        let remarks = report.steps.isEmpty ? ["leaving the pool"] : report.steps.compactMap(\.remark)
+        let text = (["\(moved) of \(total) VMs moved"] + remarks).joined(separator: "; ")
+        return RequestProgress(.working, text, done: moved, of: total)
+    }
+}
+
+extension RecordTransaction {
+    /// Why a member is not healthy, as a sentence about it; nil if it is.
+    fileprivate func ailment(of host: Int) -> String? {
+        let facts = input.reports[host]?.facts
+        let lacked = record.vms.lazy.filter { $0.moveTo?.host == host }.compactMap {
+            fitness.obstacle($0, on: host)
+        }
+        // Another host's failure is for the next step to find.
+        let unheard = input.liveset.members.keys.sorted().map(name).first {
+            facts?.unheard.contains($0) == true
+        }
+        return targetObstacle(host) ?? facts?.conditions?.first?.message(for: "")
+            ?? unheard.map { "does not hear \($0)" } ?? lacked.first
+    }
+
+    /// Why no host may be rebooted now; nil if the pool is whole, apart from the host whose turn it is.
+    fileprivate func obstacleToReboots(besides host: Int?) -> String? {
+        for row in input.liveset.rows where row != host {
+            if let reason = targetObstacle(row) { return "\(name(row)) \(reason)" }
+        }
+        let down = record.vms.first { vm in
+            vm.spec.priority == .restart && vm.needsStart && (host == nil || vm.release?.cause != .moved)
+        }
+        return down.map { "\($0.name) is down" }
+    }
+
+    /// Checks the pool until a host may reboot, and calls that reboot off at the first problem.
+    mutating func guardReboots() {
+        // After a new view, every host is ruled out for a moment.
+        for var entry in record.maintenance ?? [] where !entry.isOver && isActive && hasHeardAllMembers {
+            guard entry.rebootsFrom != nil, entry.rebootsFrom == input.reports[entry.host]?.boot else {
+                continue
+            }
+            let obstacle = obstacleToReboots(besides: entry.host)
+            if let obstacle, entry.mayReboot == nil {
+                callOffReboot(entry)
+                failSequence("\(name(entry.host)) is not rebooted: \(obstacle)")
+            } else if !input.liveset.liveset.contains(entry.host), entry.mayReboot != (obstacle == nil) {
+                // It may have begun already, so the word is only taken back for as long as the problem lasts.
+                entry.mayReboot = obstacle == nil
+                add(.maintenance(entry))
+            }
+        }
+    }
+
+    /// The host joins again, and gets its VMs back.
+    mutating func callOffReboot(_ entry: Maintenance) {
+        var entry = entry
+        (entry.rebootsFrom, entry.isOver) = (nil, true)
+        add(.maintenance(entry))
+    }
+}
+
+extension EvacuationReport.Step {
+    /// Nil for a VM that only waits for its turn.
+    fileprivate var remark: String? {
+        if isMoving { return "moving: \(vm)" }
+        if target == nil { return "cannot move: \(vm): \(reason ?? "no place")" }
+        if isRestart { return "\(vm) is shut down for a restart" }
+        return waitsFor.map { "\(vm) waits for \($0)" }
+            ?? failure.map { "the migration of \(vm) has failed: \($0)" }
+    }
+}
+
+extension ConfirmOffRequest: MasterRequest {
+    var words: String { "note that \(name) is switched off" }
+
+    func acceptance(_ transaction: RecordTransaction) -> String {
+        "first starts of VMs no longer wait for \(name)"
+    }
+
+    func apply(to record: inout PoolRecord, by _: String, wallSeconds: Int64) {
+        record.awaitedHosts?.removeAll { $0 == name }
+        if let host { record.updateMaintenance(of: host) { $0.isConfirmedOff = true } }
+    }
+}
+
+extension PoolRecord {
+    /// The host whose turn it is in `pool reboot`.
+    var rebootingHost: Int? {
+        let step = sequence?.begunAt == nil ? nil : sequence?.step?.kind as? MaintenanceRequest
+        return step?.rebootsFrom == nil ? nil : step?.host
+    }
+
+    mutating func updateMaintenance(of host: Int, _ change: (inout Maintenance) -> Void) {
+        guard let index = maintenance?.firstIndex(where: { $0.host == host }), var entry = maintenance?[index]
+        else { return }
+        change(&entry)
+        maintenance?[index] = entry
+    }
+}

@@ -1,0 +1,354 @@
+import DaemonAPI
+import FailoverPlanner
+import ManagerAPI
+
+extension Registration: MasterRequest {
+    var subject: String? { name }
+    var words: String { "register it (\(spec.memoryMiB) MiB, \(spec.priority.label))" }
+
+    func refusal(_ transaction: RecordTransaction) -> String? {
+        let (record, budget) = (transaction.record, transaction.input.budget)
+        if record.vm(name) != nil {
+            return "there is a VM '\(name)' already; change it with 'holdfast vm set', or remove it first"
+        }
+        if let reason = refusal(among: record.vms, transaction) { return reason }
+        let needed = budget.usedBytes(record, adding: 1, [definition])
+        guard needed > budget.newVMBytes else { return nil }
+        let used = budget.usedBytes(record)
+        return "the pool record is full: \(used) of \(budget.newVMBytes) bytes are used and '\(name)' needs"
+            + " \(needed - used); remove VMs, or \(RecordRoom.remedy)"
+    }
+
+    func refusal(among others: [VMEntry], _ transaction: RecordTransaction) -> String? {
+        DefinitionRules.nameRefusal(name, needs) ?? spec.refusal
+            ?? DefinitionRules.driverRefusal(spec, of: name, needs)
+            ?? DefinitionRules.lengthRefusal(definition)
+            ?? DefinitionRules.memoryRefusal(spec.memoryMiB, needs)
+            ?? DefinitionRules.clash(needs, on: host, isOn: isStarted, with: others, transaction.keys)
+            ?? RequestRules.wrongHost(host, transaction.input.liveset)
+    }
+
+    func addsLoad(to record: PoolRecord) -> Bool { isStarted }
+
+    func acceptance(_ transaction: RecordTransaction) -> String {
+        // A VM that already runs is neither restarted nor stopped, whatever `isStarted` says.
+        if let host = transaction.evidence.hosts(running: VMEntry(self)).first {
+            return "registered; it runs on \(transaction.name(host)) already, and keeps running there"
+        }
+        return "registered; \(isStarted ? transaction.startOutlook : "it is off")"
+    }
+
+    func apply(to record: inout PoolRecord, by _: String, wallSeconds: Int64) {
+        var entry = VMEntry(self)
+        entry.firmwareSerials = firmwareSerials
+        entry.holds = holds
+        entry.diskTrail = diskTrail
+        // Only a VM with a UUID can have been started by somebody else.
+        if entry.uuid != nil {
+            entry.search = .everyHost
+            entry.checkedFrom = record.version
+        }
+        entry.recordedSince = wallSeconds
+        entry.homeHost = host
+        entry.isWantedOn = isStarted
+        entry.wantedSince = record.version
+        record.add(entry, definition: definition)
+    }
+}
+
+extension VMSettingsChange: MasterRequest {
+    var subject: String? { name }
+    var words: String {
+        definition != nil
+            ? "replace its definition" : newName.map { "rename it to \($0)" } ?? "set " + settings.words
+    }
+
+    func refusal(_ transaction: RecordTransaction) -> String? {
+        transaction.record.vm(name).flatMap { DefinitionRules.refusal(self, of: $0, transaction) }
+    }
+
+    func addsLoad(to record: PoolRecord) -> Bool {
+        guard let entry = record.vm(name), entry.isWantedOn else { return false }
+        let (old, new) = (entry.spec, (try? entry.spec.applying(settings)) ?? entry.spec)
+        return new.priority == .restart && old.priority != .restart
+            || max(new.memoryMiB, definition?.needs?.memoryMiB ?? 0) > old.memoryMiB
+    }
+
+    func acceptance(_ transaction: RecordTransaction) -> String { DefinitionRules.acceptance(self) }
+
+    func apply(to record: inout PoolRecord, by _: String, wallSeconds: Int64) {
+        if let definition {
+            record.redefine(name, definition)
+            record.update(name) { [version = record.version] in
+                $0.checkedFrom = version
+                $0.failures = 0
+            }
+        }
+        record.update(name) { $0.spec = (try? $0.spec.applying(settings)) ?? $0.spec }
+        if let newName { record.rename(name, to: newName) }
+    }
+}
+
+extension StartRequest: MasterRequest {
+    var subject: String? { name }
+    var words: String { overrides != nil ? "start it, overruling its safeguards" : "start it" }
+
+    func refusal(_ transaction: RecordTransaction) -> String? {
+        RequestRules.wrongHost(host, transaction.input.liveset)
+            ?? transaction.record.vm(name).flatMap { transaction.refusal(toStart: $0, on: host, overrides) }
+    }
+
+    func addsLoad(to record: PoolRecord) -> Bool { record.vm(name)?.isWantedOn == false }
+
+    func acceptance(_ transaction: RecordTransaction) -> String {
+        guard let entry = transaction.record.vm(name), let order = entry.startOrders.first else {
+            return transaction.startOutlook
+        }
+        let place = transaction.name(order.host)
+        guard entry.isWantedOn else {
+            return "it is still being stopped on \(place), and is started again after that"
+        }
+        let deed = order.isRunning ? "it runs on \(place) already" : "it is being started on \(place) already"
+        guard let host, host != order.host else { return deed }
+        return "\(deed); 'holdfast vm migrate \(name) --host \(transaction.name(host))' moves it"
+    }
+
+    func apply(to record: inout PoolRecord, by _: String, wallSeconds: Int64) {
+        let (version, prefersHosts) = (record.version, record.prefersHosts(name))
+        record.update(name) { entry in
+            // A named host applies to one start; the next start follows the VM's rule.
+            if entry.agileObstacle != nil {
+                entry.homeHost = host ?? entry.boundHost
+            } else if host != nil || prefersHosts {
+                entry.homeHost = host
+            }
+            if !entry.isWantedOn { entry.release = nil }
+            if entry.startOrders.isEmpty {
+                entry.overrides = overrides
+                if let overrides { entry.endHolds(by: overrides) }
+                if entry.uuid != nil {
+                    entry.search = entry.search ?? .answeringHosts
+                    entry.checkedFrom = version
+                }
+                if entry.release?.cause == .moved { entry.release?.cause = .requested }
+            }
+            if overrides?.trustsRecord == true {
+                // The operator says that it has no run that the pool does not know.
+                entry.holds.end(with: .found)
+                entry.handovers?.isDepartureLate = false
+            }
+            // An operator's start overrides the hold that reserves memory for failover.
+            if entry.spec.priority == .bestEffort { entry.release?.cause = .requested }
+            entry.isWantedOn = true
+            entry.wantedSince = version
+            entry.isStopForced = false
+            entry.failures = 0
+            if !entry.startOrders.isEmpty { entry.startOrders[0].askedAgainAt = wallSeconds }
+        }
+    }
+
+    func progress(_ transaction: RecordTransaction) -> RequestProgress {
+        guard let vm = transaction.record.vm(name), vm.isWantedOn else {
+            return RequestProgress(.failed, "'\(name)' was stopped, renamed or removed meanwhile")
+        }
+        let failure = RequestProgress(.failed, "'\(name)' does not run: \(vm.note)")
+        guard let order = vm.startOrders.first else {
+            return vm.failures > 0 || !vm.holds.isEmpty ? failure : RequestProgress(.stalled, vm.note, of: 3)
+        }
+        guard case .running(let guest) = transaction.evidence.standing(of: order, on: vm),
+            [.running, .leaving, .paused].contains(guest.state)
+        else { return RequestProgress(.working, vm.note, done: 1, of: 3) }
+        if guest.state == .paused { return failure }
+        return guest.awaitsReadiness == true
+            ? RequestProgress(.working, vm.note, done: 2, of: 3)
+            : RequestProgress(.done, "runs on \(transaction.name(order.host))", done: 3, of: 3)
+    }
+}
+
+extension StopRequest: MasterRequest {
+    var subject: String? { name }
+    var words: String { isForced ? "stop it by force" : "stop it" }
+
+    func refusal(_ transaction: RecordTransaction) -> String? {
+        guard !isForced, let vm = transaction.record.vm(name),
+            let host = transaction.evidence.hostOfPausedEmulator(vm)
+        else { return nil }
+        return "'\(name)' is off, but libvirt on \(host) has a paused emulator for it, which may work on its"
+            + " disks; wait for that, or end it with 'holdfast vm stop \(name) --force'"
+    }
+
+    func acceptance(_ transaction: RecordTransaction) -> String {
+        if let entry = transaction.record.vm(name), entry.startOrders.isEmpty,
+            transaction.evidence.hostOfPausedEmulator(entry) == nil
+        {
+            return entry.isWantedOn ? "it does not run, and is not started any more" : "it is off already"
+        }
+        if isForced { return "it is being stopped by force and stays off" }
+        let grace = transaction.record.settings.stopGraceSeconds
+        return "it is asked to stop, is stopped after \(grace) s, and stays off"
+    }
+
+    func apply(to record: inout PoolRecord, by _: String, wallSeconds: Int64) {
+        record.update(name) { [version = record.version] entry in
+            entry.isWantedOn = false
+            entry.wantedSince = version
+            entry.isStopForced = isForced
+            entry.moveTo = nil
+            entry.movedFrom = nil
+            entry.overrides = nil
+        }
+    }
+}
+
+extension RemoveRequest: MasterRequest {
+    var subject: String? { name }
+    var words: String { "take it out of the pool" }
+
+    func refusal(_ transaction: RecordTransaction) -> String? {
+        let entry = transaction.record.vm(name)
+        if entry?.isWantedOn == true { return "'\(name)' is on; stop it first: holdfast vm stop \(name)" }
+        return entry?.startOrders.first.map {
+            "'\(name)' may still run on \(transaction.name($0.host)); wait until it has stopped"
+        }
+    }
+
+    func acceptance(_ transaction: RecordTransaction) -> String { "removed" }
+    func apply(to record: inout PoolRecord, by _: String, wallSeconds: Int64) { record.remove(name) }
+}
+
+extension MigrateRequest: MasterRequest {
+    var subject: String? { name }
+    var words: String { "move it to another host" }
+
+    func refusal(_ transaction: RecordTransaction) -> String? {
+        let record = transaction.record
+        if let reason = RequestRules.wrongHost(host, transaction.input.liveset) { return reason }
+        guard transaction.isActive else {
+            return "the pool is \(transaction.input.liveset.poolState.rawValue), not active"
+        }
+        if let vm = record.vm(name), vm.home != nil, vm.startOrders.isEmpty {
+            return transaction.refusal(toMove: vm, to: host)
+        }
+        guard let entry = record.vm(name), let startOrder = entry.startOrders.first, startOrder.isRunning
+        else {
+            return "'\(name)' does not run; 'holdfast vm start \(name) --host HOST' starts it on a host"
+        }
+        guard entry.startOrders.count == 1 else { return "'\(name)' is being moved already" }
+        guard startOrder.host != host else {
+            return "'\(name)' runs on \(transaction.name(startOrder.host)) already"
+        }
+        if let reason = transaction.migrationObstacle(of: entry) {
+            return "'\(name)' cannot leave \(transaction.name(startOrder.host)): \(reason)"
+        }
+        if let host, let obstacle = transaction.targetObstacle(host) {
+            return "\(transaction.name(host)) \(obstacle)"
+        }
+        let mates = transaction.placedMates(of: entry).filter { $0.startOrders.first?.host != host }
+        for mate in mates {
+            guard let reason = transaction.migrationObstacle(of: mate) else { continue }
+            return "'\(name)' must run with '\(mate.name)', which cannot migrate: \(reason)"
+        }
+        let plan = transaction.plan(([entry] + mates).map { transaction.migrationNeed(of: $0, to: host) })
+        return plan.unplaced.first.map { "no host can take '\($0.name)': it \($0.sentence)" }
+    }
+
+    func acceptance(_ transaction: RecordTransaction) -> String { "it is being moved" }
+
+    func apply(to record: inout PoolRecord, by _: String, wallSeconds: Int64) {
+        move(name, &record)
+        // VMs that must run together move together.
+        let group = PlacementRules(record.settings.rules ?? [], hosts: [], racks: []).group(of: name)
+        for mate in group.compactMap(record.vm(_:)) where mate.name != name && record.vm(name)?.moveTo != nil
+        {
+            if let order = mate.startOrders.first, order.host != host { move(mate.name, &record) }
+        }
+    }
+
+    private func move(_ name: String, _ record: inout PoolRecord) {
+        record.update(name) { [version = record.version] entry in
+            guard let host, entry.home != nil, entry.startOrders.isEmpty else {
+                entry.moveTo = MoveRequest(host: host)
+                entry.movedFrom = nil
+                entry.failedMoves = nil
+                return
+            }
+            entry.changeHandovers { [home = entry.home] in $0.formerHome = home?.host }
+            entry.checkedFrom = version
+            entry.home = Home(host: host, token: "\(version)")
+            entry.homeHost = nil
+        }
+    }
+
+    func progress(_ transaction: RecordTransaction) -> RequestProgress {
+        guard let vm = transaction.record.vm(name) else {
+            return RequestProgress(.failed, "\(name) is no longer in the pool")
+        }
+        if source == nil, vm.startOrders.isEmpty, let home = vm.home?.host, home == host {
+            let report = transaction.input.reports[home]
+            return report.map { vm.awaitsHome($0, transaction.input.record.version) } == true
+                ? RequestProgress(.stalled, "\(name) is not defined on \(transaction.name(home)) yet")
+                : RequestProgress(.done, "\(name) is defined on \(transaction.name(home))")
+        }
+        let group = [vm] + transaction.placedMates(of: vm)
+        if let moving = group.first(where: { $0.isMoving || $0.startOrders.first?.isRunning == false }) {
+            return RequestProgress(.working, "\(moving.name) \(moving.note)")
+        }
+        let place = vm.startOrders.first?.host
+        let stayed = group.first { $0.startOrders.first?.host != host ?? place }
+        guard let place, transaction.name(place) != source, stayed == nil else {
+            let vm = stayed ?? vm
+            let advice = "'holdfast history --steps \(vm.name)' says why"
+            return RequestProgress(.failed, "\(vm.name) has not migrated (\(vm.note)); \(advice)")
+        }
+        return RequestProgress(.done, "\(name) is running on \(transaction.name(place))")
+    }
+}
+
+extension CancelMigrationRequest: MasterRequest {
+    var subject: String? { name }
+    var words: String { "cancel its migration" }
+
+    func refusal(_ transaction: RecordTransaction) -> String? {
+        let vm = transaction.record.vm(name)
+        guard vm?.moveTo == nil, vm?.startOrders.contains(where: { $0.arrival?.stage == .preparing }) != true
+        else { return nil }
+        return "'\(name)' has no migration that can still be cancelled; 'holdfast vm list' shows where it is"
+    }
+
+    func acceptance(_ transaction: RecordTransaction) -> String { "its migration is being cancelled" }
+
+    func apply(to record: inout PoolRecord, by _: String, wallSeconds: Int64) {
+        record.update(name) { $0.cancelMove("the operator cancelled it") }
+    }
+}
+
+extension RecordTransaction {
+    /// When a VM without an order is started.
+    fileprivate var startOutlook: String {
+        switch input.liveset.poolState {
+        case .active: "it is started on the next free host"
+        case .enabling: "it is started once the pool is active; it is still enabling"
+        case .disabled: "it is started once the pool is enabled again; it is disabled"
+        }
+    }
+}
+
+extension VMEntry {
+    /// An entry with the identity, the settings and the needs of `request`.
+    init(_ request: Registration) {
+        self.init(
+            name: request.name,
+            memoryMiB: request.spec.memoryMiB,
+            definitionHash: ContentHash.of(request.definition)
+        )
+        spec = request.spec
+        needs = request.needs
+    }
+
+    /// Whether the report of its home does not show yet that the host has the definition of that version.
+    func awaitsHome(_ report: AgentReport, _ version: RecordVersion) -> Bool {
+        report.seen < version || report.homes?.unsettled.contains(id) == true
+    }
+
+    var isMoving: Bool { moveTo != nil || startOrders.contains { $0.arrival != nil } }
+}

@@ -1,0 +1,183 @@
+import DaemonAPI
+package import ManagerAPI
+
+/// The one host whose hypervisor keeps a VM's definition ([OWN-1]).
+package struct Home: Codable, Hashable, Sendable {
+    /// The host's row.
+    package var host: Int
+    /// Names this stay.
+    ///
+    /// A host trusts its stored definition only if it was made for the same token.
+    package var token: String
+
+    /// The token of a home whose stored definition was there before the VM joined the pool.
+    static let found = "found"
+}
+
+/// What a host has decided about one of its own VMs ([OWN-1]).
+///
+/// It stands in the host's report until a master has taken it. Every host counts it before that, so it needs
+/// no master to have its effect.
+package struct HomeChange: Codable, Hashable, Sendable {
+    package enum Kind: Codable, Hashable, Sendable {
+        /// The VM joins the pool.
+        case protect(Registration)
+        /// It leaves the pool.
+        case release
+        /// Somebody has moved it here from this home, with this definition.
+        case arrival(from: Home, NewDefinition, sources: Sources)
+        /// It has left this host without a known end; `wasArriving` if the host has never seen it run.
+        case departure(wasArriving: Bool)
+        /// Somebody has started or stopped it while no master followed.
+        case power(isOn: Bool)
+        /// The host has switched its autostart off.
+        case autostart
+        /// The host has dropped these checkpoints.
+        case lostCheckpoints([String])
+    }
+
+    /// What a host knew when a VM arrived there.
+    package struct Sources: Codable, Hashable, Sendable {
+        /// Its own boot, during which its claim has excluded every other start.
+        var boot: String
+        var seen: RecordVersion
+        /// As in `Handovers`.
+        var beats: [Int: UInt64]
+    }
+
+    /// Higher than that of every change that the host had seen.
+    package var number: UInt64
+    package var uuid: String
+    package var kind: Kind
+    /// Who asked, for the ledger.
+    package var by: String
+
+    func home(_ host: Int) -> Home { Home(host: host, token: "\(host)-\(number)") }
+}
+
+/// A VM that has left the pool, for hosts that learn of it late.
+package struct ReleasedVM: Codable, Hashable, Sendable {
+    package var uuid: String
+    /// The host that keeps its definition.
+    package var host: Int
+    package var autostarts: Bool
+    /// What was known against its disks; it counts again if the VM is protected again ([OWN-5]).
+    package var diskTrail: DiskTrail?
+    package var holds: [Hold]?
+
+    /// How many the pool record remembers, and how many of them with their disks.
+    static let limit = 256
+    static let diskLimit = 16
+}
+
+/// What a host reports about stored definitions.
+package struct HomeReport: Codable, Hashable, Sendable {
+    /// Those that the pool record does not have yet, oldest first.
+    package var changes: [HomeChange] = []
+    /// What its hypervisor has besides the VMs whose home it is; nil until that has answered.
+    package var others: [KnownDomain]?
+    /// The UUIDs of its VMs that its hypervisor no longer has.
+    package var missing: [String] = []
+    /// The UUIDs that other hosts had reported as `missing` before this host made the list in `others`.
+    var sought: [String] = []
+    /// The UUIDs of its VMs that it has yet to define.
+    package var unsettled: [String] = []
+    /// By UUID: its stopped copies of other hosts' VMs that write other disks than the recorded definitions.
+    var otherDisks: [String: OtherDisks]?
+    /// Nil if it has none.
+    package var claims: [Claim]?
+    /// Nil if a death certificate of the host would cover its guests.
+    var mode: Mode?
+    /// By UUID: why it cannot define a VM.
+    package var errors: [String: String] = [:]
+    /// The newest change of any host whose VM it has checked.
+    package var checkedChange: UInt64 = 0
+
+    enum Mode: String, Codable, Sendable {
+        /// High availability is off, so the host carries out no order.
+        case off
+        /// The host is no member, as in maintenance.
+        case outside
+    }
+
+    package init() {}
+}
+
+/// A definition that may be newer than the recorded one ([OWN-4]).
+struct OtherDisks: Codable, Hashable, Sendable {
+    /// As in `KnownDomain`.
+    var digest: String
+    /// The disks that it writes, sorted.
+    var disks: [String]
+}
+
+/// What a host keeps about its VMs across its boots.
+package struct HomeStore: Codable, Hashable, Sendable {
+    /// By UUID: the `Home.token` for which the stored definition was made.
+    var tokens: [String: String] = [:]
+    var changes: [HomeChange] = []
+    /// The VMs outside the pool that are not new; nil before the first look.
+    var known: Set<String>?
+    /// The last boot in which the host has dealt with autostart.
+    var boot: String?
+    var claims = Claims()
+    /// By UUID: the `KnownDomain.digest` of the last stored definition that the pool record was seen to have.
+    var recorded: [String: String] = [:]
+    /// By UUID: the `KnownDomain.digest` of each stopped copy of a VM whose home is another host.
+    var strays: [String: String] = [:]
+    /// The VMs whose snapshots and checkpoints a migration has left only in the pool record.
+    var lacksHistory: Set<String> = []
+
+    /// The UUIDs of the guests that run here in `boot` and that no failover would restart.
+    var unprotected: Set<String>?
+
+    /// The token of a definition that must be made again.
+    static let spoiled = "spoiled"
+    /// The token of a definition whose VM is missing from the pool record, as it is before an import.
+    static let orphaned = "orphaned"
+}
+
+extension HomeStore {
+    mutating func forget(_ uuid: String) {
+        tokens[uuid] = nil
+        recorded[uuid] = nil
+        strays[uuid] = nil
+        lacksHistory.remove(uuid)
+    }
+}
+
+extension AgentReport {
+    var homes: HomeReport? { hypervisor?.homes }
+
+    /// Whether it has admitted a migration of the VM by hand, and has not seen the outcome.
+    func isReceiving(_ vm: VMEntry) -> Bool {
+        homes?.claims?.contains { $0.uuid == vm.id && $0.isArriving && !$0.isForColdMove } == true
+    }
+
+    /// Its hypervisor's stored definition of a VM whose home it is not.
+    func copy(of vm: VMEntry) -> KnownDomain? { homes?.others?.first { $0.uuid == vm.uuid && $0.isDefined } }
+}
+
+extension PoolRecord {
+    func hasTaken(_ change: HomeChange, of host: Int) -> Bool { change.number <= takenChanges?[host] ?? 0 }
+
+    /// Remembers where the definition of a VM stays when it leaves the pool.
+    mutating func noteRelease(of vm: VMEntry) {
+        guard let uuid = vm.uuid, let home = vm.home else { return }
+        var entry = ReleasedVM(
+            uuid: uuid,
+            host: home.host,
+            autostarts: vm.autostarts == true && vm.holds.isEmpty
+        )
+        if vm.diskTrail?.left.isEmpty == false { entry.diskTrail = vm.diskTrail }
+        let doubts = vm.holds.filter { !$0.candidates.isEmpty }
+        if !doubts.isEmpty { entry.holds = doubts }
+        var all = Array(((released ?? []).filter { $0.uuid != uuid } + [entry]).suffix(ReleasedVM.limit))
+        let withDisks = all.indices.filter { all[$0].diskTrail != nil || all[$0].holds != nil }
+        for index in withDisks.dropLast(ReleasedVM.diskLimit) {
+            all[index].diskTrail = nil
+            all[index].holds = nil
+        }
+        released = all
+    }
+}
