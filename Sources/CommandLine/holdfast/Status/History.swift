@@ -1,7 +1,7 @@
 import ArgumentParser
 import Config
 import DaemonAPI
-import Foundation
+import FoundationEssentials
 import Health
 import LinuxPlatform
 import ManagerAPI

@@ -1,7 +1,7 @@
 import ArgumentParser
 import Control
 import DaemonAPI
-import Foundation
+import FoundationEssentials
 import LinuxPlatform
 import ManagerAPI
 import Mounts

@@ -1,4 +1,5 @@
-import Foundation
+import FoundationEssentials
+import LinuxPlatform
 
 /// What libvirt's log of a domain says about the end of its last emulator.
 ///
@@ -15,7 +16,7 @@ enum DomainLog: Equatable {
     case unusable
 
     private static let folder = "/var/log/libvirt/qemu"
-    private static let tailBytes: UInt64 = 256 << 10
+    private static let tailBytes = 256 << 10
 
     /// Reads the lines from `since` on, in seconds since 1970.
     ///
@@ -56,13 +57,13 @@ enum DomainLog: Equatable {
         let free = (try? FileManager.default.attributesOfFileSystem(forPath: DomainLog.folder))?[
             .systemFreeSize
         ]
-        if self == .silent, (free as? NSNumber)?.intValue ?? 0 == 0 { self = .unusable }
+        if self == .silent, (free as? any BinaryInteger).map({ Int(clamping: $0) }) ?? 0 == 0 { self = .unusable }
     }
 
     private static func tail(of path: String) -> String {
-        guard let file = FileHandle(forReadingAtPath: path) else { return "" }
-        defer { try? file.close() }
-        try? file.seek(toOffset: max(file.seekToEnd(), tailBytes) - tailBytes)
-        return String(decoding: (try? file.readToEnd()) ?? Data(), as: UTF8.self)
+        guard let file = try? Descriptor.open(path, .read), let size = try? file.status().byteCount else { return "" }
+        // The log may grow meanwhile.
+        let bytes = try? file.read(2 * tailBytes, at: max(size - tailBytes, 0), path: path)
+        return String(decoding: bytes ?? [], as: UTF8.self)
     }
 }
