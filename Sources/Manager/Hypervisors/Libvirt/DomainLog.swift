@@ -57,11 +57,15 @@ enum DomainLog: Equatable {
         let free = (try? FileManager.default.attributesOfFileSystem(forPath: DomainLog.folder))?[
             .systemFreeSize
         ]
-        if self == .silent, (free as? any BinaryInteger).map({ Int(clamping: $0) }) ?? 0 == 0 { self = .unusable }
+        if self == .silent, (free as? any BinaryInteger).map({ Int(clamping: $0) }) ?? 0 == 0 {
+            self = .unusable
+        }
     }
 
     private static func tail(of path: String) -> String {
-        guard let file = try? Descriptor.open(path, .read), let size = try? file.status().byteCount else { return "" }
+        guard let file = try? Descriptor.open(path, .read), let size = try? file.status().byteCount else {
+            return ""
+        }
         // The log may grow meanwhile.
         let bytes = try? file.read(2 * tailBytes, at: max(size - tailBytes, 0), path: path)
         return String(decoding: bytes ?? [], as: UTF8.self)

@@ -10,7 +10,8 @@
             case .oldReportTrusted, .pendingOrderLapses: "ACT-3"
             case .claimNotWritten, .rivalAdmitted, .silenceAdmits: "OWN-2"
             case .departureForgotten, .departureUnwatched: "OWN-3"
-            case .unknownCopyRemoved, .arrivalTakesRecorded, .otherDisksIgnored, .silentHomePassedOver, .oldListCounts:
+            case .unknownCopyRemoved, .arrivalTakesRecorded, .otherDisksIgnored, .silentHomePassedOver,
+                .oldListCounts:
                 "OWN-4"
             case .leftDiskBoots, .anyDiskEndsHolds, .openFilesIgnored: "OWN-5"
             case .unverifiedAgentBelieved, .livingHostVerifies, .selfFenceVerifies: "DEAD-6"

@@ -36,7 +36,12 @@ struct FollowedRecord {
             claimed = base
             record = base
         } else {
-            var transaction = RecordTransaction(asking: base, liveset: liveset, reports: reports, budget: RecordBudget(bytes: .max))
+            var transaction = RecordTransaction(
+                asking: base,
+                liveset: liveset,
+                reports: reports,
+                budget: RecordBudget(bytes: .max)
+            )
             transaction.record.version = base.version
             transaction.takeHomeChanges()
             claimed = transaction.record

@@ -204,7 +204,8 @@ struct HomeDecider {
             let thirdHosts = seen.liveset.subtracting([home, seen.own])
             let haveLooked = thirdHosts.allSatisfy { seen.reports[$0]?.homes?.sought.contains(vm.id) == true }
             isLast =
-                (haveLooked || mutation.oldListCounts) && thirdHosts.isDisjoint(with: seen.unlistedHosts(since))
+                (haveLooked || mutation.oldListCounts)
+                && thirdHosts.isDisjoint(with: seen.unlistedHosts(since))
                 && seen.reports.values.allSatisfy { $0.copy(of: vm) == nil }
         }
         return switch ownership.fate(of: copy, on: seen.own, isLast: isLast) {

@@ -203,7 +203,8 @@ final class HomeController: LoopPart {
     }
 
     /// Asks for a new list when another host has lost a definition; returns `HomeReport.sought` ([OWN-4]).
-    private func seekLostDefinitions(_ definitions: any DefinitionStore, _ now: MonotonicInstant) -> [String] {
+    private func seekLostDefinitions(_ definitions: any DefinitionStore, _ now: MonotonicInstant) -> [String]
+    {
         let others = (core?.payloads ?? [:]).filter { $0.key != core?.agent.host }
         let lost = others.values.flatMap { $0.report.homes?.missing ?? [] }
         soughtSince = Dictionary(lost.map { ($0, soughtSince[$0] ?? now) }) { first, _ in first }

@@ -56,7 +56,13 @@ extension ManagerView {
 
     /// Lets this host ask the master's rules about `record`.
     func transaction(_ record: PoolRecord, budget: RecordBudget?) -> RecordTransaction {
-        RecordTransaction(asking: record, liveset: knownLiveset, reports: reports, silent: core?.silentHosts, budget: budget)
+        RecordTransaction(
+            asking: record,
+            liveset: knownLiveset,
+            reports: reports,
+            silent: core?.silentHosts,
+            budget: budget
+        )
     }
 
     /// Why this host cannot say which VMs the pool has; nil if it can.

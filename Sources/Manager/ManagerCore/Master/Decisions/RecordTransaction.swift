@@ -153,7 +153,13 @@ extension RecordTransaction {
         silent: Set<Int>? = nil,
         budget: RecordBudget? = nil
     ) {
-        var input = DecisionInput(liveset: liveset, record: record, reports: reports, now: .distantPast, wallSeconds: 0)
+        var input = DecisionInput(
+            liveset: liveset,
+            record: record,
+            reports: reports,
+            now: .distantPast,
+            wallSeconds: 0
+        )
         input.silent = silent ?? []
         input.budget = budget ?? input.budget
         self.init(input)
