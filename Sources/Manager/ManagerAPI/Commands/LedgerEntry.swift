@@ -8,6 +8,8 @@ package enum LedgerKind: String, Codable, Sendable, CaseIterable {
     case running
     /// The host that ran it, or was to start it, is certified dead.
     case hostLost = "host-lost"
+    /// It ended by itself.
+    case ended
     /// Its start failed.
     case failed
     /// An order of an earlier epoch lapsed.

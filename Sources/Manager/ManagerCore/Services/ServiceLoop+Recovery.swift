@@ -61,7 +61,4 @@ extension ManagerView {
                 && core?.payloads[entry.host]?.report.running.isEmpty == true
         }.map { hosts[$0.host] }
     }
-
-    /// The last report of each host, by row.
-    package var reports: [Int: AgentReport] { core?.payloads.mapValues(\.report) ?? [:] }
 }

@@ -1,7 +1,5 @@
 package import DaemonAPI
 package import FailoverPlanner
-package import Health
-package import ManagerAPI
 package import PoolModel
 
 /// The daemon of this host, as the service loop sees it.

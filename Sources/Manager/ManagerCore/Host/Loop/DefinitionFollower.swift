@@ -13,7 +13,7 @@ final class DefinitionFollower: LoopPart {
     /// What the previous run has seen of the guests of hosts that could not report.
     private var inheritedStandIns: [HypervisorReport.Drift] = []
     /// The `checkedFrom` that this host works on, and since when.
-    private var checking: (version: RecordVersion, since: MonotonicInstant)?
+    private(set) var checking: (version: RecordVersion, since: MonotonicInstant)?
     /// The `newsCount` at which the driver was last told the processors of other hosts' guests.
     private var processorsNews: Int?
 

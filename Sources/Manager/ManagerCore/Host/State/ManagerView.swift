@@ -54,6 +54,9 @@ extension ManagerView {
         return known
     }
 
+    /// The last report of each host, by row.
+    package var reports: [Int: AgentReport] { core?.payloads.mapValues(\.report) ?? [:] }
+
     /// Lets this host ask the master's rules about `record`.
     func transaction(_ record: PoolRecord, budget: RecordBudget?) -> RecordTransaction {
         RecordTransaction(

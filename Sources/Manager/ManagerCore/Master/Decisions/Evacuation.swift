@@ -1,3 +1,4 @@
+import DaemonAPI
 import FailoverPlanner
 import ManagerAPI
 import PoolModel

@@ -2,42 +2,6 @@ package import DaemonAPI
 package import ManagerAPI
 import PoolModel
 
-/// A condition of the pool that a person has to know of.
-package struct Problem: Equatable, Sendable {
-    /// The name of the event that reports its beginning: `host-lost`.
-    package var kind: String
-    /// Its name in Alertmanager and in the runbook: `HoldfastHostLost`.
-    package var alertName: String
-    /// The host or VM; empty for the pool.
-    package var subject: String
-    package var level: AlertLevel
-    /// A few words for a subject line.
-    package var title: String
-    package var sentence: String
-    /// When the incident learnt of it, in seconds since 1970.
-    package var sinceWallSeconds: Int64 = 0
-    /// When it ended; nil while it lasts.
-    package var untilWallSeconds: Int64?
-
-    package init(
-        kind: String,
-        alertName: String,
-        subject: String,
-        level: AlertLevel,
-        title: String,
-        sentence: String
-    ) {
-        self.kind = kind
-        self.alertName = alertName
-        self.subject = subject
-        self.level = level
-        self.title = title
-        self.sentence = sentence
-    }
-
-    var key: String { kind + " " + subject }
-}
-
 /// A line of an incident's history, such as a restart.
 package struct IncidentNote: Equatable, Sendable {
     /// When it happened, in seconds since 1970.
