@@ -60,7 +60,10 @@ extension Engine {
             requests.asksEnable = true
             return .accepted
         case .emergencyDisable: return emergencyDisable(now: now, into: &orders)
-        case .clearHoldOut:
+        case .allAbandoned:
+guard mayDisarmUnguarded(at: now) else { return .wrongPhase }
+disarm(.unguarded, into: &orders)
+case .clearHoldOut:
             if isHeldOut { mark(.fault8Cleared) }
             isHeldOut = false
             return .accepted

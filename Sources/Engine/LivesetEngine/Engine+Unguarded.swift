@@ -32,13 +32,18 @@ extension Engine {
 
     // MARK: The host that disarms
 
-    /// Disarms once a view marks this host, or every host that could certify it has confirmed.
+    /// Whether an emergency disable waits only for its peers.
+func mayDisarmUnguarded(at now: MonotonicInstant) -> Bool {
+guard fence.isUnguarding, life == .member, watchdog.isOpen else { return false }
+// A closed gate opens only by a lease ([GATE-2]).
+return !adopted.entries[own].isGated || lease.until > now
+}
+
+/// Disarms once a view marks this host, or every host that could certify it has confirmed.
     ///
     /// Until then it remains a member, and an expired lease still fences it.
     mutating func advanceUnguarded(now: MonotonicInstant, into orders: inout Orders) {
-        guard fence.isUnguarding, life == .member, watchdog.isOpen else { return }
-        // A closed gate opens only by a lease ([GATE-2]).
-        guard !adopted.entries[own].isGated || lease.until > now else { return }
+        guard mayDisarmUnguarded(at: now) else { return }
         if fence.isUnguardedInView || mutation.unguardedSlotSuffices && fence.isUnguardedWritten {
             mark(.leave2UnguardedWritten)
             return disarm(.unguarded, into: &orders)

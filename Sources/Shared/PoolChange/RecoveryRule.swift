@@ -5,8 +5,8 @@ package import PoolModel
 package enum RecoveryRule {
     /// What a daemon does next for an order that it has recorded.
     package enum Action: Equatable, Sendable {
-        /// Pass these requests to the engine.
-        case ask([OperatorRequest])
+        /// Pass this request to the engine.
+        case ask(OperatorRequest)
         /// End this run; the next one starts no engine.
         case restart
         /// This step is complete.
@@ -19,15 +19,15 @@ package enum RecoveryRule {
     /// The next action of a host whose engine has this status; nil for a daemon without an engine.
     ///
     /// An unguarded engine acts as no master and permits no start. It still echoes, so the others keep their
-    /// leases until all have abandoned the statefile.
+    /// leases until all are disarmed.
     package static func action(at step: RecoveryOrder.Step, _ status: EngineStatus?, isArmed: Bool) -> Action
     {
         guard let status else { return .done(.release) }
-        guard status.phase == .unguarded else { return isArmed ? .ask([.emergencyDisable]) : .restart }
-        guard step == .release else { return .done(.abandon) }
-        // No host can certify this one any more, so it need not wait for an echo.
-        let peers = status.liveset.without(status.own)
-        return isArmed ? .ask(peers.map { .confirmDead($0) }) : .restart
+        guard status.phase == .unguarded else { return isArmed ? .ask(.emergencyDisable) : .restart }
+        guard step >= .disarm else { return .done(.abandon) }
+// No host can restart this one's VMs any more, so it need not wait for an echo.
+guard !isArmed else { return .ask(.allAbandoned) }
+return step == .release ? .restart : .done(.disarm)
     }
 
     /// The order that a peer's answer implies for a host that has missed a recovery; nil if it has not.

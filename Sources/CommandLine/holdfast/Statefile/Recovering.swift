@@ -127,9 +127,9 @@ struct Recovering: ~Copyable {
         }
     }
 
-    /// Has every host abandon the former statefile, and then end its engine.
+    /// Has every host abandon the former statefile, then disarm, and then end its engine.
     mutating func release() throws(CommandFailure) {
-        for step in [RecoveryOrder.Step.abandon, .release] {
+        for step in [RecoveryOrder.Step.abandon, .disarm, .release] {
             let missing = try ask(step, for: .seconds(40))
             guard missing.isEmpty else {
                 let reasons = missing.compactMap { answers[$0]?.obstacle }.map { " (\($0))" }.joined()

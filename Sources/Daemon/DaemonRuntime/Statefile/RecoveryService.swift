@@ -191,7 +191,7 @@ final class RecoveryService: Sendable {
             return nil
         }
         switch RecoveryRule.action(at: order.step, status, isArmed: parts?.fence.phase.isDisarmed == false) {
-        case .ask(let requests): for request in requests { _ = parts?.engineClient.request(request) }
+        case .ask(let request): _ = parts?.engineClient.request(request)
         case .restart: kill(getpid(), SIGTERM)
         case .done(let step): return step
         }

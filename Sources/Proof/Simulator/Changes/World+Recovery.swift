@@ -95,7 +95,7 @@ extension World {
         let isDone = run.pool.hosts.allSatisfy {
             run.off.contains($0.row) || answers[$0.row]?.done ?? .survey >= step
         }
-        if isDone, step != .abandon, let refusal = RecoveryRule.refusal(answers, off: run.off, run.pool) {
+        if isDone, step == .survey || step == .release, let refusal = RecoveryRule.refusal(answers, off: run.off, run.pool) {
             // The operator stops the VMs that are in the way, as the refusal says.
             for host in hosts where answers[host.index.row]?.obstacle != nil { reset(host, .person) }
             return pool.log.append("\(now) pool recover: \(refusal.text)")
@@ -105,8 +105,8 @@ extension World {
             // A real statefile has a new generation, under which no late write counts.
             let isQuiet = !operations.indices.contains { operations[$0].mayLand }
             if isQuiet, run.host.cable == .healthy { return format(run, answers, pool) }
-        } else if isDone {
-            run.order.step = step == .survey ? .abandon : .release
+        } else if isDone, let next = RecoveryOrder.Step(rawValue: step.rawValue + 1) {
+run.order.step = next
         }
         pool.run = run
         at(now + .milliseconds(200)) { $0.pursueRecovery() }
@@ -191,7 +191,7 @@ extension SimulatedChangePort {
         switch host.rehearsal == nil
             ? RecoveryRule.action(at: order.step, status(), isArmed: isArmed) : .restart
         {
-        case .ask(let requests): for request in requests { _ = world.request(request, of: host) }
+        case .ask(let request): _ = world.request(request, of: host)
         case .restart: world.restart(host)
         case .done(let step): return step
         }
