@@ -57,8 +57,9 @@ return step == .release ? .restart : .done(.disarm)
     package static func refusal(
         _ answers: [Int: RecoveryAnswer],
         off: [Int],
-        _ pool: PoolConfiguration
-    ) -> ChangeRefusal? {
+        _ pool: PoolConfiguration,
+isMove: Bool = false
+) -> ChangeRefusal? {
         func names(_ rows: [Int]) -> String { pool.list(rows.sorted().map { HostIndex($0) }) }
         func rows(_ test: (RecoveryAnswer) -> Bool) -> [Int] { answers.filter { test($1) }.map(\.key) }
         if case let living = off.filter({ answers[$0] != nil }), !living.isEmpty {
@@ -67,7 +68,14 @@ return step == .release ? .restart : .done(.disarm)
         if let newer = rows({ $0.configurationEpoch > pool.epoch }).min() {
             return ChangeRefusal("\(names([newer])) has a newer pool configuration; run the command there")
         }
-        if case let working = rows(\.isWorking), !working.isEmpty, rows(\.hasAbandoned).isEmpty {
+        let (working, hasBegun) = (rows(\.isWorking), !rows(\.hasAbandoned).isEmpty)
+if isMove, working.isEmpty, !hasBegun {
+return ChangeRefusal(
+"no host is armed and has the statefile; run 'holdfast pool ha-enable' first, or use 'holdfast pool"
++ " recover'"
+)
+}
+if !isMove, !working.isEmpty, !hasBegun {
             return ChangeRefusal(
                 "the statefile works on \(names(working)); repair the paths of the other hosts, or use 'holdfast"
                     + " statefile move'"
@@ -77,7 +85,7 @@ return step == .release ? .restart : .done(.disarm)
         guard silent.isEmpty else {
             return ChangeRefusal(
                 "\(names(silent)) does not answer, and may still use the former statefile. Start holdfastd there;"
-                    + " or switch the host off, and name it with --off"
+                    + (isMove ? " a move needs every host" : " or switch the host off, and name it with --off")
             )
         }
         let obstacles = answers.sorted { $0.key < $1.key }.compactMap { row, answer in

@@ -17,6 +17,10 @@ package enum StatefileFault: String, CaseIterable, Sendable {
     case recover = "recover the pool"
     /// The same, but the command dies just before it formats the new statefile.
     case recoverHalf = "begin to recover the pool"
+/// An operator runs `statefile move`, so the former statefile works until the new one is formatted.
+case move = "move the statefile"
+/// The same, but the command dies just before it formats the new statefile.
+case moveHalf = "begin to move the statefile"
 }
 
 /// One run of `holdfast pool recover`; it follows the shipped `RecoveryRule`.
@@ -25,7 +29,8 @@ struct RecoveryRun {
     let boot: BootID
     let pool: PoolConfiguration
     let off: [Int]
-    let formats: Bool
+    let isMove: Bool
+let formats: Bool
     /// When it gives up, in nanoseconds of the world.
     let deadline: Int64
     var order: RecoveryOrder
@@ -52,7 +57,8 @@ extension World {
             removeClones(of: all)
             for host in hosts { losePower(host) }
             restoreStatefile()
-        case .recover, .recoverHalf: beginRecovery(pool, formats: fault == .recover)
+        case .recover, .recoverHalf: beginRecovery(pool, isMove: false, formats: fault == .recover)
+case .move, .moveHalf: beginRecovery(pool, isMove: true, formats: fault == .move)
         }
     }
 
@@ -64,17 +70,19 @@ extension World {
     /// Whether a `pool recover` has begun and not ended.
     package var isRecoveryRunning: Bool { pool?.run != nil }
 
-    private func beginRecovery(_ pool: CreatedPool, formats: Bool) {
+    private func beginRecovery(_ pool: CreatedPool, isMove: Bool, formats: Bool) {
         let running = hosts.filter { $0.isUp && $0.changes != nil }
         guard pool.run == nil, !hosts.indices.contains(where: hasClone),
             let host = running.max(by: { $0.changes?.inUse.epoch ?? 0 < $1.changes?.inUse.epoch ?? 0 }),
             let port = host.changes
         else { return }
-        pool.run = RecoveryRun(
+        let off = port.inUse.hosts.map(\.row).filter { !hosts[$0].hasPower || hosts[$0].changes == nil }
+pool.run = RecoveryRun(
             host: host,
             boot: host.boot,
             pool: port.inUse,
-            off: port.inUse.hosts.map(\.row).filter { !hosts[$0].hasPower || hosts[$0].changes == nil },
+            off: isMove ? [] : off,
+isMove: isMove,
             formats: formats,
             deadline: time + TimeSpan.seconds(40).nanoseconds,
             order: RecoveryOrder(count: port.inUse.recoveryCount + 1, attempt: port.newID(), address: "")
@@ -95,7 +103,7 @@ extension World {
         let isDone = run.pool.hosts.allSatisfy {
             run.off.contains($0.row) || answers[$0.row]?.done ?? .survey >= step
         }
-        if isDone, step == .survey || step == .release, let refusal = RecoveryRule.refusal(answers, off: run.off, run.pool) {
+        if isDone, step == .survey || step == .release, let refusal = RecoveryRule.refusal(answers, off: run.off, run.pool, isMove: run.isMove) {
             // The operator stops the VMs that are in the way, as the refusal says.
             for host in hosts where answers[host.index.row]?.obstacle != nil { reset(host, .person) }
             return pool.log.append("\(now) pool recover: \(refusal.text)")

@@ -22,7 +22,7 @@ struct FaultSource {
         self.chance = chance
         // The features of a mixed world are drawn more often than the others, so that they meet.
         // But a lost statefile ends most of them.
-        let features = SwarmFault.ofMixedWorlds.filter { $0 != .recovery }
+        let features = SwarmFault.ofMixedWorlds.filter { $0 != .recovery && $0 != .move }
         let gates = Array(repeating: SwarmFault.gate, count: settings.hosts.gated.isEmpty ? 0 : 10)
         kinds = (SwarmFault.allCases.filter { $0 != .gate } + features + features + gates).filter {
             !without.contains($0)
@@ -151,6 +151,7 @@ struct FaultSource {
         case .portal: portal(host)
         case .rehearsal: rehearsal(host)
         case .recovery: lostStatefile(host)
+case .move: movedStatefile()
         }
     }
 
