@@ -1,4 +1,4 @@
-"""A pool moves to another statefile while its VMs run. It must recover by itself from a move that is cut off."""
+"""A pool moves to another statefile while its VMs run. test_recover.py has more faults for the same steps."""
 
 import time
 
@@ -6,8 +6,6 @@ import pytest
 
 from lab import Pool, expect, run, within
 from lab.crowd import add_crowd
-
-STEPS = ["every host tries", "switched off", "every host stops using", "copied and read back", "the hosts follow"]
 
 
 class MovingPool(Pool):
@@ -78,31 +76,14 @@ def test_a_refused_move_changes_nothing(pool):
     pool.wait_until_together(here, 5)
 
 
-@pytest.mark.parametrize("step", STEPS, ids=lambda step: step.replace(" ", "-"))
-def test_the_pool_recovers_from_a_killed_command(pool, step):
-    before = pool.guests()
-    pool.move_until(pool.other(), step).kill()
-    # Its last request may still take effect.
-    time.sleep(3)
-    pool.wait_until_together()
-    assert pool.guests() == before
-
-
-def test_a_killed_move_is_taken_up_at_once(pool):
-    target = pool.other()
-    command = pool.move_until(target, "every host stops using")
+@pytest.mark.parametrize("step", ["abandon", "formatted"])
+def test_a_killed_move_is_run_again(pool, step):
+    before, target = pool.guests(), pool.other()
+    command = pool.move_until(target, step)
     command.kill()
     command.wait()
     pool.move_to(target, 60)
-
-
-def test_a_host_loses_power_while_the_hosts_stop(pool):
-    command = pool.move_until(pool.other(), "switched off")
-    pool.power_off("lab3")
-    command.wait(400)
-    pool.power_on("lab3")
-    pool.wait_until_together()
-    pool.wait_for_vms()
+    assert pool.guests() == before
 
 
 def test_a_host_loses_power_once_the_new_statefile_is_declared(pool):

@@ -6,9 +6,13 @@ import PoolModel
 import Statefile
 import StatefileLayout
 
-/// Performs the steps of `pool recover` ([RECOVER-1]).
+/// Performs the steps of `pool recover` and `statefile move` ([RECOVER-1]).
 struct Recovering: ~Copyable {
-    private let pool: PoolConfiguration
+    /// An answer with the address must fit one datagram.
+private static let addressLimit = 396
+
+private let isMove: Bool
+private let pool: PoolConfiguration
     private let own: Int
     private let target: StatefileSource
     private let off: [Int]
@@ -24,7 +28,7 @@ struct Recovering: ~Copyable {
     var count: Int { order.count }
 
     /// Checks the names of the hosts that are `off`; nothing is sent.
-    init(_ settings: DaemonSettings, to target: StatefileSource, off names: [String]) throws(CommandFailure) {
+    init(_ settings: DaemonSettings, to target: StatefileSource, off names: [String], isMove: Bool) throws(CommandFailure) {
         guard let pool = settings.pool, let own = pool.host(named: settings.host.name)?.row else {
             throw CommandFailure(.refused, "XAPI controls this pool; use 'xe'")
         }
@@ -33,14 +37,15 @@ struct Recovering: ~Copyable {
             let others = pool.list(pool.hosts.map { HostIndex($0.row) }.filter { $0.row != own })
             throw CommandFailure(.missing, "--off \(name): the other hosts of the pool are \(others)")
         }
-        guard "\(target)".utf8.count <= MoveNote.addressLimit else {
-            throw CommandFailure(.usage, "the address is longer than \(MoveNote.addressLimit) bytes")
+        guard "\(target)".utf8.count <= Self.addressLimit else {
+            throw CommandFailure(.usage, "the address is longer than \(Self.addressLimit) bytes")
         }
         let found: (keys: KeySet, host: SealingKey)
         do throws(ConfigError) { found = (try settings.keys(), try settings.hostKey()) } catch {
             throw CommandFailure(.badData, "\(error)")
         }
-        self.pool = pool
+        self.isMove = isMove
+self.pool = pool
         self.own = own
         self.target = target
         off = rows.compactMap(\.1)
@@ -96,12 +101,14 @@ struct Recovering: ~Copyable {
         for row in try ask(.survey, for: .seconds(40)) where answers[row] != nil {
             answers[row]?.obstacle = "it gets no answer from \(target)"
         }
-        guard let refusal = RecoveryRule.refusal(answers, off: off, pool) else { return }
+        guard let refusal = RecoveryRule.refusal(answers, off: off, pool, isMove: isMove) else { return }
         throw CommandFailure(.refused, "nothing was changed: \(refusal.text)")
     }
 
     /// Checks that the target may be overwritten and is large enough; without `confirmation` it asks nothing.
-    mutating func inspect(wipes: Bool, recordBytes: Int?, _ confirmation: Confirmation?) throws {
+///
+/// `percentUsed` says how full the pool record is on the former statefile.
+    mutating func inspect(wipes: Bool, recordBytes: Int?, percentUsed: Int, _ confirmation: Confirmation?) throws {
         var agreed = Confirmation()
         agreed.yes = true
         let former = answers.values.compactMap(\.recordBytes).filter(
@@ -113,21 +120,43 @@ struct Recovering: ~Copyable {
         var authenticator = HMACAuthenticator(following: keys)
         do {
             plan.mayDestroyContent = try formatting.mayDestroyContent(target, authenticator: &authenticator)
-            guard try formatting.sizeOfNewFile(target, plan, wanted: nil) == nil else { return }
-            var device = try target.device(for: StatefileUse(.read, .tool))
-            _ = try device.open(until: ToolTimeouts.deadline)
-            guard StatefileGeometry.room(deviceBytes: device.facts.byteCount) ?? 0 < pool.room else { return }
-            throw CommandFailure(
-                .notWritten,
-                "\(target) has \(device.facts.byteCount >> 10) KiB, too little for a room of \(pool.room) hosts;"
-                    + " nothing was changed. A statefile needs 3 MiB for 4 hosts, 11 MiB for 16 and 50 MiB for 64"
-            )
+            let bytes: Int
+if let size = try formatting.sizeOfNewFile(target, plan, wanted: nil) {
+bytes = max(size, PoolCreate.newFileBytes)
+} else {
+var device = try target.device(for: StatefileUse(.read, .tool))
+_ = try device.open(until: ToolTimeouts.deadline)
+bytes = device.facts.byteCount
+}
+try checkSize(bytes, usedBytes: answers[own]?.recordBytes.map { $0 / 100 * min(percentUsed, 100) } ?? 0)
         } catch let error as StatefileError {
             throw CommandFailure(error)
         }
     }
 
-    /// Has every host abandon the former statefile, then disarm, and then end its engine.
+    private func checkSize(_ bytes: Int, usedBytes: Int) throws(CommandFailure) {
+guard StatefileGeometry.room(deviceBytes: bytes) ?? 0 >= pool.room else {
+throw CommandFailure(
+.notWritten,
+"\(target) has \(bytes >> 10) KiB, too little for a room of \(pool.room) hosts;"
++ " nothing was changed. A statefile needs 3 MiB for 4 hosts, 11 MiB for 16 and 50 MiB for 64"
+)
+}
+let geometry = try? StatefileGeometry(
+deviceBytes: bytes,
+hostCount: pool.room,
+blockBytes: 4096,
+hasConfiguration: true,
+poolCopyLimit: plan.poolCopyLimit
+)
+guard geometry?.poolCopyBytes ?? 0 < usedBytes else { return }
+throw CommandFailure(
+.notWritten,
+"the pool record would not fit on \(target); nothing was changed. Name a larger place or --record-size"
+)
+}
+
+/// Has every host abandon the former statefile, then disarm, and then end its engine.
     mutating func release() throws(CommandFailure) {
         for step in [RecoveryOrder.Step.abandon, .disarm, .release] {
             let missing = try ask(step, for: .seconds(40))
@@ -137,21 +166,23 @@ struct Recovering: ~Copyable {
                     .timedOut,
                     "\(pool.list(missing.map { HostIndex($0) })) has not abandoned the former statefile"
                         + "\(reasons). VMs keep"
-                        + " running, but the pool cannot fail over. Run this command again, if need be with --off"
+                        + " running, but the pool cannot fail over. Run this command again; if a host has died,"
++ " run 'holdfast pool recover' with --off"
                 )
             }
         }
-        guard let refusal = RecoveryRule.refusal(answers, off: off, pool) else { return }
+        guard let refusal = RecoveryRule.refusal(answers, off: off, pool, isMove: isMove) else { return }
         throw CommandFailure(.refused, "the pool has no statefile now, and cannot fail over: \(refusal.text)")
     }
 
     /// Formats the new statefile, and puts the configuration there for which the hosts wait.
     mutating func format(by: String) throws(CommandFailure) {
         let without = off.isEmpty ? "" : ", with \(pool.list(off.map { HostIndex($0) })) confirmed off"
-        let entry = ChangeEntry(
+        let deed = isMove ? "move the statefile to" : "recover the pool on"
+let entry = ChangeEntry(
             epoch: 0,
             ticket: String(order.attempt, radix: 16),
-            text: String("recover the pool on \(target)\(without)".prefix(200)),
+            text: String("\(deed) \(target)\(without)".prefix(200)),
             by: String(by.prefix(64)),
             at: WallClock.secondsSince1970
         )

@@ -172,7 +172,7 @@ final class RecoveryService: Sendable {
         // The lost statefile has caused the resets that were counted.
         returns.clear()
         let text =
-            "the pool is recovered on \(order.address): this host never uses its former statefile again"
+            "the pool gets a new statefile at \(order.address): this host never uses its former statefile again"
         log.note(.statefileMove, .warning, text)
         return nil
     }
