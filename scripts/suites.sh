@@ -4,7 +4,7 @@
 server_suites='StatefileISCSITests|StatefileNFSTests'
 libvirt_suites='HypervisorLibvirtTests'
 # These simulate or search for minutes.
-long_suites='XAPIPoolTests|ExplorerTests|SimulatorProofTests|SwarmScenarioTests|FailureTimelineTests|MoveSearchTests'
+long_suites='XAPIPoolTests|ExplorerTests|SimulatorProofTests|SwarmScenarioTests|FailureTimelineTests'
 long_suites+='|ToleranceBruteForceTests|SimulatorScenariosTests.(Change|Player|Printer)Tests'
 long_suites+='|\.(Claim|Shrink|Swarm|Matrix|SwarmSharedState|FlightRecorder|Checker)Tests'
 

@@ -262,7 +262,7 @@ package struct Daemon {
         let reading = HeaderReading(waker: waker)
         do throws(SystemError) {
             try reading.start(
-                StatefileSearch(settings, log: log, keys: keys) { recovery?.memory ?? StatefileMemory() },
+                StatefileSearch(settings, log: log) { recovery?.memory ?? StatefileMemory() },
                 keys: keys
             )
         } catch {
@@ -281,7 +281,7 @@ package struct Daemon {
                     "the pool configuration has changed: the daemon restarts to use it"
                 )
                 return nil
-            case .moving(let words):
+            case .stopped(let words):
                 shared.note(statefileError: words)
                 guard reported != words else { break }
                 reported = words

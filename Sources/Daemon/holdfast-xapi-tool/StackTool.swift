@@ -114,7 +114,7 @@ struct StackTool {
         _ = try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)
     }
 
-    func read() throws -> (header: StatefileHeader, look: MoveLook) {
+    func read() throws -> (header: StatefileHeader, look: StatefileSnapshot) {
         var device = try settings.statefile.source.device(for: StatefileUse(.read, .tool))
         _ = try device.open(until: ToolTimeouts.deadline)
         if case .ready(let found) = try device.recognise(until: ToolTimeouts.deadline),
@@ -128,7 +128,7 @@ struct StackTool {
         }
         var authenticator = HMACAuthenticator(following: keys)
         let header = try device.readHeader(authenticator: &authenticator, until: ToolTimeouts.deadline)
-        return (header, try MoveLook.read(&device, header, authenticator: &authenticator))
+        return (header, try StatefileSnapshot.read(&device, header, authenticator: &authenticator))
     }
 
     /// Code 14 tells the script that it must join first, because disabling takes a view.

@@ -61,9 +61,9 @@ extension Engine {
             return .accepted
         case .emergencyDisable: return emergencyDisable(now: now, into: &orders)
         case .allAbandoned:
-guard mayDisarmUnguarded(at: now) else { return .wrongPhase }
-disarm(.unguarded, into: &orders)
-case .clearHoldOut:
+            guard mayDisarmUnguarded(at: now) else { return .wrongPhase }
+            disarm(.unguarded, into: &orders)
+        case .clearHoldOut:
             if isHeldOut { mark(.fault8Cleared) }
             isHeldOut = false
             return .accepted

@@ -33,13 +33,13 @@ extension Engine {
     // MARK: The host that disarms
 
     /// Whether an emergency disable waits only for its peers.
-func mayDisarmUnguarded(at now: MonotonicInstant) -> Bool {
-guard fence.isUnguarding, life == .member, watchdog.isOpen else { return false }
-// A closed gate opens only by a lease ([GATE-2]).
-return !adopted.entries[own].isGated || lease.until > now
-}
+    func mayDisarmUnguarded(at now: MonotonicInstant) -> Bool {
+        guard fence.isUnguarding, life == .member, watchdog.isOpen else { return false }
+        // A closed gate opens only by a lease ([GATE-2]).
+        return !adopted.entries[own].isGated || lease.until > now
+    }
 
-/// Disarms once a view marks this host, or every host that could certify it has confirmed.
+    /// Disarms once a view marks this host, or every host that could certify it has confirmed.
     ///
     /// Until then it remains a member, and an expired lease still fences it.
     mutating func advanceUnguarded(now: MonotonicInstant, into orders: inout Orders) {

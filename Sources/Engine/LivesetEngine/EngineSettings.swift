@@ -184,8 +184,8 @@ public enum OperatorRequest: BitwiseCopyable, Sendable, Equatable {
     case restart(Bool)
     /// [GATE-1]: whether a gate is in force here that all writes and traffic of the pool's VMs pass.
     case gate(Bool)
-/// [RECOVER-1]: every host has abandoned the statefile, so an emergency disable waits for no peer.
-case allAbandoned
+    /// [RECOVER-1]: every host has abandoned the statefile, so an emergency disable waits for no peer.
+    case allAbandoned
 }
 
 /// Whether a request was accepted.

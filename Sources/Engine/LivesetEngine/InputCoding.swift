@@ -98,7 +98,7 @@ extension OperatorRequest: StateCodable {
         case 14: self = .fenceForToolstack
         case 15: self = .shutDown
         case 24: self = .allAbandoned
-case 22, 23: self = .gate(code == 23)
+        case 22, 23: self = .gate(code == 23)
         case 20, 21: self = .restart(code == 21)
         case 18, 19: self = .linksLost(code == 19)
         case _ where code & 0xFF == 32: self = .confirmRemovedOff(host, removedIn: Epoch(code >> 8))
@@ -124,7 +124,7 @@ case 22, 23: self = .gate(code == 23)
         case .clearHoldOut: (9, HostIndex(0))
         case .forceForm: (10, HostIndex(0))
         case .allAbandoned: (24, HostIndex(0))
-case .giveUp: (11, HostIndex(0))
+        case .giveUp: (11, HostIndex(0))
         case .claimMaster: (12, HostIndex(0))
         case .releaseMaster: (13, HostIndex(0))
         case .viewShown(let epoch): (33 | epoch.rawValue << 8, HostIndex(0))

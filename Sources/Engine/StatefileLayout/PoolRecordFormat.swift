@@ -110,23 +110,15 @@ extension StatefileCodec {
         return written
     }
 
-    /// Encodes a copy for *format*: the record from the old statefile, or an empty one (epoch 0, sequence 0).
-    func encodePoolRecord<Authenticator: MessageAuthenticator & ~Copyable>(
-        _ record: CarriedState.Record?,
+    /// Encodes a copy for *format*: an empty record with epoch 0 and sequence 0.
+    func encodeEmptyPoolRecord<Authenticator: MessageAuthenticator & ~Copyable>(
         of host: HostIndex,
         copy: Int,
         into bytes: inout MutableSpan<UInt8>,
         authenticator: inout Authenticator
     ) {
         let empty = PoolRecordHeading(writer: host, epoch: .zero, sequence: 0, payloadBytes: 0)
-        let payload = record?.payload ?? []
-        write(
-            record?.heading ?? empty,
-            copy: copy,
-            payload: payload.span,
-            into: &bytes,
-            authenticator: &authenticator
-        )
+        write(empty, copy: copy, payload: Span(), into: &bytes, authenticator: &authenticator)
     }
 
     private func write<Authenticator: MessageAuthenticator & ~Copyable>(

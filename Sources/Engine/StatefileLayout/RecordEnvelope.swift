@@ -11,8 +11,6 @@ enum RecordKind: UInt32, BitwiseCopyable, Sendable {
     case ballot = 0x6C62_4648
     /// "HFpr".
     case poolRecord = 0x7270_4648
-    /// "HFmv".
-    case moveNote = 0x766D_4648
     /// "HFcf".
     case parcel = 0x6663_4648
 }
@@ -34,18 +32,17 @@ struct RecordPlace: BitwiseCopyable, Equatable, Sendable {
     private init(ofNobody kind: RecordKind) { (self.kind, owner, position) = (kind, .max, 0) }
 
     static let header = RecordPlace(ofNobody: .header)
-    static let moveNote = RecordPlace(ofNobody: .moveNote)
 }
 
 /// The fields at the start and end of every statefile record.
 ///
 ///     offset  size  field                   meaning
-///     0       4     magic                   HFhd, HFsl, HFbl, HFpr, HFmv or HFcf
+///     0       4     magic                   HFhd, HFsl, HFbl, HFpr or HFcf
 ///     4       2     format version          of the writer; 1
 ///     6       2     minimum reader version  readers below it must not read; 1
 ///     8       16    generation              UUID of the pool configuration, big-endian
 ///     24      4     record length L         all bytes that count, with code and checksum
-///     28      1     owner                   row of the host table; 255 for header and note
+///     28      1     owner                   row of the host table; 255 for the header
 ///     29      1     position                sub-block or copy; else 0
 ///     30      2     reserved                0
 ///     32      ...   body

@@ -125,18 +125,6 @@ public struct RecordHead: Equatable, Sendable {
     /// The pages of all segments, in order.
     public var pages: [Int] { logs.flatMap(\.segments).flatMap(\.pages) }
 
-    /// The same head for an area that has its `pages` one after the other, from the first.
-    public var packed: RecordHead {
-        var (head, next) = (self, 0)
-        for (log, segments) in logs.map(\.segments).enumerated() {
-            for (index, segment) in segments.enumerated() {
-                head.logs[log].segments[index].pages = Array(next..<next + segment.pages.count)
-                next += segment.pages.count
-            }
-        }
-        return head
-    }
-
     /// Joins ranges of length `step` that follow each other.
     public static func runs(_ starts: [Int], step: Int) -> [Range<Int>] {
         starts.reduce(into: []) { runs, start in

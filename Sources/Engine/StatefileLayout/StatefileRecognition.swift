@@ -75,9 +75,7 @@ public enum StatefileRecognition {
             }
             let size = contents.header.geometry.headerBytes
             guard size <= record.count else { return .rejected(.wrongLength) }
-            // The move note's sector is not padding. `decodeMoveNote` checks it.
-            let end = contents.header.geometry.moveNoteArea?.lowerBound ?? size
-            let padding = body.upperBound + RecordEnvelope.trailerBytes..<end
+            let padding = body.upperBound + RecordEnvelope.trailerBytes..<size
             guard RecordEnvelope.areZeros(record, in: padding) else { return .rejected(.wrongPadding) }
             return .contents(contents, body: body)
         }

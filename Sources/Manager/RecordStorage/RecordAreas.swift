@@ -146,7 +146,13 @@ package final class RecordAreas<Authenticator: MessageAuthenticator & ~Copyable>
         case .valid(let heading, let payload):
             copy.heading = heading
             copy.payload = Array(bytes[payload])
-        case .rejected(.blank): copy.heading = CarriedState.Record(emptyOf: HostIndex(row)).heading
+        case .rejected(.blank):
+            copy.heading = PoolRecordHeading(
+                writer: HostIndex(row),
+                epoch: .zero,
+                sequence: 0,
+                payloadBytes: 0
+            )
         case .rejected(let reason): copy.rejection = reason
         }
         return copy

@@ -16,7 +16,6 @@ final class BlockingJobs: Sendable {
     private let settings: DaemonSettings
     private let shared: ManagerSharedState
     private let probes: HostProbes
-    private let statefiles: StatefileProbe
     /// The calls of agents that run and were not cancelled.
     private let wanted = Mutex<Set<Int>>([])
 
@@ -26,11 +25,10 @@ final class BlockingJobs: Sendable {
     /// Nothing of the manager's own environment reaches an agent.
     private static let environment = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
 
-    init(_ settings: DaemonSettings, shared: ManagerSharedState, keys: RecordKeys) {
+    init(_ settings: DaemonSettings, shared: ManagerSharedState) {
         self.settings = settings
         self.shared = shared
         probes = HostProbes(settings)
-        statefiles = StatefileProbe(source: settings.statefile.source, keys: keys)
         files = ServiceFiles(
             stateDirectory: settings.paths.stateDirectory,
             runDirectory: settings.paths.runDirectory
@@ -61,7 +59,6 @@ final class BlockingJobs: Sendable {
                 return job.failure(error.description)
             }
         case .audit(let status, let uris): return .audit(probes.measure(status, migrationURIs: uris))
-        case .trial(let id, let trial): return .trial(id: id, error: statefiles.failure(with: trial))
         case .save(let file):
             do throws(OwnFileError) { try files.write(file) } catch {
                 return job.failure("the file '\(file.name)' cannot be written: \(error)")

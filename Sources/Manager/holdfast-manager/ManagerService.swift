@@ -152,7 +152,7 @@ final class ManagerService {
             let store = try RecordStore(loopWaker: waker)
             unstartedStore = store
             let shared = ManagerSharedState(host: settings.host.name, waker: waker)
-            let jobs = BlockingJobs(settings, shared: shared, keys: keys)
+            let jobs = BlockingJobs(settings, shared: shared)
 
             copies = try LocalCopyFile(directory: settings.paths.stateDirectory, hostKey: settings.publicKey)
             { log.logger.warning("\($0)") }

@@ -107,7 +107,7 @@ struct StepSentence {
         case .clearHoldOut: "clear the hold-out"
         case .forceForm: "form by force [JOIN-4]"
         case .allAbandoned: "disarm, because every host has abandoned the statefile [RECOVER-1]"
-case .giveUp: "give up: the daemon crashes again and again"
+        case .giveUp: "give up: the daemon crashes again and again"
         case .claimMaster: "claim the master lock"
         case .releaseMaster: "release the master lock"
         case .viewShown(let epoch): "note that XAPI has acted on view \(epoch)"

@@ -98,7 +98,7 @@ package struct StatefileSettings: Sendable, Equatable {
     package var source = StatefileSource(path: "")
     /// The location, for messages.
     package var path: String { "\(source)" }
-    /// The configured location if the pool has since moved to `source`; else nil (decision 0055).
+    /// The configured location if the pool has since moved to `source`; else nil (decision 0180).
     package var movedFrom: String?
     /// The configured `path-may-repeat-writes` ([DEAD-1]); nil if it is not set.
     package var saysThatPathRepeatsWrites: Bool?

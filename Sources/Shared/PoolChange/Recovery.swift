@@ -22,8 +22,8 @@ package struct RecoveryOrder: Codable, Equatable, Sendable {
         /// Record that the former statefile is never used again, and become unguarded.
         case abandon
         /// Every host has done that: disarm, and keep echoing for those that are still armed.
-case disarm
-/// No host is armed: end the engine and wait for the new statefile.
+        case disarm
+        /// No host is armed: end the engine and wait for the new statefile.
         case release
 
         package static func < (left: Step, right: Step) -> Bool { left.rawValue < right.rawValue }

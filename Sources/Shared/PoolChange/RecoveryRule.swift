@@ -25,9 +25,9 @@ package enum RecoveryRule {
         guard let status else { return .done(.release) }
         guard status.phase == .unguarded else { return isArmed ? .ask(.emergencyDisable) : .restart }
         guard step >= .disarm else { return .done(.abandon) }
-// No host can restart this one's VMs any more, so it need not wait for an echo.
-guard !isArmed else { return .ask(.allAbandoned) }
-return step == .release ? .restart : .done(.disarm)
+        // No host can restart this one's VMs any more, so it need not wait for an echo.
+        guard !isArmed else { return .ask(.allAbandoned) }
+        return step == .release ? .restart : .done(.disarm)
     }
 
     /// The order that a peer's answer implies for a host that has missed a recovery; nil if it has not.
@@ -58,8 +58,8 @@ return step == .release ? .restart : .done(.disarm)
         _ answers: [Int: RecoveryAnswer],
         off: [Int],
         _ pool: PoolConfiguration,
-isMove: Bool = false
-) -> ChangeRefusal? {
+        isMove: Bool = false
+    ) -> ChangeRefusal? {
         func names(_ rows: [Int]) -> String { pool.list(rows.sorted().map { HostIndex($0) }) }
         func rows(_ test: (RecoveryAnswer) -> Bool) -> [Int] { answers.filter { test($1) }.map(\.key) }
         if case let living = off.filter({ answers[$0] != nil }), !living.isEmpty {
@@ -69,13 +69,13 @@ isMove: Bool = false
             return ChangeRefusal("\(names([newer])) has a newer pool configuration; run the command there")
         }
         let (working, hasBegun) = (rows(\.isWorking), !rows(\.hasAbandoned).isEmpty)
-if isMove, working.isEmpty, !hasBegun {
-return ChangeRefusal(
-"no host is armed and has the statefile; run 'holdfast pool ha-enable' first, or use 'holdfast pool"
-+ " recover'"
-)
-}
-if !isMove, !working.isEmpty, !hasBegun {
+        if isMove, working.isEmpty, !hasBegun {
+            return ChangeRefusal(
+                "no host is armed and has the statefile; run 'holdfast pool ha-enable' first, or use 'holdfast pool"
+                    + " recover'"
+            )
+        }
+        if !isMove, !working.isEmpty, !hasBegun {
             return ChangeRefusal(
                 "the statefile works on \(names(working)); repair the paths of the other hosts, or use 'holdfast"
                     + " statefile move'"
@@ -85,7 +85,8 @@ if !isMove, !working.isEmpty, !hasBegun {
         guard silent.isEmpty else {
             return ChangeRefusal(
                 "\(names(silent)) does not answer, and may still use the former statefile. Start holdfastd there;"
-                    + (isMove ? " a move needs every host" : " or switch the host off, and name it with --off")
+                    + (isMove
+                        ? " a move needs every host" : " or switch the host off, and name it with --off")
             )
         }
         let obstacles = answers.sorted { $0.key < $1.key }.compactMap { row, answer in

@@ -12,7 +12,7 @@ import Testing
 @testable import DaemonRuntime
 
 /// A host's own record that its pool moved, and the statefile that the configuration names.
-@Suite("A record of a move is held against the configured statefile")
+@Suite("A record of a move overrides the configured statefile")
 final class FollowedMoveTests {
     private let folder = "/tmp/holdfast-followed-\(KernelRandom.bits64())"
     private var former: String { folder + "/former" }
@@ -55,7 +55,7 @@ final class FollowedMoveTests {
         let record = CurrentStatefile(configured: former, address: .path(next), sinceUnixSeconds: 0)
         try record.write(in: folder)
         let log = DaemonLog(queue: LogQueue {}, history: EventHistory(), host: "lab1")
-        var search = StatefileSearch(settings, log: log, keys: keys)
+        var search = StatefileSearch(settings, log: log)
         var authenticator = authenticator
         guard case .found(let found) = try search.look(&authenticator) else { return "nowhere" }
         let again = try settings.followingMoves().statefile.path
@@ -63,50 +63,16 @@ final class FollowedMoveTests {
         return found.statefile.path
     }
 
-    @Test("a pool that is at the configured place is found there, whatever an old record says")
-    func staleRecord() throws {
+    @Test("the former statefile is not used again, although it works")
+    func formerWorks() throws {
         _ = try format(former)
         _ = try format(next)
-        #expect(try placeFound() == former)
+        #expect(try placeFound() == next)
     }
 
     @Test("where the configured place is gone, the record leads to the pool")
     func formerIsGone() throws {
         _ = try format(next)
-        #expect(try placeFound() == next)
-    }
-
-    @Test("where the configured place says that the pool moved, the record leads there")
-    func formerWasLeft() throws {
-        let header = try format(former)
-        let successor = try format(next)
-        var note = MoveNote(
-            announcing: RunNonce(9),
-            after: Epoch(1),
-            to: successor.generation,
-            at: next,
-            switchesOn: false,
-            unixSeconds: 0
-        )
-        note.step = .moved
-        var slot = Slot(emptyFor: HostIndex(0))
-        slot.incarnation.nonce = note.id
-        var ballot = BallotRecord(formattedFor: HostIndex(0))
-        (ballot.sequence, ballot.decided) = (2, View(epoch: Epoch(1), state: .disabled))
-        var device = BlockDevice(path: former, access: .exclusive)
-        var authenticator = authenticator
-        try StatefileFormatter.carry(
-            CarriedState(slots: [slot], ballots: [ballot], records: []),
-            to: header,
-            on: &device,
-            authenticator: &authenticator
-        )
-        try device.writeMoveNote(
-            note,
-            to: header,
-            authenticator: &authenticator,
-            until: ToolTimeouts.deadline
-        )
         #expect(try placeFound() == next)
     }
 }

@@ -246,8 +246,7 @@ struct HeaderTests {
         var device = MemoryDevice(bytes: [UInt8](repeating: 0, count: 1 << 20))
         try device.format(header)
         device.bytes.removeLast(device.bytes.count - StatefileRecognition.largestHeaderBytes)
-        // The bytes that follow are not part of the header (`MoveNoteTests`).
-        let end = try #require(header.geometry.moveNoteArea?.lowerBound)
+        let end = header.geometry.headerBytes
         for bit in 0..<end * 8 where bit < 4096 || bit % 61 == 0 {
             device.bytes[bit / 8] ^= 1 << UInt8(bit % 8)
             #expect(throws: StatefileHeaderError.self) { try device.read(deviceBytes: 1 << 20) }

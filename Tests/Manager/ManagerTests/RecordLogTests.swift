@@ -136,7 +136,7 @@ struct RecordLogTests {
         let bytes: [UInt8] = [6, 7, 0, 1, 0xAA, 1] + digest + [0xA8, 0x46, 2, 4, 2, 1, 1, 0, 0, 0]
         #expect(head.bytes == bytes)
         #expect(RecordHead(bytes, pageCount: 6) == head && RecordHead(bytes, pageCount: 5) == nil)
-        #expect(RecordHead(bytes.dropLast(), pageCount: 6) == nil && head.packed.pages == [0, 1, 2])
+        #expect(RecordHead(bytes.dropLast(), pageCount: 6) == nil)
     }
 
     @Test("a host's own copy grows by its changes, and outlives a torn last line")

@@ -22,11 +22,9 @@ struct ServiceLoopTests {
         facts.agentTrust = AgentTrust()
         facts.agentTrust?.set(FenceLevel.all(of: agents)[0].proofID, isVerified: true)
         bench.pool.reports[2]?.facts = facts
-        bench.pool.reports[2]?.tasks = [
-            request("t", StatefileTrial(address: "/hangs", generation: nil))
-        ]
+        bench.pool.reports[2]?.tasks = [request("t", AuditRequest())]
         bench.read()
-        // The last view is an idle one, and the survey, the trial and the agent's check never end.
+        // The last view is an idle one, and the survey, the audit and the agent's check never end.
         bench.view.isIdle = true
         bench.pass(10)
         bench.pool.remove(1)

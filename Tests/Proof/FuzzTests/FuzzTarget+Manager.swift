@@ -32,7 +32,7 @@ extension FuzzTarget {
             ).bytes,
         ]
     } run: {
-        RecordHead($0, pageCount: 1000)?.packed.bytes != nil
+        RecordHead($0, pageCount: 1000)?.bytes != nil
             || (try? PoolRecord(jsonBytes: $0).check(hostCount: 3)) != nil
             || (try? AgentReport(jsonBytes: $0)) != nil
     }

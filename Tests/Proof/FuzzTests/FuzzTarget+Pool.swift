@@ -85,14 +85,6 @@ extension FuzzTarget {
         let (codec, host) = (header.codec, HostIndex(0))
         var ballot = BallotRecord(formattedFor: host)
         ballot.decided = view
-        let note = MoveNote(
-            announcing: RunNonce(1),
-            after: view.epoch,
-            to: PoolGeneration(8),
-            at: "/dev/sdc",
-            switchesOn: false,
-            unixSeconds: 1
-        )
         var signer = TrustingAuthenticator()
         return [
             bytes(geometry.headerBytes) {
@@ -104,9 +96,8 @@ extension FuzzTarget {
             bytes(geometry.ballotBytes) {
                 codec.encode(ballot, subBlock: 0, into: &$0, authenticator: &signer)
             },
-            bytes(MoveNote.byteCount) { codec.encode(note, into: &$0, authenticator: &signer) },
             bytes(4096) { codec.encode(parcel: [1, 2], of: host, .note, into: &$0, authenticator: &signer) },
-            bytes(4096) { codec.encodePoolRecord(nil, of: host, copy: 0, into: &$0, authenticator: &signer) },
+            bytes(4096) { codec.encodeEmptyPoolRecord(of: host, copy: 0, into: &$0, authenticator: &signer) },
         ].map { Array($0.prefix(StatefileCodec.length(of: $0.span))) }
     } run: { input in
         guard let geometry else { return false }
@@ -129,7 +120,6 @@ extension FuzzTarget {
         if codec.decodeSlot(slotBytes.span, of: host, into: &slot, authenticator: &reader) == nil {
             return slotBytes[codec.appendix(of: slotBytes.span)].count <= geometry.slotBytes
         }
-        if case .note = codec.decodeMoveNote(block.span, authenticator: &reader) { return true }
         return (try? StatefileHeader.read(first.span, deviceBytes: 16 << 20, authenticator: &reader).hostList)
             != nil
             || codec.decodeBallot(

@@ -38,19 +38,19 @@ struct RecoveryRuleTests {
     }
 
     @Test("a move needs every host, and an armed pool unless it was interrupted [RECOVER-1]")
-mutating func move() {
-func refusal() -> String { RecoveryRule.refusal(answers, off: [], pool, isMove: true)?.text ?? "" }
-#expect(refusal().contains("no host is armed"))
-answers[0]?.isWorking = true
-#expect(refusal().contains("lab3 does not answer"))
-answers[2] = RecoveryAnswer()
-#expect(refusal().isEmpty)
-answers[0]?.isWorking = false
-answers[0]?.hasAbandoned = true
-#expect(refusal().isEmpty)
-}
+    mutating func move() {
+        func refusal() -> String { RecoveryRule.refusal(answers, off: [], pool, isMove: true)?.text ?? "" }
+        #expect(refusal().contains("no host is armed"))
+        answers[0]?.isWorking = true
+        #expect(refusal().contains("lab3 does not answer"))
+        answers[2] = RecoveryAnswer()
+        #expect(refusal().isEmpty)
+        answers[0]?.isWorking = false
+        answers[0]?.hasAbandoned = true
+        #expect(refusal().isEmpty)
+    }
 
-@Test("a host that was off follows its peers' recovery, also while they are not armed")
+    @Test("a host that was off follows its peers' recovery, also while they are not armed")
     func following() {
         var answer = RecoveryAnswer()
         #expect(RecoveryRule.order(following: answer, pool, StatefileMemory()) == nil)

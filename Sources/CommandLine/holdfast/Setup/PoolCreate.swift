@@ -147,7 +147,7 @@ struct PoolCreate: ParsableCommand {
         plan.hasConfiguration = true
         plan.poolCopyLimit = record.bytes ?? plan.poolCopyLimit
         plan.mayDestroyContent = try mayOverwrite(source, target, &authenticator)
-        let size = try target.sizeOfNewFile(source, plan, wanted: nil).map { _ in PoolCreate.newFileBytes }
+        let size = try target.sizeOfNewFile(source, plan).map { _ in PoolCreate.newFileBytes }
         var device = try source.device(for: StatefileUse(.exclusive, .tool, createByteCount: size))
         _ = try device.open(until: ToolTimeouts.deadline)
         guard let fitting = StatefileGeometry.room(deviceBytes: device.facts.byteCount), hosts ?? 2 <= fitting

@@ -9,25 +9,20 @@ import StatefileLayout
 /// The location of a new statefile, which is inspected before anything is written.
 struct FormatTarget {
     let path: String
-    /// Whether unknown data may be overwritten; nil for a command without --wipe.
-    var wipes: Bool?
+    /// Whether unknown data may be overwritten.
+    var wipes = false
     var confirmation: Confirmation
     /// A statefile of this very pool may be replaced, even while it is in use.
     var isForRecovery = false
 
     /// The size of the file to create; nil if the target exists or can only be a device.
-    func sizeOfNewFile(
-        _ source: StatefileSource,
-        _ plan: StatefilePlan,
-        wanted: MemorySize?
-    ) throws(StatefileError) -> Int? {
+    func sizeOfNewFile(_ source: StatefileSource, _ plan: StatefilePlan) throws(StatefileError) -> Int? {
         switch source.address {
         case .iscsi: return nil
         case .path(let path):
             if !isToBeMade(source) || path.hasPrefix("/dev/") { return nil }
         case .nfs, .rados: break
         }
-        if let wanted { return wanted.mebibytes << 20 }
         return try StatefileFormatter.recommendedBytes(for: plan)
     }
 
@@ -45,7 +40,6 @@ struct FormatTarget {
     /// Inspects the existing content, asks for confirmation if needed, and refuses to destroy unknown data.
     func mayDestroyContent(
         _ source: StatefileSource,
-        besides generation: PoolGeneration? = nil,
         authenticator: inout some MessageAuthenticator & ~Copyable
     ) throws -> Bool {
         if let obstacle = source.cephObstacle {
@@ -64,24 +58,7 @@ struct FormatTarget {
                         == nil
                 else { return true }
                 // Unlike the pool's own, the statefile of another pool may hold the only record of its VMs.
-                if wipes != true { try refuse("the statefile of another pool") }
-            }
-            guard header.generation != generation else {
-                throw CommandFailure(
-                    .usage,
-                    "\(path) is already the pool's statefile; name another location"
-                )
-            }
-            if let moved = try? device.readMoveNote(
-                of: header,
-                authenticator: &authenticator,
-                until: ToolTimeouts.deadline
-            ), case .note(let note) = moved, note.step == .moved {
-                try confirmation.ask(
-                    "\(path) is the former statefile of a pool that moved to \(note.address). A host that still looks"
-                        + " for the pool here will not find it any more."
-                )
-                return true
+                if !wipes { try refuse("the statefile of another pool") }
             }
             let name =
                 "the statefile of pool \(header.generation.uuid) of \(header.hostList)"
@@ -118,12 +95,11 @@ struct FormatTarget {
     }
 
     private func refuse(_ content: String) throws(CommandFailure) {
-        guard wipes == true else {
+        guard wipes else {
             throw CommandFailure(
                 .notWritten,
                 "\(path) holds \(content); nothing was written. Inspect it with 'blkid \(path)' and 'wipefs"
-                    + " \(path)'; to overwrite it, "
-                    + (wipes == nil ? "fill it with zeros first" : "pass --wipe")
+                    + " \(path)'; to overwrite it, pass --wipe"
             )
         }
         try confirmation.ask("\(path) holds \(content). It will be destroyed.")

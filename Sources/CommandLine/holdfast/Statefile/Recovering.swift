@@ -9,10 +9,10 @@ import StatefileLayout
 /// Performs the steps of `pool recover` and `statefile move` ([RECOVER-1]).
 struct Recovering: ~Copyable {
     /// An answer with the address must fit one datagram.
-private static let addressLimit = 396
+    private static let addressLimit = 396
 
-private let isMove: Bool
-private let pool: PoolConfiguration
+    private let isMove: Bool
+    private let pool: PoolConfiguration
     private let own: Int
     private let target: StatefileSource
     private let off: [Int]
@@ -28,7 +28,9 @@ private let pool: PoolConfiguration
     var count: Int { order.count }
 
     /// Checks the names of the hosts that are `off`; nothing is sent.
-    init(_ settings: DaemonSettings, to target: StatefileSource, off names: [String], isMove: Bool) throws(CommandFailure) {
+    init(_ settings: DaemonSettings, to target: StatefileSource, off names: [String], isMove: Bool)
+        throws(CommandFailure)
+    {
         guard let pool = settings.pool, let own = pool.host(named: settings.host.name)?.row else {
             throw CommandFailure(.refused, "XAPI controls this pool; use 'xe'")
         }
@@ -45,7 +47,7 @@ private let pool: PoolConfiguration
             throw CommandFailure(.badData, "\(error)")
         }
         self.isMove = isMove
-self.pool = pool
+        self.pool = pool
         self.own = own
         self.target = target
         off = rows.compactMap(\.1)
@@ -106,9 +108,11 @@ self.pool = pool
     }
 
     /// Checks that the target may be overwritten and is large enough; without `confirmation` it asks nothing.
-///
-/// `percentUsed` says how full the pool record is on the former statefile.
-    mutating func inspect(wipes: Bool, recordBytes: Int?, percentUsed: Int, _ confirmation: Confirmation?) throws {
+    ///
+    /// `percentUsed` says how full the pool record is on the former statefile.
+    mutating func inspect(wipes: Bool, recordBytes: Int?, percentUsed: Int, _ confirmation: Confirmation?)
+        throws
+    {
         var agreed = Confirmation()
         agreed.yes = true
         let former = answers.values.compactMap(\.recordBytes).filter(
@@ -121,42 +125,45 @@ self.pool = pool
         do {
             plan.mayDestroyContent = try formatting.mayDestroyContent(target, authenticator: &authenticator)
             let bytes: Int
-if let size = try formatting.sizeOfNewFile(target, plan, wanted: nil) {
-bytes = max(size, PoolCreate.newFileBytes)
-} else {
-var device = try target.device(for: StatefileUse(.read, .tool))
-_ = try device.open(until: ToolTimeouts.deadline)
-bytes = device.facts.byteCount
-}
-try checkSize(bytes, usedBytes: answers[own]?.recordBytes.map { $0 / 100 * min(percentUsed, 100) } ?? 0)
+            if let size = try formatting.sizeOfNewFile(target, plan) {
+                bytes = max(size, PoolCreate.newFileBytes)
+            } else {
+                var device = try target.device(for: StatefileUse(.read, .tool))
+                _ = try device.open(until: ToolTimeouts.deadline)
+                bytes = device.facts.byteCount
+            }
+            try checkSize(
+                bytes,
+                usedBytes: answers[own]?.recordBytes.map { $0 / 100 * min(percentUsed, 100) } ?? 0
+            )
         } catch let error as StatefileError {
             throw CommandFailure(error)
         }
     }
 
     private func checkSize(_ bytes: Int, usedBytes: Int) throws(CommandFailure) {
-guard StatefileGeometry.room(deviceBytes: bytes) ?? 0 >= pool.room else {
-throw CommandFailure(
-.notWritten,
-"\(target) has \(bytes >> 10) KiB, too little for a room of \(pool.room) hosts;"
-+ " nothing was changed. A statefile needs 3 MiB for 4 hosts, 11 MiB for 16 and 50 MiB for 64"
-)
-}
-let geometry = try? StatefileGeometry(
-deviceBytes: bytes,
-hostCount: pool.room,
-blockBytes: 4096,
-hasConfiguration: true,
-poolCopyLimit: plan.poolCopyLimit
-)
-guard geometry?.poolCopyBytes ?? 0 < usedBytes else { return }
-throw CommandFailure(
-.notWritten,
-"the pool record would not fit on \(target); nothing was changed. Name a larger place or --record-size"
-)
-}
+        guard StatefileGeometry.room(deviceBytes: bytes) ?? 0 >= pool.room else {
+            throw CommandFailure(
+                .notWritten,
+                "\(target) has \(bytes >> 10) KiB, too little for a room of \(pool.room) hosts;"
+                    + " nothing was changed. A statefile needs 3 MiB for 4 hosts, 11 MiB for 16 and 50 MiB for 64"
+            )
+        }
+        let geometry = try? StatefileGeometry(
+            deviceBytes: bytes,
+            hostCount: pool.room,
+            blockBytes: 4096,
+            hasConfiguration: true,
+            poolCopyLimit: plan.poolCopyLimit
+        )
+        guard geometry?.poolCopyBytes ?? 0 < usedBytes else { return }
+        throw CommandFailure(
+            .notWritten,
+            "the pool record would not fit on \(target); nothing was changed. Name a larger place or --record-size"
+        )
+    }
 
-/// Has every host abandon the former statefile, then disarm, and then end its engine.
+    /// Has every host abandon the former statefile, then disarm, and then end its engine.
     mutating func release() throws(CommandFailure) {
         for step in [RecoveryOrder.Step.abandon, .disarm, .release] {
             let missing = try ask(step, for: .seconds(40))
@@ -167,7 +174,7 @@ throw CommandFailure(
                     "\(pool.list(missing.map { HostIndex($0) })) has not abandoned the former statefile"
                         + "\(reasons). VMs keep"
                         + " running, but the pool cannot fail over. Run this command again; if a host has died,"
-+ " run 'holdfast pool recover' with --off"
+                        + " run 'holdfast pool recover' with --off"
                 )
             }
         }
@@ -179,7 +186,7 @@ throw CommandFailure(
     mutating func format(by: String) throws(CommandFailure) {
         let without = off.isEmpty ? "" : ", with \(pool.list(off.map { HostIndex($0) })) confirmed off"
         let deed = isMove ? "move the statefile to" : "recover the pool on"
-let entry = ChangeEntry(
+        let entry = ChangeEntry(
             epoch: 0,
             ticket: String(order.attempt, radix: 16),
             text: String("\(deed) \(target)\(without)".prefix(200)),
@@ -196,8 +203,7 @@ let entry = ChangeEntry(
             plan.mayDestroyContent = plan.mayDestroyContent || isOwn
             let size = try FormatTarget(path: "\(target)", confirmation: Confirmation()).sizeOfNewFile(
                 target,
-                plan,
-                wanted: nil
+                plan
             )
             let use = StatefileUse(
                 .exclusive,

@@ -32,49 +32,49 @@ struct StatefileReplacement: ParsableArguments {
         let message: String
     }
 
-func run(at place: String, off: [String], isMove: Bool) throws {
-let settings = try key.presentSettings()
-var target = settings.statefile.source
-do throws(StatefileAddressError) { target.address = try StatefileAddress(place) } catch {
-throw CommandFailure(.usage, "the address of the new statefile \(error)")
-}
-if let warning = target.address.path.flatMap(LocalDisk.warning) { output.note(warning) }
-let by = off.isEmpty || dryRun ? asker.name ?? "root" : try asker.answerable()
-var connection = Connection()
-connection.runDirectory = settings.paths.runDirectory
-connection.timeout = 5
-var recovery = try Recovering(settings, to: target, off: off, isMove: isMove)
-report("every host is asked, and tries \(target)")
-try recovery.survey()
-try recovery.inspect(
-wipes: wipe,
-recordBytes: record.bytes,
-percentUsed: (try? connection.ask(.manager, PoolPlanCommand()))?.room?.percentUsed ?? 0,
-dryRun ? nil : confirmation
-)
-let result = isMove ? "moved" : "recovered"
-guard !dryRun else { return try show("the pool can be \(result); nothing was changed", target, nil) }
-try confirmation.ask(consequence(target, off: off))
-// The question may have been open for long.
-try recovery.survey()
-report("the hosts abandon \(settings.statefile.path) and disarm; the VMs keep running")
-try recovery.release()
-report("the new statefile is formatted")
-try recovery.format(by: by)
-report("the hosts follow, and switch high availability on")
-try waitUntilRecovered(connection, settings, recovery.count)
-let isNamed = settings.statefile.configured == "\(target)"
-let message = isMove ? "the pool has moved to \(target)" : "the pool is recovered on \(target)"
-try show(message, target, isNamed ? nil : settings.file)
-}
+    func run(at place: String, off: [String], isMove: Bool) throws {
+        let settings = try key.presentSettings()
+        var target = settings.statefile.source
+        do throws(StatefileAddressError) { target.address = try StatefileAddress(place) } catch {
+            throw CommandFailure(.usage, "the address of the new statefile \(error)")
+        }
+        if let warning = target.address.path.flatMap(LocalDisk.warning) { output.note(warning) }
+        let by = off.isEmpty || dryRun ? asker.name ?? "root" : try asker.answerable()
+        var connection = Connection()
+        connection.runDirectory = settings.paths.runDirectory
+        connection.timeout = 5
+        var recovery = try Recovering(settings, to: target, off: off, isMove: isMove)
+        report("every host is asked, and tries \(target)")
+        try recovery.survey()
+        try recovery.inspect(
+            wipes: wipe,
+            recordBytes: record.bytes,
+            percentUsed: (try? connection.ask(.manager, PoolPlanCommand()))?.room?.percentUsed ?? 0,
+            dryRun ? nil : confirmation
+        )
+        let result = isMove ? "moved" : "recovered"
+        guard !dryRun else { return try show("the pool can be \(result); nothing was changed", target, nil) }
+        try confirmation.ask(consequence(target, off: off))
+        // The question may have been open for long.
+        try recovery.survey()
+        report("the hosts abandon \(settings.statefile.path) and disarm; the VMs keep running")
+        try recovery.release()
+        report("the new statefile is formatted")
+        try recovery.format(by: by)
+        report("the hosts follow, and switch high availability on")
+        try waitUntilRecovered(connection, settings, recovery.count)
+        let isNamed = settings.statefile.configured == "\(target)"
+        let message = isMove ? "the pool has moved to \(target)" : "the pool is recovered on \(target)"
+        try show(message, target, isNamed ? nil : settings.file)
+    }
 
-/// Prints a step as it begins, unless the output is JSON.
-private func report(_ step: String) {
-guard !output.json else { return }
-print(step)
-// Flush so that a pipe also gets the line at once.
-fflush(nil)
-}
+    /// Prints a step as it begins, unless the output is JSON.
+    private func report(_ step: String) {
+        guard !output.json else { return }
+        print(step)
+        // Flush so that a pipe also gets the line at once.
+        fflush(nil)
+    }
 
     private func consequence(_ target: StatefileSource, off: [String]) -> String {
         let text =
@@ -87,7 +87,9 @@ fflush(nil)
     }
 
     /// Waits until the pool is armed, and a master has taken the hosts' copies of the record over.
-    private func waitUntilRecovered(_ connection: Connection, _ settings: DaemonSettings, _ count: Int) throws(CommandFailure) {
+    private func waitUntilRecovered(_ connection: Connection, _ settings: DaemonSettings, _ count: Int)
+        throws(CommandFailure)
+    {
         let clock = BootClock()
         let deadline = clock.now() + .seconds(120) + settings.timing.derived.certainlyDead
         var obstacle = "this host's daemon has not followed"

@@ -12,7 +12,7 @@ import Synchronization
 
 /// Looks for a rehearsal that a disarmed host should begin or join ([REH-2]).
 ///
-/// The thread of `MoveMonitor` owns it, so an armed host spends nothing on it.
+/// The thread of `FormatMonitor` owns it, so an armed host spends nothing on it.
 struct RehearsalMonitor {
     private let shared: DaemonSharedState
     private var nextLook = MonotonicInstant.distantPast
@@ -35,7 +35,7 @@ struct RehearsalMonitor {
         let newest = rows.compactMap(\.terms).max { $0.id < $1.id }
         let request = queue.state.withLock { $0.request.flatMap { now < $0.until ? $0.by : nil } }
         guard request != nil || newest?.id ?? 0 > former else { return nil }
-        let view = try MoveLook.read(&device, header, authenticator: &authenticator).newest
+        let view = try StatefileSnapshot.read(&device, header, authenticator: &authenticator).newest
         guard
             let terms = RehearsalTerms.next(
                 after: former,

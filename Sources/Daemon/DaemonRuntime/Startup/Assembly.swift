@@ -158,7 +158,7 @@ struct Assembly {
         try threads.startEngine(engineParts, waker: wakers.engine)
         if let gate = parts.gate { try GateThread.start(gate, shared, parts, log) }
         if shared.settings.xapi == nil {
-            try MoveMonitor(shared: shared, log: log, keys: keys).start(parts, switchesOn: found.switchesOn)
+            try FormatMonitor(shared: shared, log: log, keys: keys).start(parts, switchesOn: found.switchesOn)
         }
         reportGrants(threads)
         reportSendRoom(parts.counters)

@@ -15,7 +15,7 @@ package struct HeaderFound: Sendable {
     let facts: DeviceFacts
     /// Where it was found: the pool may have moved.
     let statefile: StatefileSettings
-    /// Whether to enable high availability again, because it was on before a finished or cancelled move.
+    /// Whether to enable high availability because the statefile comes from a recovery.
     let switchesOn: Bool
 }
 
@@ -28,8 +28,8 @@ final class HeaderReading: Sendable {
     enum Outcome: Sendable {
         /// The header is not read yet, for this reason.
         case waiting(String)
-        /// This host waits for a statefile move, or is no longer in the pool; the text says so.
-        case moving(String)
+        /// This host waits for a new statefile, or is no longer in the pool; the text says so.
+        case stopped(String)
         /// A newer pool configuration was fetched.
         case reconfigured
         case found(HeaderFound)
@@ -48,8 +48,6 @@ final class HeaderReading: Sendable {
 
     /// The delay before a retry.
     static let pause = TimeSpan.seconds(1)
-    /// The polling interval during a move.
-    static let movePause = TimeSpan.milliseconds(200)
 
     /// Starts the thread; it ends once the header was read.
     func start(_ search: StatefileSearch, keys: LiveKeys) throws(SystemError) {
@@ -57,20 +55,17 @@ final class HeaderReading: Sendable {
             var search = search
             var authenticator = HMACAuthenticator(following: keys)
             while true {
-                var pause = HeaderReading.pause
                 do throws(StatefileError) {
                     switch try search.look(&authenticator) {
                     case .found(let found): return self.report(.found(found))
                     case .reconfigured: return self.report(.reconfigured)
-                    case .followed: continue
                     case .stopped(let words):
-                        if search.isMoving { pause = HeaderReading.movePause }
-                        self.report(.moving(words))
+                        self.report(.stopped(words))
                     }
                 } catch {
                     self.report(.waiting(error.description))
                 }
-                BootClock().sleep(until: BootClock().now() + pause)
+                BootClock().sleep(until: BootClock().now() + HeaderReading.pause)
             }
         }
     }

@@ -6,8 +6,8 @@ package struct IdlePace {
     package var status = TimeSpan.milliseconds(200)
     var bridge = TimeSpan.milliseconds(500)
     var flight = TimeSpan.milliseconds(100)
-    /// How often an armed host looks whether it was disarmed, after which its statefile may move.
-    var move = TimeSpan.milliseconds(250)
+    /// How often an armed host looks whether it was disarmed, after which its statefile may be formatted.
+    var format = TimeSpan.milliseconds(250)
 }
 
 extension DaemonSettings {
@@ -22,7 +22,7 @@ extension DaemonSettings {
             status: interval,
             bridge: interval,
             flight: timing.derived.fenceLimit / 2,
-            move: .seconds(2)
+            format: .seconds(2)
         )
     }
 }

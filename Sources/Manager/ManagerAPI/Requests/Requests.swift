@@ -25,7 +25,6 @@ extension AnyRequest {
         "task/protection": ProtectionRequest.self,
         "task/standIn": StandInRequest.self,
         "task/testAgents": TestAgentsRequest.self,
-        "task/trial": StatefileTrial.self,
         "task/verifyAgents": VerifyAgentsRequest.self,
     ]
 }
@@ -202,10 +201,6 @@ package struct AuditRequest: Request {
     package var addressee: Addressee { .everyHost }
 
     package init() {}
-}
-
-extension StatefileTrial: Request {
-    package var addressee: Addressee { .everyHost }
 }
 
 extension ProtectionRequest: Request {

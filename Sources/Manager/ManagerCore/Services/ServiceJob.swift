@@ -13,7 +13,6 @@ package enum ServiceJob: Sendable {
     case duty(StorageDuty.Source)
     /// Measures this host for `pool check`; `migrationURIs` are those of the other hosts, by name.
     case audit(StatusReport, migrationURIs: [String: String])
-    case trial(id: String, StatefileTrial)
     case save(ServiceFile)
 
     /// How a job has ended; an `error` is nil after a success.
@@ -23,7 +22,6 @@ package enum ServiceJob: Sendable {
         case survey(HostFindings?)
         case duty(StorageDuty?, error: String?)
         case audit(HostAudit?)
-        case trial(id: String, error: String?)
         case save(ServiceFile, error: String?)
     }
 
@@ -35,7 +33,6 @@ package enum ServiceJob: Sendable {
         case .survey: .survey(nil)
         case .duty: .duty(nil, error: why)
         case .audit: .audit(nil)
-        case .trial(let id, _): .trial(id: id, error: why)
         case .save(let file): .save(file, error: why)
         }
     }

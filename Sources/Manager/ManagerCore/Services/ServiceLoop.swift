@@ -185,7 +185,6 @@ package final class ServiceLoop {
         case .audit(let audit):
             tasks.ended(audit, on: settings.host, now: work.now())
             lookedAt = .distantPast
-        case .trial(let id, let error): tasks.ended(id, error: error)
         case .save(let file, let error):
             saving.remove(file.name)
             if let error { log.warning("\(error); the manager's next run will not know this") }

@@ -32,8 +32,6 @@ struct TaskDecider {
             let id = request.id
             switch request.kind {
             case is AuditRequest: if !begun.contains(id) { audits.append(id) }
-            case let trial as StatefileTrial:
-                if begun.insert(id).inserted { orders.append(.begin(.trial(id: id, trial))) }
             case let asked as HostOrderRequest:
                 guard begun.insert(id).inserted else { break }
                 let isFresh = abs(seen.wallSeconds - asked.givenAt) < TaskDecider.orderSeconds

@@ -17,10 +17,10 @@ package enum StatefileFault: String, CaseIterable, Sendable {
     case recover = "recover the pool"
     /// The same, but the command dies just before it formats the new statefile.
     case recoverHalf = "begin to recover the pool"
-/// An operator runs `statefile move`, so the former statefile works until the new one is formatted.
-case move = "move the statefile"
-/// The same, but the command dies just before it formats the new statefile.
-case moveHalf = "begin to move the statefile"
+    /// An operator runs `statefile move`, so the former statefile works until the new one is formatted.
+    case move = "move the statefile"
+    /// The same, but the command dies just before it formats the new statefile.
+    case moveHalf = "begin to move the statefile"
 }
 
 /// One run of `holdfast pool recover`; it follows the shipped `RecoveryRule`.
@@ -30,7 +30,7 @@ struct RecoveryRun {
     let pool: PoolConfiguration
     let off: [Int]
     let isMove: Bool
-let formats: Bool
+    let formats: Bool
     /// When it gives up, in nanoseconds of the world.
     let deadline: Int64
     var order: RecoveryOrder
@@ -58,7 +58,7 @@ extension World {
             for host in hosts { losePower(host) }
             restoreStatefile()
         case .recover, .recoverHalf: beginRecovery(pool, isMove: false, formats: fault == .recover)
-case .move, .moveHalf: beginRecovery(pool, isMove: true, formats: fault == .move)
+        case .move, .moveHalf: beginRecovery(pool, isMove: true, formats: fault == .move)
         }
     }
 
@@ -77,12 +77,12 @@ case .move, .moveHalf: beginRecovery(pool, isMove: true, formats: fault == .move
             let port = host.changes
         else { return }
         let off = port.inUse.hosts.map(\.row).filter { !hosts[$0].hasPower || hosts[$0].changes == nil }
-pool.run = RecoveryRun(
+        pool.run = RecoveryRun(
             host: host,
             boot: host.boot,
             pool: port.inUse,
             off: isMove ? [] : off,
-isMove: isMove,
+            isMove: isMove,
             formats: formats,
             deadline: time + TimeSpan.seconds(40).nanoseconds,
             order: RecoveryOrder(count: port.inUse.recoveryCount + 1, attempt: port.newID(), address: "")
@@ -103,7 +103,9 @@ isMove: isMove,
         let isDone = run.pool.hosts.allSatisfy {
             run.off.contains($0.row) || answers[$0.row]?.done ?? .survey >= step
         }
-        if isDone, step == .survey || step == .release, let refusal = RecoveryRule.refusal(answers, off: run.off, run.pool, isMove: run.isMove) {
+        if isDone, step == .survey || step == .release,
+            let refusal = RecoveryRule.refusal(answers, off: run.off, run.pool, isMove: run.isMove)
+        {
             // The operator stops the VMs that are in the way, as the refusal says.
             for host in hosts where answers[host.index.row]?.obstacle != nil { reset(host, .person) }
             return pool.log.append("\(now) pool recover: \(refusal.text)")
@@ -114,7 +116,7 @@ isMove: isMove,
             let isQuiet = !operations.indices.contains { operations[$0].mayLand }
             if isQuiet, run.host.cable == .healthy { return format(run, answers, pool) }
         } else if isDone, let next = RecoveryOrder.Step(rawValue: step.rawValue + 1) {
-run.order.step = next
+            run.order.step = next
         }
         pool.run = run
         at(now + .milliseconds(200)) { $0.pursueRecovery() }

@@ -54,7 +54,7 @@ final class SimulatedServices: WorkPort, AlertPort, ServiceSharedPort {
                 host.serviceFiles[file.name] = file
                 return .save(file, error: nil)
             }
-        case .audit, .trial: preconditionFailure("the simulated operator asks for no audit and no trial")
+        case .audit: preconditionFailure("the simulated operator asks for no audit")
         }
     }
 

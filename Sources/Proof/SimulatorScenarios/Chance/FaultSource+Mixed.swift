@@ -70,13 +70,13 @@ extension FaultSource {
     }
 
     mutating func movedStatefile() {
-// The delay lets the move meet the next fault.
-let delay = span(.zero, timing.certainlyDead)
-act(.statefile(chance.oneIn(4) ? .moveHalf : .move), after: delay)
-if chance.oneIn(2) { act(.statefile(.move), after: delay + length()) }
-}
+        // The delay lets the move meet the next fault.
+        let delay = span(.zero, timing.certainlyDead)
+        act(.statefile(chance.oneIn(4) ? .moveHalf : .move), after: delay)
+        if chance.oneIn(2) { act(.statefile(.move), after: delay + length()) }
+    }
 
-mutating func portal(_ host: HostSet) {
+    mutating func portal(_ host: HostSet) {
         let (number, struck) = (
             1 + chance.below(settings.storage.portals), chance.oneIn(2) ? HostNames.all : host
         )

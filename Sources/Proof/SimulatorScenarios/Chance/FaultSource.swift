@@ -151,7 +151,7 @@ struct FaultSource {
         case .portal: portal(host)
         case .rehearsal: rehearsal(host)
         case .recovery: lostStatefile(host)
-case .move: movedStatefile()
+        case .move: movedStatefile()
         }
     }
 

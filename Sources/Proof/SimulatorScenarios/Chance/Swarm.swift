@@ -104,8 +104,8 @@ package enum Swarm {
         if world.settings.storage.blockBytes < 4096 { without.insert(.rehearsal) }
         if world.settings.storage.portals == 1 { without.insert(.portal) }
         // The first seeds keep their draws, so they move the statefile only in place of a recovery.
-if plan.seed <= 2000, !without.contains(.recovery) { without.insert(.move) }
-var faults = FaultSource(settings: world.settings, without: without, chance: chance)
+        if plan.seed <= 2000, !without.contains(.recovery) { without.insert(.move) }
+        var faults = FaultSource(settings: world.settings, without: without, chance: chance)
         let pause = plan.pause.lowerBound * stretch...plan.pause.upperBound * stretch
         var time = TimeSpan.milliseconds(boot.inMilliseconds)
         while true {

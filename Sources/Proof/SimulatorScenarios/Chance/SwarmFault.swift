@@ -100,8 +100,8 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case byHand
     /// One host or all are cut off from both channels, and often a barrier or a daemon fails meanwhile.
     case gate
-/// `statefile move` runs among other faults; some of its runs are cut off, and repeated.
-case move
+    /// `statefile move` runs among other faults; some of its runs are cut off, and repeated.
+    case move
 
     package static let ofManagers: [SwarmFault] = [
         .manager, .hypervisor, .vm, .migration, .maintenance, .recordArea,
@@ -113,5 +113,5 @@ case move
     package static let ofMixedWorlds: [SwarmFault] = [
         .wholeArray, .fenceAgent, .nfsLocks, .change, .portal, .rehearsal, .recovery, .rules, .hungWrite,
         .byHand, .move,
-]
+    ]
 }

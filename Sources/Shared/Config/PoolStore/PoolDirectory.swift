@@ -204,11 +204,11 @@ package final class PoolDirectory {
         try notes().newest(after: epoch) { fetch(row: $0, isDecided: true, with: key, signedBy: isTrusted) }
     }
 
-    /// The newest view, the slots and the note about a move; it also proves that the keys fit the header.
-    package func look() throws(ChangeRefusal) -> MoveLook {
+    /// The newest view and the slots; it also proves that the keys fit the header.
+    package func look() throws(ChangeRefusal) -> StatefileSnapshot {
         try io { () throws(StatefileError) in
             _ = try device.readHeader(authenticator: &authenticator, until: ToolTimeouts.deadline)
-            return try MoveLook.read(&device, header, authenticator: &authenticator)
+            return try StatefileSnapshot.read(&device, header, authenticator: &authenticator)
         }
     }
 
@@ -216,8 +216,7 @@ package final class PoolDirectory {
     package func recordsUnderOtherKeys(_ keys: LiveValue<KeySet>) throws(ChangeRefusal) -> [String] {
         var census = KeyCensus(inner: HMACAuthenticator(following: keys))
         let dump = try io { () throws(StatefileError) in
-            _ = try device.readMoveNote(of: header, authenticator: &census, until: ToolTimeouts.deadline)
-            return try StatefileDump.read(&device, authenticator: &census)
+            try StatefileDump.read(&device, authenticator: &census)
         }
         // Without a valid ballot record in each row, no host could read the ballots afterwards.
         guard Set(dump.ballots.compactMap { $0.record?.owner }).count == header.geometry.hostCount else {

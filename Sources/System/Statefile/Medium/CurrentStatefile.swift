@@ -1,6 +1,6 @@
 package import LinuxPlatform
 
-/// The statefile's address after a move (decision 0055).
+/// The statefile's address after a move (decision 0180).
 ///
 /// The host keeps it in its state directory until the configuration is updated. The old statefile also holds
 /// the address but may be gone, because a move usually retires the old storage.

@@ -29,8 +29,6 @@ package enum StatefileError: Error, Equatable, Sendable, CustomStringConvertible
     case holdsData(path: String, content: StatefileContent)
     /// The file to format does not exist, and no size was given.
     case noSuchFile(path: String, recommendedBytes: Int)
-    /// The pool's state could not be read or copied during a move.
-    case notCarried(CarryingError, path: String)
     /// An error specific to the transport.
     case transport(any TransportError)
     /// No I/O is issued while a former process of this host may still exist.
@@ -74,8 +72,6 @@ package enum StatefileError: Error, Equatable, Sendable, CustomStringConvertible
                 + "use another device, or say that this content may be destroyed"
         case .noSuchFile(let path, let bytes):
             "statefile \(path): there is no such file; give a size to make it with (\(bytes) bytes are recommended)"
-        case .notCarried(let failure, let path):
-            "statefile \(path): \(failure)"
         case .transport(let failure):
             failure.description
         case .formerProcess(let path):

@@ -74,34 +74,8 @@ package enum StatefileFormatter {
             guard content == .empty else { throw .holdsData(path: device.place, content: content) }
         }
         let header = try header(of: plan, place: device.place, facts: device.facts)
-        let state = plan.firstView.map { view in
-            CarriedState(startingAt: view, hostCount: plan.hostNames.count).arranged(for: header.geometry)
-        }
-        try write(header, carrying: state, on: &device, authenticator: &authenticator)
+        try write(header, firstView: plan.firstView, on: &device, authenticator: &authenticator)
         return try device.readHeader(authenticator: &authenticator, until: ToolTimeouts.deadline)
-    }
-
-    /// Reformats `device` with the state of a moving pool, and reads that state back.
-    ///
-    /// The device must hold the still unused statefile of `header`.
-    ///
-    /// After an error no host uses it, as after any interrupted format.
-    package static func carry<
-        Device: StatefileDevice & ~Copyable,
-        Authenticator: MessageAuthenticator & ~Copyable
-    >(
-        _ state: CarriedState,
-        to header: StatefileHeader,
-        on device: inout Device,
-        authenticator: inout Authenticator
-    ) throws(StatefileError) {
-        _ = try device.open(until: ToolTimeouts.deadline)
-        let present = try device.readHeader(authenticator: &authenticator, until: ToolTimeouts.deadline)
-        guard present == header else { throw .otherGeneration(path: device.place) }
-        let state = state.arranged(for: header.geometry)
-        try write(header, carrying: state, on: &device, authenticator: &authenticator)
-        let found = try CarriedState.read(&device, authenticator: &authenticator)
-        guard found == state else { throw .notCarried(.differs, path: device.place) }
     }
 
     private static func write<
@@ -109,17 +83,17 @@ package enum StatefileFormatter {
         Authenticator: MessageAuthenticator & ~Copyable
     >(
         _ header: StatefileHeader,
-        carrying state: CarriedState? = nil,
+        firstView: View?,
         on device: inout Device,
         authenticator: inout Authenticator
     ) throws(StatefileError) {
         let geometry = header.geometry
-        let room = StatefileFormat.bufferBytes(for: geometry, carrying: state)
+        let room = StatefileFormat.bufferBytes(for: geometry)
         var buffer = AlignedBuffer(minimumByteCount: room)
         var staging = AlignedBuffer(minimumByteCount: room)
         try StatefileFormat.forEachWrite(
             header,
-            carrying: state,
+            firstView: firstView,
             buffer: &buffer,
             authenticator: &authenticator
         ) { (offset: Int, bytes: Span<UInt8>) throws(StatefileError) in

@@ -190,7 +190,7 @@ package struct ManagerState: Sendable {
     /// One that the master has read already may still be carried out.
     package mutating func forget(_ id: String) { requests.removeAll { $0.id == id } }
 
-    /// Switches to the record areas of a moved statefile (decision 0055).
+    /// Switches to the record areas of a moved statefile (decision 0180).
     ///
     /// This host keeps its state and writes it there, with the record of its local copy if that is newer. It
     /// reads the other hosts' areas again.

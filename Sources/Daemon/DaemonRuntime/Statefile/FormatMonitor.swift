@@ -10,43 +10,43 @@ import PoolModel
 import Statefile
 import StatefileLayout
 
-/// Restarts the daemon when the statefile moves or is formatted, because an engine cannot switch statefiles.
+/// Restarts the daemon when the statefile is formatted again, because an engine cannot switch statefiles.
 ///
-/// See decision 0055. It polls only while this host is disarmed, as in a disabled pool. It runs on a
+/// It polls only while this host is disarmed, as in a disabled pool. It runs on a
 /// separate thread, because the storage may hang.
-struct MoveMonitor: Sendable {
+struct FormatMonitor: Sendable {
     let shared: DaemonSharedState
     let log: DaemonLog
     let keys: LiveKeys
 
-    /// How soon an announced move is seen.
+    /// How soon a new format is seen.
     private static let interval = TimeSpan.milliseconds(250)
 
     /// Starts the thread, which lives as long as the process.
     ///
-    /// `switchesOn` means that high availability was on before a move that has now ended.
+    /// `switchesOn` means that the statefile comes from a recovery, and the pool has not been active since.
     func start(_ parts: RunningParts, switchesOn: Bool) throws(SystemError) {
-        _ = try PlatformThread.start(name: "hf-move") {
+        _ = try PlatformThread.start(name: "hf-format") {
             if switchesOn { self.switchOn(parts) }
             self.run(parts)
         }
     }
 
-    /// Enables the pool; every host does this, so it does not depend on the host that ordered the move.
+    /// Enables the pool; every host does this, so it does not depend on the host that ran the command.
     private func switchOn(_ parts: RunningParts) {
         let clock = BootClock()
         let deadline = clock.now() + .seconds(60)
         while clock.now() < deadline {
             // The engine refuses until this run has its incarnation number.
             if parts.engineClient.ask(.enable) == .accepted { return }
-            clock.sleep(until: clock.now() + MoveMonitor.interval)
+            clock.sleep(until: clock.now() + FormatMonitor.interval)
         }
     }
 
     private func run(_ parts: RunningParts) {
         let clock = BootClock()
         while true {
-            clock.sleep(until: clock.now() + shared.settings.pace.move)
+            clock.sleep(until: clock.now() + shared.settings.pace.format)
             guard isDisarmed(parts) else { continue }
             watch(parts, clock)
         }
@@ -72,24 +72,13 @@ struct MoveMonitor: Sendable {
                     until: ToolTimeouts.deadline
                 )
                 guard header.generation == parts.header.generation else {
-                    return restart("was formatted again", clock)
-                }
-                let reading = try device.readMoveNote(
-                    of: parts.header,
-                    authenticator: &authenticator,
-                    until: ToolTimeouts.deadline
-                )
-                if case .note = reading {
-                    let look = try MoveLook.read(&device, parts.header, authenticator: &authenticator)
-                    if look.standing != .stay {
-                        return restart("moves to \(look.note?.address ?? "another place")", clock)
-                    }
+                    return restart(clock)
                 }
                 if let reason = try rehearsals.look(parts, &device, &authenticator) {
                     log.note(.rehearsal, .notice, "\(reason): the daemon restarts to take part")
                     return restart(clock)
                 }
-                clock.sleep(until: clock.now() + MoveMonitor.interval)
+                clock.sleep(until: clock.now() + FormatMonitor.interval)
             }
         } catch {
             // The rounds report storage failures. Just retry here.
@@ -97,16 +86,12 @@ struct MoveMonitor: Sendable {
         }
     }
 
-    private func restart(_ change: String, _ clock: BootClock) {
+    private func restart(_ clock: BootClock) {
         log.note(
             .statefileMove,
             .notice,
-            "the pool's statefile \(change): the daemon restarts to follow it"
+            "the pool's statefile was formatted again: the daemon restarts to follow it"
         )
-        restart(clock)
-    }
-
-    private func restart(_ clock: BootClock) {
         // The unit, or the lab, starts the next run at once.
         kill(getpid(), SIGTERM)
         clock.sleep(until: clock.now() + .seconds(10))
