@@ -25,7 +25,7 @@ step 10 "every mutant is caught" scripts/mutants.sh "$scratch"
 step 4 "swarm, seeds 1 to 400" "${swarm[@]}" --seeds 1..400
 step 3 "swarm with gates and each kind of statefile" "${swarm[@]}" --seeds 1001..1300
 step 4 "the same with managers" "${swarm[@]}" --managers --seeds 1001..1030
-step 4 "swarm of moved statefiles" "${swarm[@]}" --managers --seeds 991..1010 --profile fast --faults move,storage,network
+step 4 "swarm of moved statefiles" "${swarm[@]}" --managers --seeds 991..1010 --profile fast --faults move storage network
 step 4 "swarm of clones and lost files" "${swarm[@]}" --managers --seeds 1..200 --profile fast \
     --faults clone lostTraces ownFile array storage network disable unguarded power
 # The manager's mutants are caught by these runs, so they have to hold without a mutant.

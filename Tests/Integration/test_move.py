@@ -97,6 +97,19 @@ def test_a_host_loses_power_once_the_new_statefile_is_declared(pool):
     pool.wait_for_vms()
 
 
+def test_a_member_does_not_resume_on_the_former_statefile(new_pool):
+    """Its daemon crashes after the host has lost the new address."""
+    pool = new_pool(statefile="iscsi")
+    pool.move_to(pool.other())
+    pool.may_reset("lab3")
+    (pool.root / "lab3/state/statefile").unlink()
+    run("kill", "-KILL", pool.pid("lab3", "holdfastd"))
+    within(60, "its watchdog resets it", pool.resets)
+    within(60, "it says why it stays out", lambda: "older than" in pool.status("lab3")["statefile"].get("error", ""))
+    within(120, "it is certified", lambda: "lab3" not in pool.status("lab1")["liveset"])
+    pool.wait_for_vms()
+
+
 def test_the_record_on_the_new_statefile_restarts_vms(pool):
     pool.move_to(pool.other())
     master = pool.master()

@@ -56,7 +56,7 @@ enum CommandAnswers {
         add(PoolAnswer.self, "pool status, xapi plan")
         add(AuditReport.self, "pool check")
         add(Rebalancing.self, "pool rebalance")
-        add(StatefileReplacement.Outcome.self, "pool recover", "statefile move")
+        add(StatefileReplacement.Outcome.self, "pool recover, statefile move")
         add(PoolRehearsal.Outcome.self, "pool rehearsal")
         add(PoolEnable.Outcome.self, "pool ha-enable")
         add(RehearsalReport.self, "pool ha-enable")

@@ -33,8 +33,8 @@ struct StatefileSearch {
 
     /// Starts at the location of the last recorded move.
     ///
-    /// If that record is unreadable, the search starts at the configured location. The peers then
-    /// name the new one.
+    /// If that record is unreadable, the search starts at the configured location. A former statefile
+    /// there is refused ([RECOVER-3]).
     init(
         _ settings: DaemonSettings,
         log: DaemonLog,
@@ -77,7 +77,9 @@ struct StatefileSearch {
             statefile: statefile,
             switchesOn: settings.pool?.recovery?.isOpen == true
         )
-        guard settings.pool != nil, !settings.holdsNumber else { return .found(found) }
+        // A member would get a lease from a former statefile that still works, while its pool certifies it.
+        let mayBeFormer = memory().order.map { $0.address != statefile.path } ?? false
+        guard settings.pool != nil, !settings.holdsNumber || mayBeFormer else { return .found(found) }
         let snapshot = try StatefileSnapshot.read(&device, header, authenticator: &authenticator)
         return refusal(of: snapshot.newest, header) ?? .found(found)
     }
