@@ -190,13 +190,6 @@ let package = Package(
                 argumentParser,
             ]
         ),
-        program(
-            "Daemon/holdfast-rehearse",
-            [
-                "Config", "Control", "DaemonAPI", "DaemonRules", "DaemonRuntime", "LinuxPlatform",
-                "LivesetEngine", "NodeRuntime", "PoolModel", "StatefileLayout", argumentParser,
-            ]
-        ),
         program("Daemon/holdfastd", ["Config", "DaemonRuntime", "PoolModel", argumentParser]),
 
         system("Manager/CLibvirt", pkgConfig: "libvirt", apt: "libvirt-dev"),
@@ -419,7 +412,6 @@ let package = Package(
                 "FlightFormat", "LinuxPlatform", "LivesetEngine", "MessageAuthentication", "NodeRuntime",
                 "Health", "PoolChange", "PoolModel", "PortGate", "RuntimeFakes", "Statefile",
                 "StatefileLayout",
-                "holdfast-rehearse",
             ]
         ),
         tests("Manager/DomainXMLTests", ["Hypervisors"]),

@@ -45,7 +45,6 @@ nav:
           - how-to/protect-vms.md
           - how-to/migration.md
           - how-to/ansible.md
-          - how-to/rehearsal.md
           - how-to/monitoring.md
           - how-to/ups.md
           - how-to/ceph.md

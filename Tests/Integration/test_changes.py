@@ -118,7 +118,7 @@ def test_hosts_come_back(pool):
 
 
 def test_a_pool_changes_before_it_is_armed(pool):
-    """A pool gets and loses hosts before it was ever armed, rehearses, and goes live."""
+    """A pool gets and loses hosts before it was ever armed, and goes live."""
     token = pool.create("--disarmed")
     for host in ("lab2", "lab3"):
         pool.join(host, token)
@@ -131,7 +131,6 @@ def test_a_pool_changes_before_it_is_armed(pool):
     pool.hosts.remove("lab3")
     pool.set("timing.profile=default")
     for _ in range(2):
-        pool.holdfast("pool", "ha-enable", "--rehearse")
         within(30, "the pool goes live", lambda: pool.holdfast("pool", "ha-enable"))
         pool.holdfast("pool", "ha-disable", "--yes")
     time.sleep(2)

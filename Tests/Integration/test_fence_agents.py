@@ -161,29 +161,6 @@ def test_spared(pool):
     expect(not asked and all(pool.power(host) != "off" for host in pool.hosts), f"no agent was asked to switch: {asked}")
 
 
-def test_rehearsal(pool, request):
-    """A rehearsal starts no agent: not for a check, not for a test, and not when it would remove a host."""
-    calls, program = pool.work / "calls", Path(f"/usr/local/sbin/fence_{pool.name}")
-    request.addfinalizer(program.unlink)
-    program.write_text(f"#!/bin/sh\ncat >>{calls}\n")
-    program.chmod(0o700)
-    pool.set_agents(({"host": host, "program": str(program), "options": {"plug": host}} for host in pool.hosts),
-                    "fencing.agent-check-interval=5s")
-    within(60, "the armed pool checks the agents", calls.exists)
-
-    def report():
-        return pool.ask("pool", "rehearsal", check=False).get("rehearsal", {})
-
-    pool.holdfast("pool", "ha-disable", "--yes")
-    within(60, "the rehearsal begins", lambda: pool.holdfast("pool", "ha-enable", "--rehearse"))
-    within(120, "all hosts rehearse", lambda: report().get("members") == pool.hosts)
-    calls.unlink()
-    pool.refuses("no agent runs", "fence", "test", "lab2")
-    pool.power_off("lab3")
-    within(90, "it would restart VMs", lambda: any(decision["kind"] == "restart" for decision in report()["decisions"]))
-    expect(not calls.exists(), "no agent has run")
-
-
 @pytest.mark.pool(profile="fast")
 def test_liar(pool):
     """A board that says off for a running host is alerted, and no host asks it again until the operator trusts it."""

@@ -15,9 +15,6 @@ def switch_off(pool, how):
         pool.fault("cut-storage", "all")
         return time.sleep(8)
     pool.holdfast("pool", "ha-disable", "--yes")
-    if how == "rehearsal":
-        within(60, "the rehearsal begins", lambda: pool.holdfast("pool", "ha-enable", "--rehearse"))
-        time.sleep(10)
 
 
 def reset_and_enable(pool, host, how):
@@ -28,7 +25,7 @@ def reset_and_enable(pool, host, how):
         within(180, "high availability is on", lambda: pool.holdfast("pool", "ha-enable", on="lab1"))
 
 
-@pytest.mark.parametrize("how", ["disabled", "rehearsal", "outage"])
+@pytest.mark.parametrize("how", ["disabled", "outage"])
 def test_changes_outlast_a_reset(pool, how):
     """One VM's disk is moved and another one gets a disk while no master runs. Then their host is reset."""
     moved, plugged = Guest(pool, "moved").start("lab3"), Guest(pool, "plugged").start("lab3")

@@ -161,14 +161,10 @@ def test_an_unrecorded_edit_survives_a_reboot(pool):
     within(120, "the pool has the edit", lambda: guest.entry["memoryMiB"] == 24)
 
 
-@pytest.mark.parametrize("how", ["disabled", "rehearsal"])
-def test_without_high_availability(pool, how):
+def test_without_high_availability(pool):
     """Protect, start, stop, edit, migrate, reboot and release without a master; then the first master takes it all over."""
     old = Guest(pool, "old").protect("lab1")
     pool.disable()
-    if how == "rehearsal":
-        within(60, "the rehearsal begins", lambda: pool.holdfast("pool", "ha-enable", "--rehearse"))
-        time.sleep(10)
     guest, gone, stopped = (Guest(pool, name).without_locks().protect("lab2") for name in ("db", "gone", "stopped"))
     for each in guest, gone:
         each.virsh("autostart")

@@ -20,7 +20,7 @@ host list; host maintenance on --dry-run; host what-if lab1; host set lab1 rack=
 host leave --cancel; host fence lab1; host confirm-dead lab1 --by test; host confirm-off lab1; host clear-hold-out
 host emergency-ha-disable --by test; fence list; fence test lab1; fence verify lab1; alerts status; alerts test
 pool create; pool join /none CONFIG; pool check; pool status; pool status --fail lab1; pool get; pool history; pool versions
-pool set stop-grace=9s --dry-run --wait 2; pool ha-enable --check; pool ha-disable; pool rehearsal; pool rebalance --dry-run; pool reboot --dry-run
+pool set stop-grace=9s --dry-run --wait 2; pool ha-enable --check; pool ha-disable; pool rebalance --dry-run; pool reboot --dry-run
 pool tokens list; pool tokens new --uses 0; pool tokens revoke none; pool remove lab1; pool key rotate; pool shutdown
 pool network add spare lab1=10.1.0.1; pool network drop none; pool network address lab1 10.77.0.1
 pool export -; pool import /none; pool set-master none; pool force-form --by test
@@ -41,8 +41,6 @@ STATES = {
         "status": (3, r"\AHigh availability is off.*pool ha-enable.*lab1 +0 +not armed"),
         "pool status": (75, "ha-enable"), "pool ha-enable --check": (0, "lab3"),
         "host list": (0, "lab1 +disabled"), "metrics": (0, r'state="disabled"[^\n]*} 1')}),
-    "rehearsing": ("enabling", {
-        "status": (3, r"\ARehearsal: nothing is armed.*pool rehearsal.*lab1 +0 +rehearsing")}),
     "member": ("is enabling|is disabled|is down", {
         "status": (0, r"\AProtected\n  1 of 1 VM runs. No VM is left unprotected.\n  2 hosts may fail."),
         "status --verbose": (0, "incarnation"), "why web": (0, "web is running on lab3"),
@@ -154,9 +152,6 @@ def test_every_command_in_every_state(pool):
         walk.schemas.check("pool join", pool.join(host, token, "--json"))
     within(60, "the hosts hear each other", lambda: walk.run("pool ha-enable --check", check=True), every=1)
     walk.through("disarmed")
-
-    walk.json("pool ha-enable --rehearse")
-    walk.through("rehearsing")
 
     walk.json("pool ha-enable")
     walk.run("vm register web --memory 64MiB --ha-restart-priority restart --host lab3 -- /bin/sleep 100000", check=True)

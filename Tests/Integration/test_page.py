@@ -317,8 +317,8 @@ def test_hung_manager(page, pool):
     wait(3, "the lease is still updated", lambda: page.text("#own dd") != before)
 
 
-def test_rehearsal(page, pool):
-    """A disabled pool and a rehearsal both say that nothing is protected."""
+def test_a_disabled_pool(page, pool):
+    """A disabled pool says that nothing is protected."""
     # In a disabled pool, a host without VMs has the phase "left" [LEAVE-2]. The page must show it like the others.
     for name in page.vms():
         pool.move(name, "lab3")
@@ -329,17 +329,8 @@ def test_rehearsal(page, pool):
     for host in pool.hosts:
         page.sees(host_row(host), "Not armed")
     page.look("disabled")
-    pool.holdfast("pool", "ha-enable", "--rehearse")
-    page.sees("#verdict", "Rehearsal: nothing is armed")
-    for host in pool.hosts:
-        page.sees(host_row(host), "Rehearsing")
-    page.look("rehearsal")
     page.click("Details")
     page.sees("#own", "Not armed")
-    page.click("Show the verdict")
-    page.sees("dialog", "0 false fences")
-    page.look("rehearsal-verdict")
-    page.click("Close")
     pool.holdfast("pool", "ha-enable")
     page.sees("#verdict h2", "Protected", 120)
 

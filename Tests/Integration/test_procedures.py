@@ -171,7 +171,6 @@ PLAYED = {
     "protect-vms: Protect a VM": (None, {"kind": GuestPool}),
     "monitoring: Alerts by mail, webhook and Alertmanager": (name_receiver, {}),
     "fence-agents: Set them up": (wire_board, {}),
-    "rehearsal: Rehearse": (None, {}),
 }
 # These make a pool, so they begin with bare hosts.
 MAKING = ["pool: Make a pool", "storage: Create it", "pool: Make a pool again"]

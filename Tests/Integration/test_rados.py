@@ -111,11 +111,9 @@ def test_a_daemon_that_may_not_blocklist_stays_in_quarantine(pool):
     assert not pool.resets()
 
 
-def test_a_rehearsal(pool):
+def test_off_and_on_again(pool):
     pool.holdfast("pool", "ha-disable", "--yes")
-    within(60, "the disarmed pool begins", lambda: pool.holdfast("pool", "ha-enable", "--rehearse"))
-    within(120, "all hosts rehearse", lambda: pool.ask("pool", "rehearsal", check=False).get("rehearsal", {}).get("members") == pool.hosts)
-    pool.holdfast("pool", "ha-enable")
+    within(60, "the pool is enabled", lambda: pool.holdfast("pool", "ha-enable"))
     pool.wait_until_whole()
     assert not pool.resets()
 

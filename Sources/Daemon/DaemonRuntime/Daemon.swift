@@ -1,9 +1,9 @@
 import ClusterStack
-package import Config
+import Config
 import Control
 import DaemonAPI
 import DaemonRules
-package import LinuxPlatform
+import LinuxPlatform
 import LivesetEngine
 import MessageAuthentication
 import NodeRuntime
@@ -16,21 +16,18 @@ import StatefileLayout
 /// Signals are set up before threads, and the log before anything that can fail. The control socket opens
 /// before the statefile, so that a host can report a missing statefile. The engine starts once the header is
 /// read. Then the bridge runs on this thread.
-package struct Daemon {
-    package let settings: DaemonSettings
+struct Daemon {
+    let settings: DaemonSettings
     let keys: LiveKeys
-    /// Nil in `holdfastd`.
-    let rehearsal: Rehearsal?
-    package let signals: StopSignals
-    package let log: DaemonLog
+    let signals: StopSignals
+    let log: DaemonLog
     private let logThread: LogThread
-    package let notice: @Sendable (String, Int32?) -> Void = { Systemd.notify($0, descriptor: $1) }
+    let notice: @Sendable (String, Int32?) -> Void = { Systemd.notify($0, descriptor: $1) }
 
     /// Prepares what everything else needs: signals, log.
-    init(settings: DaemonSettings, keys: LiveKeys, rehearsal: Rehearsal?) throws(StartFailure) {
+    init(settings: DaemonSettings, keys: LiveKeys) throws(StartFailure) {
         self.settings = settings
         self.keys = keys
-        self.rehearsal = rehearsal
         do {
             signals = try StopSignals()
             logThread = try LogThread(program: "holdfastd")
@@ -121,8 +118,6 @@ package struct Daemon {
         _ runs: RunStore
     ) throws(StartFailure) -> Bool {
         let resumes = former.resumes(in: boot)
-        prepareRehearsal(shared, runs)
-        guard rehearsal == nil || shared.rehearsal.isRehearsing else { return false }
         if !resumes, try !hasPorts(shared) { return false }
         notice("READY=1\nSTATUS=reading the statefile's header", nil)
         let disarmed = DisarmedWatchdog(settings: settings, log: log)
@@ -135,21 +130,6 @@ package struct Daemon {
         guard let found = try waitForHeader(shared, bridgeWaker, disarmed, recovery),
             recovery?.permitsEngine() != false
         else { return false }
-        if let rehearsal {
-            guard let record = rehearsalRecord(fitting: found, shared) else { return false }
-            shared.use(found.statefile)
-            try rehearsal(self)(
-                RehearsalStart(
-                    record: record,
-                    found: found,
-                    shared: shared,
-                    boot: boot,
-                    waker: bridgeWaker,
-                    disarmed: disarmed
-                )
-            )
-            return false
-        }
         let recordings = FlightFolder(
             directory: settings.paths.flightDirectory,
             limit: settings.flight.fileLimit
@@ -170,7 +150,6 @@ package struct Daemon {
         )
         let isHeldOut = run.engine.holdOut != nil
         restartsGracefully = try bridge(shared, returns, runs, bridgeWaker, isHeldOut: isHeldOut, formerEnd)
-        if !restartsGracefully { commitRehearsal(shared) }
         return restartsGracefully
     }
 
@@ -242,7 +221,7 @@ package struct Daemon {
         return try ports.wait(signals, try poller(try waker()))
     }
 
-    package func poller(_ waker: Waker) throws(StartFailure) -> Poller {
+    func poller(_ waker: Waker) throws(StartFailure) -> Poller {
         do throws(SystemError) {
             let poller = try Poller(waker: waker)
             try poller.watch(signals.descriptor)

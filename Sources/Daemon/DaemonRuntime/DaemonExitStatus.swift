@@ -18,9 +18,9 @@ enum DaemonExitStatus: Int32 {
 }
 
 /// Why the daemon cannot run, and its exit status.
-package struct StartFailure: Error, CustomStringConvertible {
+struct StartFailure: Error, CustomStringConvertible {
     var status: DaemonExitStatus
-    package var description: String
+    var description: String
 
     init(_ status: DaemonExitStatus, _ description: String) {
         self.status = status

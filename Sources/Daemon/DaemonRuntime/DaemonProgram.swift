@@ -3,18 +3,17 @@ import LinuxPlatform
 import MessageAuthentication
 import PortGate
 
-/// What `holdfastd` and `holdfast-rehearse` can be asked to do.
+/// What `holdfastd` can be asked to do.
 ///
 /// Each task reports a failure on standard error, and returns the exit status.
 package enum DaemonProgram {
-    /// Guards this host until the daemon may exit; with `rehearsal`, it runs that instead and never arms.
-    package static func run(config: String, rehearsal: Rehearsal? = nil) -> Never {
+    /// Guards this host until the daemon may exit.
+    package static func run(config: String) -> Never {
         let code = status { () throws(StartFailure) in
             let (settings, keys) = try read(config, mayLackPool: true)
             // Also with the gate switched off, because an earlier run may have left one that peers rely on.
             if settings.xapi == nil { SocketMark.set(GateFilter.mark) }
-            if rehearsal == nil { Daemon.handOverToRehearsal(settings) }
-            return try Daemon(settings: settings, keys: keys, rehearsal: rehearsal).run()
+            return try Daemon(settings: settings, keys: keys).run()
         }
         OwnProcess.end(status: code)
     }

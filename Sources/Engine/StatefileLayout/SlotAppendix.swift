@@ -1,8 +1,7 @@
 public import ByteFormat
 public import PoolModel
 
-// A slot may carry more bytes between its rows and its message code. Every decoder skips them. A rehearsal
-// keeps its records there (decision 0130).
+// A slot may carry more bytes between its rows and its message code. Every decoder skips them.
 extension StatefileCodec {
     /// The most bytes that fit behind a slot's own fields.
     public var appendixRoom: Int {

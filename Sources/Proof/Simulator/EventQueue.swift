@@ -45,8 +45,6 @@ enum SimulatedEventKind: UInt8, BitwiseCopyable, Sendable {
     case changeTurn
     /// A new machine repeats its request to join.
     case joinTurn
-    /// Every host that rehearses, or is disarmed, looks at the slots.
-    case rehearsalTurn
     /// A torn write is completed; item: I/O.
     case tearMends
     /// A test's closure runs; item: its index.

@@ -13,7 +13,6 @@ package enum Feature: String, CaseIterable, Sendable {
     case lockRelease = "locks"
     case portal
     case change
-    case rehearsal
     case recovery
     /// An operator works with libvirt.
     case byHand = "hand"
@@ -68,7 +67,6 @@ extension World {
         case .portal: hosts.contains { $0.isUp && $0.portals.dead != 0 }
         case .change: isChanging
         case .recovery: pool?.run != nil || pool?.newest.recovery?.isOpen == true
-        case .rehearsal: hosts.contains { $0.rehearsal != nil }
         }
     }
 }

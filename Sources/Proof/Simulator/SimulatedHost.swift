@@ -66,11 +66,6 @@ final class SimulatedHost {
     var portals = PortalState()
     /// Its part in a created pool; nil if it has none.
     var changes: SimulatedChangePort?
-    /// The run that rehearses, in the place of `run`.
-    var rehearsal: SimulatedRehearsal?
-    var savedRehearsal: SavedRehearsal?
-    /// Until when an operator's request for a rehearsal holds, in nanoseconds of the world.
-    var rehearsalWantedUntil: Int64 = 0
     /// The copy of the statefile that this host sees instead of the original, if any.
     var copy: SharedDisk?
     /// The path hangs once the next slot write is acknowledged.

@@ -6,7 +6,7 @@ import PoolModel
 extension World {
     /// A new run of the daemon.
     func daemonStarts(_ host: SimulatedHost) {
-        guard host.isUp, !host.daemonRuns, host.rehearsal == nil, isInstalled(host) else { return }
+        guard host.isUp, !host.daemonRuns, isInstalled(host) else { return }
         guard host.changes?.begin() != false else {
             return queue.schedule(
                 .daemonStarts,
@@ -15,7 +15,6 @@ extension World {
                 run: host.runNumber
             )
         }
-        if startsRehearsing(host) { return }
         host.runNumber &+= 1
         note(.daemonStarted, on: host)
         var start = EngineStart(boot: host.boot, nonce: RunNonce(random.next() | 1), persisted: host.file)
@@ -56,7 +55,6 @@ extension World {
 
     /// Ends the daemon; the kernel, the guests and an armed watchdog keep running.
     func daemonEnds(_ host: SimulatedHost) {
-        host.rehearsal = nil
         guard let run = host.run else { return }
         leaveOperationsBehind(host, run)
         settlePersists(host, run)

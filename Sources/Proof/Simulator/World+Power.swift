@@ -168,7 +168,7 @@ extension World {
     }
 
     func crash(_ host: SimulatedHost) {
-        guard host.daemonRuns || host.rehearsal != nil else { return }
+        guard host.daemonRuns else { return }
         note(.daemonCrashed, on: host)
         restart(host)
     }
@@ -194,7 +194,7 @@ extension World {
     }
 
     func restart(_ host: SimulatedHost) {
-        guard host.daemonRuns || host.rehearsal != nil else { return }
+        guard host.daemonRuns else { return }
         let isPrepared = host.run?.isRestartPlanned == true && host.view.restarting == host.index
         daemonEnds(host)
         let manners =

@@ -55,8 +55,6 @@ package final class World {
     var finishedOrders: Set<StartOrderID> = []
     /// Nil if the pool has a fixed host table.
     package internal(set) var pool: CreatedPool?
-    /// Set by the first request for a rehearsal, so that other worlds spend nothing on them.
-    var watchesRehearsals = false
     var features = FeatureLog()
     var scripts: [@Sendable (World) -> Void] = []
     /// How often everything was repaired; a fault that is still to begin does not outlive that.
@@ -198,7 +196,6 @@ package final class World {
         case .hypervisorAdvances: host.hypervisor?.advance()
         case .changeTurn: changeTurn(host)
         case .joinTurn: pursueJoin()
-        case .rehearsalTurn: rehearsalTurn()
         case .watchdogExpires: watchdogExpires(host, epoch: event.run)
         case .boots, .daemonStarts, .engineTurn, .fenceTurn, .roundDeadline, .thaws, .threadRuns,
             .persistDone, .persistFailed, .guestsStopped, .linksSeen, .gateTurn:
@@ -223,8 +220,7 @@ package final class World {
         case .linksSeen: seeLinks(host)
         case .gateTurn: if host.run?.gateTurnAt == event.time { gateTurn(host) }
         case .script, .ioReachesDisk, .ioCompletes, .tearMends, .deliver, .watchdogExpires, .managerTurn,
-            .recordIOCompletes, .recordWriteLands, .serviceTurn, .changeTurn, .joinTurn, .rehearsalTurn,
-            .hypervisorAdvances:
+            .recordIOCompletes, .recordWriteLands, .serviceTurn, .changeTurn, .joinTurn, .hypervisorAdvances:
             preconditionFailure("events of the world are carried out by the world")
         }
     }

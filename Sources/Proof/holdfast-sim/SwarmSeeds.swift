@@ -31,7 +31,7 @@ struct SwarmSeeds: ParsableCommand {
     @Option(help: "Simulated hours per seed. The default is one phase of faults, 90 s with fast timing.")
     var hours: Double?
 
-    @Flag(help: "Play every feature together: managers, VMs, changes of the pool, rehearsals, portals.")
+    @Flag(help: "Play every feature together: managers, VMs, changes of the pool, portals.")
     var managers = false
 
     @Option(

@@ -20,8 +20,6 @@ package enum Systemd {
             guard let name = unsafe list?[Int(index)] else { continue }
             numbers[unsafe String(cString: name)] = SD_LISTEN_FDS_START + index
             unsafe free(name)
-            // The library sets close-on-exec, but `holdfastd` may still become `holdfast-rehearse`.
-            _ = fcntl(SD_LISTEN_FDS_START + index, F_SETFD, 0)
         }
         return numbers
     }()

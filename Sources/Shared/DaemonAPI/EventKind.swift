@@ -83,8 +83,6 @@ package enum EventKind: String, Sendable, CaseIterable {
     case statefileError = "statefile-trouble"
     /// The pool moves to another statefile, or has moved.
     case statefileMove = "statefile-move"
-    /// A rehearsal begins or ends, or says what an armed pool would have done.
-    case rehearsal
     /// XAPI failed, was restarted or answers again.
     case toolstack
     /// Datagrams or records were refused.
@@ -199,7 +197,6 @@ package enum EventKind: String, Sendable, CaseIterable {
         case .heldOut: "d41feb76281a4ad29e8d70cebd5c94f6"
         case .statefileError: "8989d2e27fd64f999ee512f09416d6a2"
         case .statefileMove: "b0e4d1f7c6a94b2f9d3c5a7e18f2604d"
-        case .rehearsal: "7c1e5b9d0a3f4e62b8d4f17a29c6e803"
         case .toolstack: "3f9a6c1d52e847b0a4d7e2c98b15f063"
         case .rejections: "92f62c6b2c9d470ea097255c27a0b063"
         case .manager: "40c58f2f102042ec99197ccdb4a488fe"

@@ -5,7 +5,6 @@ extension Condition {
     /// The names of the conditions, on which scripts may rely; each has one row in `Kind.all`.
     package enum Code: String, Codable, CaseIterable, Sendable {
         // The pool's state, and this host's place in it.
-        case rehearsal
         case poolNotActive = "pool-not-active"
         case notMember = "not-member"
         case left
@@ -167,15 +166,6 @@ extension Condition.Kind {
     package static let all = [standing, hosts, storage, networks, daemon, managers, vms].flatMap(\.self)
 
     private static let standing: [Self] = [
-        Self(
-            .rehearsal,
-            .error,
-            "no VM is protected: the hosts only log what an armed pool would do",
-            consequence: "No VM is restarted when its host fails.",
-            remedy:
-                "Read the verdict with 'holdfast pool rehearsal', then go live with 'holdfast pool ha-enable'.",
-            headline: Headline("Rehearsal: nothing is armed", .warning)
-        ),
         Self(
             .poolNotActive,
             .error,

@@ -6,8 +6,6 @@ extension StatusReport {
     /// `managers` are those that its manager has found; there are none below XAPI.
     package func conditions(with managers: [Condition]) -> [Condition] {
         let own = warnings.map { Condition($0, on: host) }
-        // The hosts only pretend, so nothing else that they say is true.
-        guard !isRehearsing else { return own.ranked }
         if hasLeft, managers.contains(where: { $0.code == .hostInMaintenance && $0.subject == .host(host) }) {
             return ([Condition(.ownMaintenance, .host(host))] + own).ranked
         }

@@ -9,7 +9,6 @@ package enum HostState: String, Sendable {
     case unguarded
     case notAnswering = "not answering"
     case disarming
-    case rehearsing
     case notArmed = "not armed"
     case left = "out of the pool"
     case off
@@ -34,7 +33,7 @@ package enum HostState: String, Sendable {
             self = .inMaintenance
         } else if host.phase == .unguarded {
             self = .unguarded
-        } else if report.isHAOff || report.isRehearsing {
+        } else if report.isHAOff {
             self = report.sees(host) || hasReported ? HostState.ofUnarmed(host, report) : .notAnswering
         } else if let fault = HostState.fault(of: host, report) {
             self = fault
@@ -47,14 +46,13 @@ package enum HostState: String, Sendable {
     package var tone: Headline.Tone {
         switch self {
         case .ok: .good
-        case .unknown, .inMaintenance, .enteringMaintenance, .rehearsing, .leaving, .answering: .info
+        case .unknown, .inMaintenance, .enteringMaintenance, .leaving, .answering: .info
         case .disarming, .notArmed, .left, .joining, .withoutStorage, .linkDown, .managerSilent: .warning
         case .unguarded, .notAnswering, .off, .heldOut, .resetting, .beingStopped, .notHeard: .bad
         }
     }
 
     private static func ofUnarmed(_ host: HostReport, _ report: StatusReport) -> HostState {
-        if report.isRehearsing { return .rehearsing }
         let isArmed = host.isOwn && report.fencing.isArmed && report.fencing.isUnstoppable != true
         return isArmed || host.phase == .member ? .disarming : .notArmed
     }

@@ -196,8 +196,3 @@ int32_t hf_spawn_process(const struct hf_spawn *spawn, int *pidfd) {
     *pidfd = open_pidfd(child);
     return child;
 }
-
-int hf_exec(const char *path, char **arguments) {
-    execv(path, arguments);
-    return -errno;
-}

@@ -1,5 +1,3 @@
-import CLinux
-
 /// The file of this program, which a package may have replaced or removed since it was started.
 package enum OwnProgram {
     /// The kernel's own link to the program that runs, whatever became of its file.
@@ -26,13 +24,5 @@ package enum OwnProgram {
     package static var installed: String {
         let mark = " (deleted)"
         return path.hasSuffix(mark) ? String(path.dropLast(mark.count)) : path
-    }
-
-    /// Runs `program` in this process, with the same arguments; it returns only if that fails.
-    ///
-    /// The corresponding C function is `execv`.
-    package static func replace(by program: String) -> SystemError {
-        // The runtime keeps the list, which ends with a null pointer, for the life of the process.
-        SystemError("execv", program, result: unsafe hf_exec(program, CommandLine.unsafeArgv))
     }
 }

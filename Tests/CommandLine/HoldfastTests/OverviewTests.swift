@@ -107,12 +107,10 @@ struct OverviewTests {
         )
     }
 
-    @Test("a late heartbeat shows before the host is unheard, and a rehearsal says that nothing is armed")
-    mutating func lateAndRehearsing() {
+    @Test("a late heartbeat shows before the host is unheard")
+    mutating func lateHeartbeat() {
         report.hosts[2].heartbeatAgeMilliseconds = 1200
         #expect(overview.problems == ["The heartbeats of lab3 have stopped."])
-        report.warnings = [WarningReport(.rehearsal, message: "it rehearses")]
-        #expect(overview.headline == "Rehearsal: nothing is armed")
     }
 
     @Test("text from another host cannot steer the terminal")

@@ -52,7 +52,7 @@ extension FuzzTarget {
             HostLossCommand.self, HostWhyCommand.self, LedgerCommand.self,
             LivesetCommand.self,
             MoveMasterCommand.self, PermitStartCommand.self, PoolPlanCommand.self,
-            RearmCommand.self, RehearsalBeginCommand.self,
+            RearmCommand.self,
             VMDefinitionCommand.self, SubmitCommand.self, ProgressCommand.self, VMWhyCommand.self,
         ]
         for type in types { add(type) }

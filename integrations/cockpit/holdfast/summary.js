@@ -2,13 +2,12 @@
 import { request } from "./commands.js";
 import { open } from "./dialog.js";
 import { h } from "./dom.js";
-import { adminButton, badge, bar, button, card, icon, input, message } from "./parts.js";
+import { adminButton, badge, bar, card, icon, input, message } from "./parts.js";
 import { adviceButton } from "./pool-dialogs.js";
-import { showRehearsal } from "./rehearsal.js";
 import { changed, state } from "./state.js";
 import { count, list, memory, sentence, span } from "./words.js";
 
-export function verdictBanner({ tone, title, text, problems = [], advice = [], warnings = [], isRehearsal }) {
+export function verdictBanner({ tone, title, text, problems = [], advice = [], warnings = [] }) {
     const items = (texts, extra) => h("ul", null, texts.map(one => h("li", null, message(sentence(one)), extra?.(one))));
     return h("section", { class: `verdict ${tone}`, id: "verdict", "aria-label": "State of the pool" }, icon(tone),
         h("div", null,
@@ -18,7 +17,6 @@ export function verdictBanner({ tone, title, text, problems = [], advice = [], w
             problems.length > 0 && items(problems.slice(0, 5)),
             problems.length > 5 && h("details", null, h("summary", null, `${problems.length - 5} more`), items(problems.slice(5))),
             advice.length > 0 && h("div", null, h("h3", null, "What to do"), items(advice.slice(0, 5), adviceButton)),
-            isRehearsal && button("Show the verdict so far", null, showRehearsal),
             warnings.length > 0 && h("details", null,
                 h("summary", { class: "warning" }, `${count(warnings.length, "warning")} about this host's setup`), items(warnings))));
 }

@@ -6,10 +6,6 @@ function isLate(host, timing) {
     return !host.isOwn && (host.heartbeatAgeMilliseconds ?? Infinity) > 2 * timing.heartbeatIntervalMilliseconds;
 }
 
-function isRehearsing(report) {
-    return report.warnings.some(warning => warning.code === "rehearsal");
-}
-
 /** The overview waits for the manager, so the status shows a lost host first. */
 function standing(host, row) {
     if (!row) return ["Not known yet", "off"];
@@ -91,6 +87,5 @@ export function judgePool({ overview, status: { report } }, hosts) {
     const { tone, headline, vms, tolerance, gate, problems, advice, warnings } = overview;
     return {
         tone, title: headline, text: [vms, tolerance, gate].filter(Boolean).join(" "), problems, advice, warnings,
-        isRehearsal: isRehearsing(report),
     };
 }

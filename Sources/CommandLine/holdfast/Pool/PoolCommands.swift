@@ -17,8 +17,7 @@ struct PoolCommands: ParsableCommand {
                 name: "Occasional",
                 subcommands: [
                     PoolTokens.self, PoolRemove.self, PoolNetwork.self, PoolKeyCommands.self,
-                    PoolRehearsal.self, PoolRebalance.self, PoolReboot.self, PoolShutDown.self,
-                    PoolExport.self,
+                    PoolRebalance.self, PoolReboot.self, PoolShutDown.self, PoolExport.self,
                     PoolHistory.self, PoolVersions.self, PoolSetMaster.self,
                 ]
             ),

@@ -17,11 +17,7 @@ struct PoolEnable: ParsableCommand {
             changes nothing. Otherwise it arms all hosts while their VMs keep running. If one host cannot arm, \
             it disarms all hosts again and prints the reason. A pool that is already enabled is not changed.
 
-            With --rehearse nothing is armed. The hosts only log and count what an armed pool would do, until \
-            this command is run without it. 'holdfast pool rehearsal' gives the verdict.
-
             EXAMPLE: holdfast pool ha-enable
-            EXAMPLE: holdfast pool ha-enable --rehearse
             EXAMPLE: holdfast pool ha-enable --statefile iscsi://10.0.0.9/iqn.2026-01.org.example:ha/1 --check
             """
     )
@@ -37,9 +33,6 @@ struct PoolEnable: ParsableCommand {
     @Flag(help: "Check every host, and change nothing.")
     var check = false
 
-    @Flag(help: "Arm nothing and restart no VM; only say what an armed pool would do.")
-    var rehearse = false
-
     @Option(
         help: ArgumentHelp("Seconds to wait for every host to arm. After that, all are disarmed again.")
     )
@@ -52,9 +45,6 @@ struct PoolEnable: ParsableCommand {
     func validate() throws {
         guard within >= 1, within <= 3600 else {
             throw ValidationError("--within \(within) is not between 1 and 3600 seconds")
-        }
-        guard !rehearse || !check && statefile == nil else {
-            throw ValidationError("--rehearse cannot be combined with --check or --statefile")
         }
         _ = try address
     }
@@ -77,14 +67,6 @@ struct PoolEnable: ParsableCommand {
     }
 
     func run() throws {
-        let rehearsal = RehearsalSwitch(pool: connection, by: asker.name, limit: .seconds(within))
-        if rehearse {
-            let report = try rehearsal.begin()
-            return try output.show(report) { _ in
-                "the pool rehearses: \(report.members.joined(separator: ", ")). No host is armed and no VM is"
-                    + " protected. See 'holdfast pool rehearsal' in a few days"
-            }
-        }
         let address = try address
         let status = try connection.ask(.daemon, StatusCommand())
         if check, !status.membersElsewhere.isEmpty || status.epoch > 0, let blindness = status.blindness {
@@ -118,11 +100,7 @@ struct PoolEnable: ParsableCommand {
         if check {
             return try report(status.poolState, "every host can be armed; nothing was changed", found)
         }
-        if status.isRehearsing {
-            try rehearsal.goLive()
-        } else {
-            _ = try connection.ask(.daemon, EnableCommand(by: asker.name))
-        }
+        _ = try connection.ask(.daemon, EnableCommand(by: asker.name))
         var arming = Arming(pool: connection, says: !output.json, before: before)
         if try arming.succeeds(within: .seconds(within)) {
             return try report(.active, "high availability is on: \(arming.members)", found)

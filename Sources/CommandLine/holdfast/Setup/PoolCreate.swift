@@ -49,7 +49,7 @@ struct PoolCreate: ParsableCommand {
     )
     var hosts: Int?
 
-    @Flag(help: "Leave high availability off, for example to rehearse first. Hosts can join anyway.")
+    @Flag(help: "Leave high availability off. Hosts can join anyway.")
     var disarmed = false
 
     @Flag(help: "Overwrite whatever the target holds, such as a file system or a partition table.")

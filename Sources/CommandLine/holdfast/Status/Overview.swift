@@ -56,9 +56,7 @@ struct Overview: Codable, Equatable {
         }
         .map { PlainWords.sentence($0.message(for: report.host)) }
         add(conditions.filter(\.severity.reducesProtection), viewer: report.host)
-        guard report.phase == .member, !report.isHAOff, !report.isRehearsing, let list = pool.vms else {
-            return
-        }
+        guard report.phase == .member, !report.isHAOff, let list = pool.vms else { return }
         gate = Self.gate(report)
         if !conditions.contains(where: { $0.severity == .critical }), let promise = pool.promise {
             tolerance = Self.tolerance(promise.answer, list, report)
@@ -135,7 +133,7 @@ struct Overview: Codable, Equatable {
             "\(running) of \(PlainWords.count(all.count, "VM")) \(running == 1 || all.count == 1 ? "runs" : "run")."
         if all.isEmpty {
             text = "The pool has no VM."
-        } else if report.isHAOff || report.isRehearsing {
+        } else if report.isHAOff {
             text += " None would be restarted."
         } else if !names.isEmpty {
             text += " Not protected: \(PlainWords.list(names))."

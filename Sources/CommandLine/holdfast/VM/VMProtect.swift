@@ -113,7 +113,7 @@ struct VMProtect: RequestCommand {
         abstract: "Protect libvirt VMs, on whichever host they are.",
         discussion: """
             Each VM stays an ordinary libvirt VM, and is neither started nor stopped. The pool takes over from its \
-            autostart. The command also works while high availability is off, and in a rehearsal.
+            autostart. The command also works while high availability is off.
 
             For a VM with UEFI or a TPM, it offers to make a folder for that state beside the VM's disk.
 

@@ -3,13 +3,13 @@ import Control
 import DaemonAPI
 import LinuxPlatform
 import NodeRuntime
-package import PoolModel
+import PoolModel
 
 /// A watchdog that was disarmed by permit but keeps counting, because its driver has *nowayout*.
 ///
 /// It must be fed as long as this host runs (decision 0061). The main thread calls `feed` until the
 /// fence loop takes over. A `WatchdogFeeder` feeds it while no daemon runs. Main thread only.
-package final class DisarmedWatchdog {
+final class DisarmedWatchdog {
     private let settings: DaemonSettings
     private let log: DaemonLog
     private var device: WatchdogDevice?
@@ -76,7 +76,7 @@ package final class DisarmedWatchdog {
     }
 
     /// Feeds the device, if there is one, and returns when to feed it next.
-    package func feed(now: MonotonicInstant) -> MonotonicInstant {
+    func feed(now: MonotonicInstant) -> MonotonicInstant {
         guard let timeout = device?.timeout else { return .distantFuture }
         _ = device?.feed()
         return now + timeout / 4

@@ -1,12 +1,12 @@
 import Control
-package import DaemonAPI
+import DaemonAPI
 import LinuxPlatform
 import PoolModel
 
 /// Where the daemon's events go: the log's queue and the history.
 ///
 /// Ordinary threads only; never waits for the journal.
-package struct DaemonLog: Sendable {
+struct DaemonLog: Sendable {
     /// Lines that wait for the writer.
     let queue: LogQueue
     /// What `events` shows.
@@ -33,7 +33,7 @@ package struct DaemonLog: Sendable {
         )
     }
 
-    package func note(
+    func note(
         _ kind: EventKind,
         _ level: EventLevel,
         _ sentence: String,

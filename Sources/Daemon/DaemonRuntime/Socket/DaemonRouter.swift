@@ -24,7 +24,6 @@ enum DaemonRouter {
         addOwnRequests(&router, requests)
         addReturnRequests(&router, requests, clearReturns)
         addPoolRequests(&router, requests)
-        addRehearsal(&router, requests)
         addGateTest(&router, requests)
         ConfigurationRouter.add(to: &router, requests)
         if requests.shared.settings.xapi != nil {
@@ -32,7 +31,6 @@ enum DaemonRouter {
                 [
                     LivesetCommand.name, GuestsCommand.name, PermitStartCommand.name, MoveMasterCommand.name,
                     LeaveCommand.name, EmergencyDisableCommand.name, DisableCommand.name, EnableCommand.name,
-                    RehearsalBeginCommand.name,
                 ],
                 with: AdminFailure(
                     .wrongPhase,
@@ -46,9 +44,7 @@ enum DaemonRouter {
     private static func addReports(_ router: inout AdminRouter, _ shared: DaemonSharedState, _ log: DaemonLog)
     {
         router.on(FiguresCommand.self) { _, _ throws(AdminFailure) in FiguresReport(shared.facts()) }
-        router.on(StatusCommand.self) { _, _ throws(AdminFailure) in
-            shared.rehearsal.masked(StatusReport(shared.facts()))
-        }
+        router.on(StatusCommand.self) { _, _ throws(AdminFailure) in StatusReport(shared.facts()) }
         router.on(EventsCommand.self) { command, _ throws(AdminFailure) in
             log.history.report(since: command.since, limit: command.limit)
         }
@@ -75,7 +71,6 @@ enum DaemonRouter {
     private static func addManager(_ router: inout AdminRouter, _ requests: OperatorRequests) {
         let shared = requests.shared
         router.on(LivesetCommand.self) { _, _ throws(AdminFailure) in
-            if let report = shared.rehearsal.liveset(now: BootClock().now()) { return report }
             let parts = try requests.parts()
             let isFencing = parts.fence.isGuestStopOrdered || parts.fence.fenceReason != nil
             guard var report = LivesetReport(shared.facts(), isFencing: isFencing) else {
@@ -316,12 +311,7 @@ enum DaemonRouter {
             )
         }
         router.on(EnableCommand.self) { command, peer throws(AdminFailure) in
-            // The timer of 'ha-disable --for' asks again, so a rehearsal does not keep the pool disabled.
-            if try requests.endRehearsal("\(command.by ?? "user \(peer.userID)") turns high availability on")
-            {
-                throw AdminFailure(.notReady, "the rehearsal ends first; ask again in a few seconds")
-            }
-            return try requests.ask(
+            try requests.ask(
                 .enable,
                 "enable the pool",
                 by: command.by,

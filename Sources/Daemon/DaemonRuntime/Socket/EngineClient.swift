@@ -1,6 +1,6 @@
 import DaemonAPI
 import LinuxPlatform
-package import LivesetEngine
+import LivesetEngine
 import NodeRuntime
 import PoolModel
 import Synchronization
@@ -9,7 +9,7 @@ import Synchronization
 ///
 /// The ring allows only one producer, so a mutex serialises the callers. The bridge delivers the engine's
 /// answers here and wakes the waiting thread.
-package final class EngineClient: Sendable {
+final class EngineClient: Sendable {
     private struct State {
         var lastTicket: UInt64 = 0
         var answers: [UInt64: RequestAnswer] = [:]
@@ -63,12 +63,12 @@ package final class EngineClient: Sendable {
     }
 
     /// Posts a request without waiting for the answer; for the bridge.
-    package func request(_ request: OperatorRequest) -> Bool {
+    func request(_ request: OperatorRequest) -> Bool {
         state.withLock { _ in link.post(.requested(request, ticket: 0), by: .bridge) }
     }
 
     /// Delivers the engine's answers; for the bridge.
-    package func deliver() {
+    func deliver() {
         while let answer = link.answers.pop() {
             guard answer.ticket != 0 else { continue }
             state.withLock { state in

@@ -14,7 +14,6 @@ struct OperatorRequests: Sendable {
     /// The running parts, or a refusal that says why there are none.
     func parts() throws(AdminFailure) -> RunningParts {
         if let parts = shared.parts { return parts }
-        if shared.rehearsal.isRehearsing { throw RehearsalRequests.refusal }
         guard let why = shared.facts().statefileError, why != HeaderReading.notYet else {
             throw AdminFailure(.notReady, "the daemon has not read the statefile yet; ask again")
         }

@@ -165,7 +165,7 @@ struct Assembly {
         reportStatefile(found)
     }
 
-    func makeParts(
+    private func makeParts(
         _ header: StatefileHeader,
         _ wakers: Wakers,
         _ counters: [NetworkCounters],
@@ -215,8 +215,8 @@ struct Assembly {
         return FlightParts(ring: ring, store: store)
     }
 
-    /// Starts the threads that serve an engine, real or rehearsed, and returns what its own thread needs.
-    func prepareEngine(
+    /// Starts the threads that serve the engine, and returns what its own thread needs.
+    private func prepareEngine(
         _ settings: EngineSettings,
         from start: EngineStart,
         generation: PoolGeneration,
@@ -324,7 +324,7 @@ struct Assembly {
         return trigger
     }
 
-    func reportGrants(_ threads: LoopThreads) {
+    private func reportGrants(_ threads: LoopThreads) {
         for (thread, grant) in threads.grants {
             if let warning = SafetyWarnings.notRealtime(thread, grant) { warn(warning) }
         }
@@ -345,7 +345,7 @@ struct Assembly {
         }
     }
 
-    func reportStatefile(_ found: HeaderFound) {
+    private func reportStatefile(_ found: HeaderFound) {
         let header = found.header
         log.note(
             .statefileError,

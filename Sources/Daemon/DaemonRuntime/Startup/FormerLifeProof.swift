@@ -1,19 +1,19 @@
 import Config
 import Control
 import DaemonAPI
-package import LinuxPlatform
+import LinuxPlatform
 import LivesetEngine
-package import PoolModel
+import PoolModel
 
 /// What the host's own file says of its former life, as it was read.
-package struct FormerLife {
+struct FormerLife {
     /// Nil if there is no file; it is then unknown whether a member armed the watchdog in this boot
     /// ([INC-2]).
-    package let found: (record: PersistedIncarnation, binding: IncarnationBinding?)?
+    let found: (record: PersistedIncarnation, binding: IncarnationBinding?)?
     let isReadable: Bool
 
     /// Reads the file in the state directory, and logs any error.
-    package init(reading directory: String, _ log: DaemonLog) {
+    init(reading directory: String, _ log: DaemonLog) {
         var found: (record: PersistedIncarnation, binding: IncarnationBinding?)?
         var isReadable = true
         do throws(OwnFileError) {
@@ -36,13 +36,13 @@ package struct FormerLife {
 ///
 /// A state directory can be lost, restored from a backup, or copied with a disk. Another host's record proves
 /// nothing.
-package struct FormerLifeProof: Equatable, Sendable {
+struct FormerLifeProof: Equatable, Sendable {
     /// The record, if it belongs to this host.
-    package var record: PersistedIncarnation?
+    var record: PersistedIncarnation?
     /// False if the record is unreadable or belongs to another host; nothing is known then.
     var isReadable = true
     /// The record was written on this very machine for this pool.
-    package var isOfThisMachine = false
+    var isOfThisMachine = false
     /// This boot held a number under another host name.
     var wasHeldElsewhere = false
 
@@ -50,7 +50,7 @@ package struct FormerLifeProof: Equatable, Sendable {
     static let unreadable = FormerLifeProof(record: nil, isReadable: false)
 
     /// Compares `found`, the content of the own file, with `present`.
-    package static func of(
+    static func of(
         _ found: (record: PersistedIncarnation, binding: IncarnationBinding?)?,
         present: IncarnationBinding,
         boot: BootID
@@ -70,7 +70,7 @@ package struct FormerLifeProof: Equatable, Sendable {
 }
 
 /// Distinguishes this machine from others.
-package enum MachineIdentity {
+enum MachineIdentity {
     /// The address and machine-id hash that this host writes to its slot.
     static func origin(_ settings: DaemonSettings) -> SlotOrigin {
         let address = settings.heartbeat.networks.first.flatMap { SocketAddress($0.bind) }

@@ -183,9 +183,6 @@ struct HostCheck {
     }
 
     private mutating func lookAtPeers(_ header: StatefileHeader, _ own: HostIndex) {
-        if running?.warnings.contains(RehearsalRequests.warning) == true {
-            return unseen.append("heartbeats of the other hosts: the pool rehearses; see 'holdfast status'")
-        }
         let networks = settings.heartbeat.networks
         let timeout = settings.timing.derived.hearingWait
         let hearing: HeartbeatHearing

@@ -62,7 +62,6 @@ struct FormatMonitor: Sendable {
         var authenticator = HMACAuthenticator(following: keys)
         do throws(StatefileError) {
             var device = try shared.settings.statefile.source.device(for: StatefileUse(.read, .tool))
-            var rehearsals = RehearsalMonitor(shared)
             while isDisarmed(parts) {
                 // Hosts may have joined since this run began.
                 let parts = shared.parts ?? parts
@@ -72,10 +71,6 @@ struct FormatMonitor: Sendable {
                     until: ToolTimeouts.deadline
                 )
                 guard header.generation == parts.header.generation else {
-                    return restart(clock)
-                }
-                if let reason = try rehearsals.look(parts, &device, &authenticator) {
-                    log.note(.rehearsal, .notice, "\(reason): the daemon restarts to take part")
                     return restart(clock)
                 }
                 clock.sleep(until: clock.now() + FormatMonitor.interval)

@@ -6,12 +6,12 @@ import MessageAuthentication
 import NodeRuntime
 import PoolModel
 import Statefile
-package import StatefileLayout
+import StatefileLayout
 import Synchronization
 
 /// The statefile's header and the related facts that the engine needs.
-package struct HeaderFound: Sendable {
-    package let header: StatefileHeader
+struct HeaderFound: Sendable {
+    let header: StatefileHeader
     let facts: DeviceFacts
     /// Where it was found: the pool may have moved.
     let statefile: StatefileSettings

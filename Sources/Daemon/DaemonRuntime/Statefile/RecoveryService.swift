@@ -180,11 +180,8 @@ final class RecoveryService: Sendable {
     /// Returns the step that is complete.
     private func act(on order: RecoveryOrder, _ status: EngineStatus?) -> RecoveryOrder.Step? {
         let (parts, hasEngine) = (shared.parts, state.withLock { $0.hasEngine })
-        if hasEngine, status == nil {
-            // An engine that has just started has no status yet, and that of a rehearsal never has one here.
-            if shared.rehearsal.isRehearsing { kill(getpid(), SIGTERM) }
-            return nil
-        }
+        // An engine that has just started has no status yet.
+        if hasEngine, status == nil { return nil }
         if order.attempt == 0, let parts, let status, status.isMember {
             // It has formed a pool of its own on the former statefile, and the others run its VMs.
             _ = parts.engineClient.request(.fence(status.own))

@@ -1,10 +1,10 @@
-package import Config
+import Config
 import Control
 import DaemonAPI
-package import DaemonRules
+import DaemonRules
 import LinuxPlatform
 import LivesetEngine
-package import NodeRuntime
+import NodeRuntime
 import PoolChange
 import PoolModel
 import Statefile
@@ -12,12 +12,12 @@ import StatefileLayout
 import Synchronization
 
 /// The parts of the daemon that exist once the statefile's header was read.
-package struct RunningParts: Sendable {
+struct RunningParts: Sendable {
     /// The statefile's header, with the present hosts.
     var header: StatefileHeader
-    package let engine: EngineLink
-    package let fence: FenceLink
-    package let engineClient: EngineClient
+    let engine: EngineLink
+    let fence: FenceLink
+    let engineClient: EngineClient
     let storage: Snapshot<StatefileStatistics>
     let statefile: StatefileProgress
     let watchdog: WatchdogReport
@@ -29,7 +29,7 @@ package struct RunningParts: Sendable {
     /// The manager's newest beat; the socket's thread writes it, and only the storage thread reads it.
     let beat = Snapshot<ManagerBeat>()
     var areaNews: AreaNews?
-    /// Nil below XAPI, and in a rehearsal.
+    /// Nil below XAPI.
     var gate: HostGate?
 }
 
@@ -52,7 +52,7 @@ enum PassingWarnings: CaseIterable {
 /// The state that the daemon's ordinary threads share, behind one briefly held lock.
 ///
 /// The engine, fence and storage threads never touch it; they publish through their own links.
-package final class DaemonSharedState: Sendable {
+final class DaemonSharedState: Sendable {
     private struct State {
         var settings: DaemonSettings
         var parts: RunningParts?
@@ -75,17 +75,15 @@ package final class DaemonSharedState: Sendable {
     }
 
     /// What the configuration says, with the statefile that the pool uses now.
-    package var settings: DaemonSettings { state.withLock { $0.settings } }
+    var settings: DaemonSettings { state.withLock { $0.settings } }
     /// When the daemon started.
     let startedAt: MonotonicInstant
-    package let rehearsal: RehearsalRequests
     private let state: Mutex<State>
     let endSigns = EndSigns()
     private let hasRecordedFence = Atomic<Bool>(false)
 
     init(settings: DaemonSettings, startedAt: MonotonicInstant, guests: GuestLedger) {
         self.startedAt = startedAt
-        rehearsal = RehearsalRequests(stateDirectory: settings.paths.stateDirectory)
         // Networks may be added while the daemon runs.
         let count = 4
         state = Mutex(
@@ -179,7 +177,7 @@ package final class DaemonSharedState: Sendable {
 
     var warnings: [WarningReport] { state.withLock { $0.allWarnings } }
 
-    package var guests: GuestLedger { state.withLock { $0.guests } }
+    var guests: GuestLedger { state.withLock { $0.guests } }
 
     func note(gateHolds: Bool?) { state.withLock { $0.gateHolds = gateHolds } }
     func note(gateObstacle: GateObstacle?) { state.withLock { $0.gateObstacle = gateObstacle } }
@@ -212,7 +210,7 @@ package final class DaemonSharedState: Sendable {
         state.withLock { body(&$0.guests) }
     }
 
-    /// A snapshot of the whole daemon; in a rehearsal, with that engine (see `RehearsalRequests.masked`).
+    /// A snapshot of the whole daemon.
     func facts(now: MonotonicInstant = BootClock().now()) -> DaemonFacts {
         let copy = state.withLock { $0 }
         var facts = DaemonFacts(settings: copy.settings, now: now, startedAt: startedAt)
@@ -227,7 +225,7 @@ package final class DaemonSharedState: Sendable {
             network.pingTargetAnswers = copy.pingTargetAnswers[index]
             return network
         }
-        guard let parts = copy.parts ?? rehearsal.parts else { return facts }
+        guard let parts = copy.parts else { return facts }
         facts.take(parts)
         return facts
     }

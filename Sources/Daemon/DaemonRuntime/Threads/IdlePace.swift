@@ -1,9 +1,9 @@
-package import Config
-package import PoolModel
+import Config
+import PoolModel
 
 /// How often the daemon's threads look for work when no event wakes them.
-package struct IdlePace {
-    package var status = TimeSpan.milliseconds(200)
+struct IdlePace {
+    var status = TimeSpan.milliseconds(200)
     var bridge = TimeSpan.milliseconds(500)
     var flight = TimeSpan.milliseconds(100)
     /// How often an armed host looks whether it was disarmed, after which its statefile may be formatted.
@@ -14,7 +14,7 @@ extension DaemonSettings {
     /// A pool with long intervals is in no hurry.
     ///
     /// Under XAPI there is also no manager that needs a fresh status, and no cgroup to watch.
-    package var pace: IdlePace {
+    var pace: IdlePace {
         let heartbeat = timing.derived.heartbeatInterval
         guard xapi != nil || heartbeat >= .seconds(2) else { return IdlePace() }
         let interval = min(heartbeat, .seconds(xapi == nil ? 1 : 2))

@@ -54,7 +54,7 @@ final class SimulatedChangePort: ChangePort {
         if let order = memory.pending(for: inUse) {
             // On one address, a host that has missed a later attempt needs no word from its peers.
             if case .found(let newer) = fetched, newer.recoveryCount >= order.count {
-                (inUse, proposals, host.savedRehearsal) = (newer, [:], nil)
+                (inUse, proposals) = (newer, [:])
             }
         } else if !holdsNumber, case .found(let newer) = fetched {
             (inUse, proposals) = (newer, [:])

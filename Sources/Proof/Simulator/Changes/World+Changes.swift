@@ -164,7 +164,7 @@ extension World {
     private func install(_ configuration: PoolConfiguration, on host: SimulatedHost, _ pool: CreatedPool) {
         losePower(host)
         (host.localCopy.inherited, host.libvirt) = (nil, LibvirtFiles())
-        (host.file, host.isFileSpoilt, host.selfFencesInRow, host.savedRehearsal) = (nil, false, 0, nil)
+        (host.file, host.isFileSpoilt, host.selfFencesInRow) = (nil, false, 0)
         host.changes = SimulatedChangePort(of: host, configuration, pool, in: self)
         givePower(host)
     }

@@ -172,7 +172,7 @@ extension SimulatedChangePort {
     func answer(_ order: RecoveryOrder, as entry: PoolHost) -> RecoveryAnswer? {
         guard publicKey == entry.publicKey, host.isUp, host.asleepUntil <= world.time,
             !host.isFrozen(.engine),
-            host.daemonRuns || host.rehearsal != nil || isWaiting
+            host.daemonRuns || isWaiting
         else { return nil }
         let status = status()
         if let status { memory.note(epoch: status.newestEpoch, status.view, rows: inUse.rowsUsed) }
@@ -198,9 +198,7 @@ extension SimulatedChangePort {
     func pursueOrder() -> RecoveryOrder.Step? {
         guard let order = memory.pending(for: inUse) else { return nil }
         let isArmed = host.run?.fenceLink.phase.isDisarmed == false
-        switch host.rehearsal == nil
-            ? RecoveryRule.action(at: order.step, status(), isArmed: isArmed) : .restart
-        {
+        switch RecoveryRule.action(at: order.step, status(), isArmed: isArmed) {
         case .ask(let request): _ = world.request(request, of: host)
         case .restart: world.restart(host)
         case .done(let step): return step

@@ -25,12 +25,6 @@ final class SimulatedDaemonSocket: DaemonPort {
     }
 
     func liveset() throws(DaemonFailure) -> LivesetSnapshot {
-        if host.rehearsal != nil, let last = host.savedRehearsal?.liveset {
-            let isLive = host.path == .healthy
-            return LivesetSnapshot(
-                last.whileRehearsing(isStorageLive: isLive, hasNumber: true, now: host.now)
-            )
-        }
         // Like the real socket, it answers with the last published status, also while the engine hangs.
         if let published, published.run == host.runNumber,
             published.at > max(host.announcedAt, world.time - 2_000_000_000) || host.isFrozen(.engine)
@@ -53,7 +47,6 @@ final class SimulatedDaemonSocket: DaemonPort {
     }
 
     func report(_ guests: GuestsCommand) throws(DaemonFailure) {
-        guard host.rehearsal == nil else { return }
         let run = try answeringRun()
         run.guestLedger.managerReported(running: guests.running)
         run.hasHeardManager = true

@@ -35,23 +35,6 @@ extension FaultSource {
         }
     }
 
-    mutating func rehearsal(_ host: HostSet) {
-        act(.ask(host, .disable))
-        var delay = TimeSpan.zero
-        // The command repeats its request until the host has disarmed.
-        for _ in 0..<3 {
-            delay = delay + span(timing.roundInterval, timing.grace)
-            act(.startLeft, after: delay)
-            fault(.beginRehearsal, host, after: delay)
-        }
-        delay = delay + length()
-        if chance.oneIn(2) { fault(.endRehearsal, anyHost(), after: delay) }
-        for _ in 0..<2 {
-            delay = delay + span(.zero, timing.grace)
-            act(.enableDisabled, after: delay)
-        }
-    }
-
     mutating func lostStatefile(_ host: HostSet) {
         var delay = span(.zero, timing.certainlyDead)
         if chance.oneIn(3) {

@@ -149,7 +149,6 @@ struct FaultSource {
         case .wholeArray: wholeArray()
         case .change: change(host)
         case .portal: portal(host)
-        case .rehearsal: rehearsal(host)
         case .recovery: lostStatefile(host)
         case .move: movedStatefile()
         }

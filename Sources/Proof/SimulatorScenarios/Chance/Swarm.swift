@@ -101,7 +101,6 @@ package enum Swarm {
         } else {
             without.insert(.keys)
         }
-        if world.settings.storage.blockBytes < 4096 { without.insert(.rehearsal) }
         if world.settings.storage.portals == 1 { without.insert(.portal) }
         // The first seeds keep their draws, so they move the statefile only in place of a recovery.
         if plan.seed <= 2000, !without.contains(.recovery) { without.insert(.move) }

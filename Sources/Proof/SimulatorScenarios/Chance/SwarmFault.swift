@@ -88,8 +88,6 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case change
     /// One portal of the storage is gone for a host or for all.
     case portal
-    /// The pool is disabled, rehearses, and goes live again.
-    case rehearsal
     /// The statefile is lost or restored, and often `pool recover` runs among other faults.
     case recovery
     /// Racks, placement rules and a promise; then hosts fail.
@@ -111,7 +109,6 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     ///
     /// A run that leaves them all out draws what it always drew, so the seeds that catch mutants stay valid.
     package static let ofMixedWorlds: [SwarmFault] = [
-        .wholeArray, .fenceAgent, .nfsLocks, .change, .portal, .rehearsal, .recovery, .rules, .hungWrite,
-        .byHand, .move,
+        .wholeArray, .fenceAgent, .nfsLocks, .change, .portal, .recovery, .rules, .hungWrite, .byHand, .move,
     ]
 }

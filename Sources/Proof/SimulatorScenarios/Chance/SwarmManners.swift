@@ -87,13 +87,8 @@ struct SwarmManners {
 
     /// What only a mixed world has.
     private mutating func mixed() {
-        // Only large blocks have room for a rehearsal. It disables the pool for long, so few seeds have it.
         let blocks = Setting.make("storage-blocks {blocks}", .phrase("4096"))
-        if chance.oneIn(plan.without.isEmpty ? 5 : 1), !plan.without.contains(.rehearsal),
-            !settings.contains(blocks)
-        {
-            settings.append(blocks)
-        }
+        if chance.oneIn(5), plan.without.isEmpty, !settings.contains(blocks) { settings.append(blocks) }
         add("founders {number64}", .number(UInt64(plan.hosts)))
         if !plan.without.contains(.portal), chance.oneIn(plan.without.isEmpty ? 2 : 1) {
             add("portals {portal}", .number(chance.oneIn(4) ? 3 : 2))

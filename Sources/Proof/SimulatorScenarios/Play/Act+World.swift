@@ -122,9 +122,8 @@ extension World {
 
     /// Asks every host to enable the pool if any host is waiting for that.
     ///
-    /// VMs are stopped only on hosts that cannot join otherwise. A rehearsal is ended on one host.
+    /// VMs are stopped only on hosts that cannot join otherwise.
     fileprivate func enableDisabled() {
-        if let first = poolHosts.first(where: { isRehearsing($0.row) }) { endRehearsal(on: first.row) }
         each(all) { host in
             if status(of: host)?.joinObstacle == .guestsFromBefore { setGuests(host, running: false) }
         }

@@ -38,7 +38,6 @@ struct StateJudge {
             first(hosts) { world.isArmed($0) == isArmed }.map { "\($0) is \(isArmed ? "disarmed" : "armed")" }
         case .phase(let hosts, let phase): phaseObjection(hosts, phase)
         case .waits(let hosts, let obstacle): waitObjection(hosts, obstacle)
-        case .rehearses(let hosts): first(hosts, where: world.isRehearsing).map { "\($0) does not rehearse" }
         case .vmsRun: world.vmObjection
         }
     }

@@ -73,8 +73,6 @@ package enum StateClaim: Equatable, Sendable {
     case inNoLiveset(HostSet)
     /// The same, except for a host that was lost in a planned restart, whose D is longer ([RESTART-2]).
     case inNoLivesetUnlessRestarting(HostSet)
-    /// Each of these hosts rehearses.
-    case rehearses(HostSet)
     /// Every protected VM runs somewhere.
     case vmsRun
 }

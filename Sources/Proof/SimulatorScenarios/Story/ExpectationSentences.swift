@@ -183,9 +183,6 @@ enum ExpectationSentences {
         state("{hosts} is|are in no liveset or restarting", StateClaim.inNoLivesetUnlessRestarting) {
             if case .inNoLivesetUnlessRestarting(let hosts) = $0 { hosts } else { nil }
         },
-        state("{hosts} rehearses|rehearse", StateClaim.rehearses) {
-            if case .rehearses(let hosts) = $0 { hosts } else { nil }
-        },
         state("{hosts} armed", { .armed($0, true) }) {
             if case .armed(let hosts, true) = $0 { hosts } else { nil }
         },

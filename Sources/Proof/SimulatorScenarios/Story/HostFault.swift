@@ -54,8 +54,6 @@ package enum HostFault: String, CaseIterable, Sendable {
     case loseSeal = "remove gate seal of"
     /// The VMs that come to an empty host write past its gate.
     case bypassGate = "bypass gate of"
-    case beginRehearsal = "begin rehearsal on"
-    case endRehearsal = "end rehearsal on"
 
     /// Applies the fault or repair to a host.
     func strike(_ host: Int, in world: World) {
@@ -102,8 +100,6 @@ package enum HostFault: String, CaseIterable, Sendable {
         case .forgetFences: world.forgetSelfFences(host)
         case .loseFilter, .loseSeal: world.loseBarrier(of: host, isFilter: self == .loseFilter)
         case .bypassGate: world.bypassGate(of: host)
-        case .beginRehearsal: world.beginRehearsal(on: host)
-        case .endRehearsal: world.endRehearsal(on: host)
         }
     }
 
@@ -112,7 +108,7 @@ package enum HostFault: String, CaseIterable, Sendable {
         switch self {
         case .powerOn, .restartDaemon, .plugStorage, .plugNetwork, .unclogNetwork, .mendSysrq, .mendWatchdog,
             .mendFeeds, .unlockWatchdog, .clearDisk, .startGuests, .stopGuests, .proveGuestStops,
-            .forgetFences, .beginRehearsal, .endRehearsal, .removeClones:
+            .forgetFences, .removeClones:
             true
         case .powerOff, .reboot, .crashDaemon, .cutStorage, .failStorage, .loseSession, .tearWrite,
             .failWrite, .failRead, .spoilOldBallot, .cutNetwork, .silenceNetwork, .clogNetwork, .breakSysrq,

@@ -44,9 +44,6 @@ int hf_access_as(uint32_t user, uint32_t group, const char *path, int mode);
 /* Looks an account up; the corresponding C function is getpwnam_r. */
 bool hf_find_user(const char *name, uint32_t *user, uint32_t *group);
 
-/* Replaces this program; it returns only -errno. */
-int hf_exec(const char *path, char **arguments);
-
 /* Forks and executes; every other descriptor is closed in the child, all signals are unblocked. Returns
    the pid, and a pidfd in `pidfd`. -errno also when the program could not be executed. */
 int32_t hf_spawn_process(const struct hf_spawn *spawn, int *pidfd);

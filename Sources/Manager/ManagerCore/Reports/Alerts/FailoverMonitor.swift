@@ -38,7 +38,7 @@ struct FailoverMonitor: Sendable {
     private static func cause(_ view: ManagerView, _ status: StatusReport) -> (text: String, after: TimeSpan)?
     {
         let isOff = status.poolState == .disabled || status.joinObstacle?.obstacle == .poolDisabled
-        guard !isOff || status.isRecovering == true, !status.isRehearsing else { return nil }
+        guard !isOff || status.isRecovering == true else { return nil }
         // A certificate, and so a cold start, can take this long.
         let proof = Condition.Alert.timeout + .milliseconds(status.timing.certainlyDeadMilliseconds)
         guard status.phase == .member || status.phase == .leaving, status.poolState == .active else {
