@@ -27,8 +27,7 @@ def alert_settings(folder):
         "mail": {**mail, "user": "pool", "password-file": str(secret), "ca-file": str(folder / "ca")},
         "untrusted": {**mail, "level": "critical"},
         "chat": {"type": "webhook", "url": f"http://{ADDRESS}:8080/", "token-file": str(secret)},
-        "hangs": {"type": "webhook", "url": f"http://{ADDRESS}:8080/hangs"},
-        "manager": {"type": "alertmanager", "url": f"http://{ADDRESS}:9093"}}
+        "hangs": {"type": "webhook", "url": f"http://{ADDRESS}:8080/hangs"}}
     settings = {"pool-name": "lab", "group-wait": "4s", "update-interval": "10s", "resolve-after": "5s"}
     settings |= {f"receivers.{name}.{key}": value for name, keys in receivers.items() for key, value in keys.items()}
     return [f"alerts.{key}={json.dumps(value)}" for key, value in settings.items()]
@@ -74,10 +73,9 @@ def test_the_metrics_have_the_right_formats(pool, world):
 
 
 def test_each_receiver_gets_a_test_message(pool, world):
-    for receiver in ("mail", "chat", "manager"):
+    for receiver in ("mail", "chat"):
         pool.holdfast("alerts", "test", receiver, on="lab3")
     assert world.mails.pop()["Subject"] == "[lab] Test message from lab3" and world.posts.pop()["state"] == "test"
-    assert active_alerts(alertname="HoldfastTest", subject="lab3")
     assert pool.refuses("certificate", "alerts", "test", "untrusted", on="lab3").returncode == 3
     assert pool.refuses("nobody", "alerts", "test", "nobody", on="lab3").returncode == 1
 
@@ -93,7 +91,6 @@ def check_one_incident(world):
     """Waits for the end of the incident, and checks that all messages so far belong to it."""
     wait("mail and webhook say that it is resolved",
          lambda: world.posts and world.posts[-1]["state"] == "resolved" and world.mails[-1]["X-Holdfast-State"] == "resolved", 120)
-    wait("Alertmanager has no alert left from the pool", lambda: all(a["labels"]["alertname"] == "HoldfastTest" for a in active_alerts(pool="lab")))
     first, *replies = world.mails
     assert len({post["incident"] for post in world.posts}) == 1, world.posts
     assert replies and all(reply["In-Reply-To"] == first["Message-ID"] for reply in replies)
@@ -113,7 +110,6 @@ def test_the_death_of_the_master_is_one_incident(pool, world):
     world.webhook_status = 204
     post = wait("the webhook gets it on a retry", lambda: world.posts)[0]
     assert [(problem["kind"], problem["subject"]) for problem in post["problems"]] == [("host-lost", master)]
-    assert active_alerts(alertname="HoldfastHostLost", subject=master, pool="lab")
     wait("Prometheus' rule reaches Alertmanager", lambda: active_alerts(alertname="HoldfastHostLost", subject=master, job="holdfast"))
     check_dashboard()
     print(world.mails[-1].get_content())

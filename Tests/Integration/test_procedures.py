@@ -169,7 +169,7 @@ PLAYED = {
     "pool: change alerts.*, or a key without a section": (lambda _: {"KEY=VALUE": "parallel-moves=3"}, {}),
     "review-an-outage: The support bundle": (None, {}),
     "protect-vms: Protect a VM": (None, {"kind": GuestPool}),
-    "monitoring: Alerts by mail, webhook and Alertmanager": (name_receiver, {}),
+    "monitoring: Alerts by mail and webhook": (name_receiver, {}),
     "fence-agents: Set them up": (wire_board, {}),
 }
 # These make a pool, so they begin with bare hosts.

@@ -18,7 +18,7 @@ package struct AlertSettings: Sendable, Equatable {
 
 /// `[alerts.receivers.NAME]`.
 package struct ReceiverSettings: Sendable, Equatable {
-    package enum Kind: String, Sendable, CaseIterable { case mail, webhook, alertmanager }
+    package enum Kind: String, Sendable, CaseIterable { case mail, webhook }
 
     package var name = ""
     package var kind = Kind.webhook
@@ -96,7 +96,7 @@ extension ReceiverSettings {
 
     fileprivate init(reading table: ConfigReader, name: String, pace: AlertPace) {
         self.init(name: name, pace: pace)
-        guard !table.requiredText("type", "\"mail\", \"webhook\" or \"alertmanager\"").isEmpty else { return }
+        guard !table.requiredText("type", "\"mail\" or \"webhook\"").isEmpty else { return }
         kind = table.word("type", default: kind, among: Kind.allCases.map { ($0.rawValue, $0) })
         self.pace.level = table.word(
             "level",
@@ -133,10 +133,6 @@ extension ReceiverSettings {
         (urlFile, tokenFile) = (table.optionalPath("url-file"), table.optionalPath("token-file"))
         if (url == nil) == (urlFile == nil) { table.complainHidden("url", "give either url or url-file") }
         if tokenFile != nil, user != nil { table.complain("token-file", "give either this or user") }
-        guard kind == .alertmanager else { return }
-        // Alertmanager groups and limits by itself, and lets an alert expire unless it is repeated.
-        (pace.groupWait, pace.updateInterval, pace.repeatInterval) = (.zero, .seconds(1), .seconds(60))
-        (pace.messagesPerHour, pace.hearsEachEnd) = (nil, true)
     }
 
     private mutating func readMail(_ table: ConfigReader) {

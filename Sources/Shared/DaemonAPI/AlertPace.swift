@@ -19,9 +19,7 @@ package struct AlertPace: Equatable, Sendable {
     /// After this time an open incident is sent again although nothing has changed.
     package var repeatInterval = TimeSpan.seconds(12 * 3600)
     /// The size of a burst, and the lasting rate; nil for no limit.
-    package var messagesPerHour: Int? = 20
-    /// The end of the last problem is sent at once, not only when the incident is resolved.
-    package var hearsEachEnd = false
+    package var messagesPerHour = 20
 
     package init() {}
 }

@@ -59,7 +59,7 @@ struct AlertMessageTests {
             ("type = 'webhook'\nurl = 'https://ada:sesame@example.org/'", "ops.url"),
             ("type = 'webhook'\nurl = 'file:///sesame'", "ops.url"),
             ("type = 'webhook'\nurl = 'https://example.org/'\ntoken = 'sesame'", "ops.token"),
-            ("type = 'alertmanager'", "ops.url"), ("url = 'https://example.org/'", "ops.type"),
+            ("type = 'webhook'", "ops.url"), ("url = 'https://example.org/'", "ops.type"),
             (mail + "password = 'sesame'", "ops.password"), (mail + "user = 'ada'", "ops.password-file"),
             ("type = 'mail'\nfrom = 'a@example.org'\nto = [\"b@c\\r\\nBcc: d@e\"]", "ops.to"),
         ]

@@ -6,7 +6,7 @@ import PoolModel
 
 struct Alerts: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Show and test the alerts by mail, webhook and Alertmanager.",
+        abstract: "Show and test the alerts by mail and webhook.",
         subcommands: [AlertsStatus.self, AlertsTest.self]
     )
 }

@@ -126,7 +126,7 @@ struct SettingNote {
         Self("alerts.repeat-interval", "An open incident is sent again after this time; 1min to 30 days."),
         Self("alerts.resolve-after", "An incident ends after this time without a problem; 5s to 1h."),
         Self("alerts.messages-per-hour", "The limit of each receiver; 1 to 3600."),
-        Self("alerts.receivers.NAME.type", "`mail`, `webhook` or `alertmanager`.", unset: "required"),
+        Self("alerts.receivers.NAME.type", "`mail` or `webhook`.", unset: "required"),
         Self("alerts.receivers.NAME.url", "The server.", unset: "`smtp://localhost` for mail"),
         Self(
             "alerts.receivers.NAME.level",

@@ -68,7 +68,7 @@ package struct AlertsReport: Codable, Sendable, Equatable {
 /// How the messages of this host to one receiver fare, since the manager's start.
 package struct ReceiverReport: Codable, Sendable, Equatable {
     package var name = ""
-    /// `mail`, `webhook` or `alertmanager`.
+    /// `mail` or `webhook`.
     package var kind = ""
     package var sentCount: UInt64 = 0
     /// Attempts that failed.

@@ -214,7 +214,7 @@ package final class AlertSender: Sendable {
         if let error, former?.error == nil || former?.failedCount == 0 {
             let next = incident.state == .test ? "" : "; it is sent again until it does"
             log.error("\(what) did not reach '\(name)': \(error)\(next)")
-        } else if error == nil, former?.kind != "alertmanager" || former?.error != nil {
+        } else if error == nil {
             log.info("\(what) reached '\(name)'")
         }
     }

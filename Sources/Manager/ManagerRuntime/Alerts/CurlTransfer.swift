@@ -34,7 +34,6 @@ struct CurlTransfer {
                 switch receiver.kind {
                 case .mail: Data(text.mail(to: receiver, isFirst: isFirst).utf8)
                 case .webhook: try text.webhook()
-                case .alertmanager: try text.alertmanager(level: receiver.pace.level)
                 }
             run = try ProgramRun(
                 program,
@@ -114,9 +113,8 @@ struct CurlTransfer {
                 + receiver.to.map { ("mail-rcpt", $0) }
             // One address that no longer exists must not keep the mail from the others.
             flags += ["mail-rcpt-allowfails"] + (receiver.requiresTLS ? ["ssl-reqd"] : [])
-        case .webhook, .alertmanager:
-            let api = "/api/v2/alerts"
-            values.append(("url", receiver.kind == .webhook ? url : base.hasSuffix(api) ? base : base + api))
+        case .webhook:
+            values.append(("url", url))
             values += [
                 ("data-binary", "@" + bodyFile), ("header", "Content-Type: application/json"),
                 ("header", "Expect:"),

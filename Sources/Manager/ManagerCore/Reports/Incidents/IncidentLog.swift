@@ -138,7 +138,6 @@ extension Incident {
             }
         }
         if problems.count - present.count > IncidentLog.endedLimit {
-            // Alertmanager has heard of an end after a minute, or lets the alert expire.
             problems.removeAll { $0.untilWallSeconds.map { wallSeconds - $0 > 60 } ?? false }
         }
         omittedNoteCount += max(0, notes.count + news.count - IncidentLog.noteLimit)

@@ -79,21 +79,18 @@ package struct ReceiverSchedule: Sendable {
     }
 
     /// What one message takes of the hourly allowance.
-    private var cost: TimeSpan { pace.messagesPerHour.map { .seconds(3600) / max($0, 1) } ?? .zero }
+    private var cost: TimeSpan { .seconds(3600) / max(pace.messagesPerHour, 1) }
 
     private func due(_ incident: Incident) -> MonotonicInstant? {
         guard incident.level >= pace.level else { return nil }
         let last = delivered[incident.id]
         guard incident.state == .open else {
             guard last?.revision != incident.revision, incident.stateSince >= since else { return nil }
-            // In Alertmanager the next master's alerts replace these.
-            let isPointless = incident.state == .superseded && (last == nil || pace.hearsEachEnd)
+            let isPointless = incident.state == .superseded && last == nil
             return isPointless ? nil : incident.stateSince
         }
         // The message that resolves it follows soon.
-        guard pace.hearsEachEnd || incident.problems.contains(where: { $0.untilWallSeconds == nil }) else {
-            return nil
-        }
+        guard incident.problems.contains(where: { $0.untilWallSeconds == nil }) else { return nil }
         guard let last else { return incident.stateSince + pace.groupWait }
         if incident.level > last.level { return last.at + pace.groupWait }
         return last.at + (last.revision == incident.revision ? pace.repeatInterval : pace.updateInterval)
