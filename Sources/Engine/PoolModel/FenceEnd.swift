@@ -4,6 +4,4 @@ public enum FenceEnd: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case reset = 0
     /// It powers off once every guest is proved stopped; without that proof it resets.
     case powerOff = 1
-    /// It panics so that a crash kernel writes a dump; if none is loaded, it resets.
-    case crashDump = 2
 }

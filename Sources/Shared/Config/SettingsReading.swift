@@ -126,7 +126,7 @@ extension FencingSettings {
         end = table.word(
             "end",
             default: .reset,
-            among: [("reset", FenceEnd.reset), ("power-off", .powerOff), ("crash-dump", .crashDump)]
+            among: [("reset", FenceEnd.reset), ("power-off", .powerOff)]
         )
         // With more than half of W, a slightly late feed would cause a panic.
         watchdogPretimeout =

@@ -106,7 +106,6 @@ extension Condition {
         case noMachineProof = "no-machine-proof"
         case sameMachineID = "same-machine-id"
         case noPretimeout = "no-pretimeout"
-        case noCrashKernel = "no-crash-kernel"
         case removalLimitOff = "removal-limit-off"
         case selfFenceLimitOff = "self-fence-limit-off"
         case crashLimitOff = "crash-limit-off"
@@ -887,12 +886,6 @@ extension Condition.Kind {
             .warning,
             consequence: "No dump is written.",
             remedy: "Use another watchdog, or remove the setting."
-        ),
-        Self(
-            .noCrashKernel,
-            .warning,
-            consequence: "No dump is written.",
-            remedy: "Set up kdump."
         ),
         Self(
             .removalLimitOff,

@@ -4,7 +4,7 @@ package import PoolModel
 
 /// Stops this host with repeated sysrq commands, and with reboot(2) as the last resort.
 ///
-/// A host whose lease has expired must not write another byte. The sysrq commands *b* and *c* do not sync,
+/// A host whose lease has expired must not write another byte. The sysrq command *b* does not sync,
 /// unmount or shut devices down. The command *o* does, so it is used only after every guest has stopped. In a
 /// PID namespace, as in the lab, reboot(2) ends only the namespace. Only the fence loop may call this.
 package struct SystemFire: FirePort, ~Copyable, Sendable {
@@ -14,10 +14,9 @@ package struct SystemFire: FirePort, ~Copyable, Sendable {
 
     /// Opens the sysrq file in advance, because firing must not look anything up.
     ///
-    /// If `sysrqPath` is nil, the watchdog resets the host. `end` is tried first. Without a crash kernel, a
-    /// crash dump becomes a reset.
+    /// If `sysrqPath` is nil, the watchdog resets the host. `end` is tried first.
     package init(sysrqPath: String?, end: FenceEnd = .reset) {
-        self.end = end == .crashDump && !SystemFire.hasCrashKernel ? .reset : end
+        self.end = end
         guard let sysrqPath else {
             sysrq = -1
             return
@@ -28,19 +27,13 @@ package struct SystemFire: FirePort, ~Copyable, Sendable {
     /// Whether the sysrq file is open; without it the host relies on its watchdog.
     package var hasSysrq: Bool { sysrq >= 0 }
 
-    /// Whether a crash kernel is loaded that could write a dump.
-    package static var hasCrashKernel: Bool {
-        SmallFile.firstLine(of: "/sys/kernel/kexec_crash_loaded") == "1"
-    }
-
     deinit { if sysrq >= 0 { _ = hf_close(sysrq) } }
 
     /// The sysrq command, which falls back to a plain reset if the first choice had no effect.
     static func command(_ end: FenceEnd, guestsStopped: Bool, isFirst: Bool) -> UInt8 {
         switch end {
         case .powerOff where isFirst && guestsStopped: UInt8(ascii: "o")
-        case .crashDump where isFirst: UInt8(ascii: "c")
-        case .reset, .powerOff, .crashDump: UInt8(ascii: "b")
+        case .reset, .powerOff: UInt8(ascii: "b")
         }
     }
 

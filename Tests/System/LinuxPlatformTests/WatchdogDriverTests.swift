@@ -88,12 +88,6 @@ struct SystemFireTests {
         #expect(SystemFire.command(.powerOff, guestsStopped: false, isFirst: true) == UInt8(ascii: "b"))
         #expect(SystemFire.command(.powerOff, guestsStopped: true, isFirst: false) == UInt8(ascii: "b"))
     }
-
-    @Test("a crash dump is tried once, then the host is reset")
-    func crashDump() {
-        #expect(SystemFire.command(.crashDump, guestsStopped: false, isFirst: true) == UInt8(ascii: "c"))
-        #expect(SystemFire.command(.crashDump, guestsStopped: false, isFirst: false) == UInt8(ascii: "b"))
-    }
 }
 
 @Suite("Who holds a device")

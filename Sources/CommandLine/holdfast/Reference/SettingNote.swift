@@ -99,7 +99,7 @@ struct SettingNote {
             "fencing.gate",
             "With `auto` a host that is cut off waits behind its gate where it can; `off` resets it."
         ),
-        Self("fencing.end", "How a host fences itself: `reset`, `power-off` or `crash-dump`."),
+        Self("fencing.end", "How a host fences itself: `reset` or `power-off`."),
         Self("fencing.sysrq", "The file through which a host resets itself at once."),
         Self("fencing.guest-cgroup", "The cgroup v2 that holds every guest.", unset: setUp),
         Self("fencing.agent-check-interval", "How often each host checks the fence agents; 5s to 7 days."),

@@ -317,10 +317,8 @@ struct Assembly {
 
     private func makeTrigger() -> sending SystemFire {
         let path = shared.settings.fencing.sysrq
-        let end = shared.settings.fencing.end
-        let trigger = SystemFire(sysrqPath: path, end: end)
+        let trigger = SystemFire(sysrqPath: path, end: shared.settings.fencing.end)
         if !trigger.hasSysrq { warn(SafetyWarnings.noSysrq(path)) }
-        if end == .crashDump, !SystemFire.hasCrashKernel { warn(SafetyWarnings.noCrashKernel) }
         return trigger
     }
 

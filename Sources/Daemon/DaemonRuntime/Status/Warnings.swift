@@ -301,13 +301,6 @@ enum SafetyWarnings {
         )
     }
 
-    /// A crash dump is configured, but no crash kernel is loaded.
-    static let noCrashKernel = WarningReport(
-        .noCrashKernel,
-        message:
-            "fencing.end = \"crash-dump\", but no crash kernel is loaded (kdump): this host is reset instead"
-    )
-
     /// softdog stops on a kernel panic, so the host hangs unless the kernel reboots by itself.
     static func panicStandsStill(_ facts: WatchdogFacts, kernelPanic: String?) -> WarningReport? {
         guard facts.isSoftdog, kernelPanic == "0" else { return nil }
