@@ -46,7 +46,7 @@ struct Holdfast: ParsableCommand {
             ),
             CommandGroup(
                 name: "Other",
-                subcommands: [TimingCommand.self, SupportBundle.self, Reference.self, Feed.self]
+                subcommands: [SupportBundle.self, Reference.self, Feed.self]
             ),
         ]
     )

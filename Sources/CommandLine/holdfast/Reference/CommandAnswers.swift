@@ -60,7 +60,6 @@ enum CommandAnswers {
         add(PoolEnable.Outcome.self, "pool ha-enable")
         add(StatefileContents.self, "statefile dump")
         add(CheckStatefile.Result.self, "statefile check")
-        add([TimingTable].self, "timing")
         add([GateTest.Outcome].self, "gate test")
         add(WatchdogInfoReport.self, "watchdog info")
         add(XAPIStatus.Report.self, "xapi status")

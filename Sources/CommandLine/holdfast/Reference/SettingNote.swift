@@ -43,7 +43,7 @@ struct SettingNote {
     static let pool = daemons + fencing + alerts
 
     private static let daemons = [
-        Self("timing.profile", "`fast`, `default` or `conservative`; `holdfast timing` shows their times."),
+        Self("timing.profile", "`fast`, `default` or `conservative`."),
         Self(
             "timing.storage-stall-tolerance",
             "In place of a profile: the longest stall of the storage to survive."

@@ -1,13 +1,15 @@
+import PoolModel
+
 /// One event after a failure, with its earliest and latest time counted from the failure.
-public struct FailureStep: Hashable, Sendable {
+struct FailureStep: Hashable, Sendable {
     /// What happens, in words.
-    public let what: String
+    let what: String
     /// The rule that it follows from.
-    public let clause: String
+    let clause: String
     /// The earliest time after the failure.
-    public let earliest: TimeSpan
+    let earliest: TimeSpan
     /// The latest time after the failure.
-    public let latest: TimeSpan
+    let latest: TimeSpan
 
     init(_ what: String, _ clause: String, _ earliest: TimeSpan, _ latest: TimeSpan) {
         precondition(earliest <= latest, "a step's earliest instant is not after its latest")
@@ -19,7 +21,7 @@ public struct FailureStep: Hashable, Sendable {
 }
 
 /// What failed on host B, in a pool whose other hosts are healthy.
-public enum FailureKind: String, Hashable, Sendable, CaseIterable {
+enum FailureKind: String, Hashable, Sendable, CaseIterable {
     /// The power plug of B is pulled.
     case power
     /// B loses its path to the statefile and must fence itself.
@@ -37,18 +39,18 @@ public enum FailureKind: String, Hashable, Sendable, CaseIterable {
 /// The times follow from the pool's timing and the duration of a statefile round. timing.md section 7
 /// proves them, and `FailureTimelineTests` checks them against the simulator. D includes clock-rate errors.
 /// The other times ignore them, because they are far below a tick.
-public struct FailureTimeline: Sendable {
+struct FailureTimeline: Sendable {
     /// What failed.
-    public let kind: FailureKind
+    let kind: FailureKind
     /// The steps, in the order in which they begin.
-    public let steps: [FailureStep]
+    let steps: [FailureStep]
     /// The time from the failure to the order to restart B's VMs; nil if B keeps running.
-    public var restart: FailureStep? { kind == .vouched ? nil : steps.last }
+    var restart: FailureStep? { kind == .vouched ? nil : steps.last }
 
     /// Computes the timeline of `kind` when a statefile round takes at most `roundTime`.
     ///
     /// `roundTime` is capped at the I/O deadline, because a longer round does not count as good.
-    public init(_ kind: FailureKind, timing: Timing, roundTime: TimeSpan) {
+    init(_ kind: FailureKind, timing: Timing, roundTime: TimeSpan) {
         self.kind = kind
         let times = StepTimes(timing: timing, round: min(roundTime, timing.ioDeadline))
         steps =
