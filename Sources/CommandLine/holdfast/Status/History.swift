@@ -65,11 +65,7 @@ struct History: ParsableCommand {
             _ = try connection.ask(.manager, VMWhyCommand(vm: vm))
         }
         if vm == nil, let pool = try? connection.ask(.daemon, ConfigurationCommand()).configuration {
-            report.add(
-                pool.history.map {
-                    HistoryReport.Change(wallSeconds: $0.at, text: "\($0.by) asked: \($0.text)")
-                }
-            )
+            report.add(pool.history.map { HistoryReport.Change($0, in: pool) })
         }
         if steps { report.steps = ledger.entries }
         connection.noteBlindness(output)
@@ -207,6 +203,14 @@ struct HistoryReport: Codable, Equatable {
         return seconds.upperBound - seconds.lowerBound > 6
             ? "\(words(seconds.lowerBound)) to \(words(seconds.upperBound))"
             : words((seconds.lowerBound + seconds.upperBound) / 2)
+    }
+}
+
+extension HistoryReport.Change {
+    init(_ entry: ChangeEntry, in pool: PoolConfiguration) {
+        let takenBack = entry.takenBack.map { "; taken back, because \($0)" } ?? ""
+        let progress = entry == pool.history.last && pool.work != nil ? " (in progress)" : ""
+        self.init(wallSeconds: entry.at, text: "\(entry.by) asked: \(entry.text)\(takenBack)\(progress)")
     }
 }
 
