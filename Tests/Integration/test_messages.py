@@ -19,7 +19,7 @@ vm migrate none; vm remove web; vm allow-start web; rule list; rule add apart no
 host list; host maintenance on --dry-run; host what-if lab1; host set lab1 rack= --wait 2; host evacuate --dry-run
 host leave --cancel; host fence lab1; host confirm-dead lab1 --by test; host confirm-off lab1; host clear-hold-out
 host emergency-ha-disable --by test; fence list; fence test lab1; fence verify lab1; alerts status; alerts test
-pool create; pool join /none CONFIG; pool check; pool status; pool status --fail lab1; pool get; pool history; pool versions
+pool create; pool join /none CONFIG; pool check; pool status; pool status --fail lab1; pool get; pool versions
 pool set stop-grace=9s --dry-run --wait 2; pool ha-enable --check; pool ha-disable; pool rebalance --dry-run; pool reboot --dry-run
 pool tokens list; pool tokens new --uses 0; pool tokens revoke none; pool remove lab1; pool key rotate; pool shutdown
 pool network add spare lab1=10.1.0.1; pool network drop none; pool network address lab1 10.77.0.1

@@ -79,7 +79,6 @@ package enum ChangeRule {
         switch request.request {
         case .settings(let goal):
             try checkAddresses(goal, of: former.hosts)
-            next.formerSettings = former.settings
             next.approach(goal, former: former.settings)
         case .join(let join): try add(join, to: &next, signs, now)
         case .remove(let name):

@@ -27,8 +27,6 @@ package struct PoolConfiguration: Codable, Equatable, Sendable {
     package var work: PoolWork?
     /// The newest changes, oldest first.
     package var history: [ChangeEntry] = []
-    /// The settings before their last change.
-    package var formerSettings: PoolSettings?
     /// Nil if the pool was never recovered.
     package var recovery: PoolRecovery?
 

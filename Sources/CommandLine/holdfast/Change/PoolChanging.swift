@@ -129,7 +129,7 @@ struct PoolChanging: ParsableArguments {
         throw CommandFailure(
             .timedOut,
             "this host no longer knows what becomes of the change. The pool finishes it or takes it back by itself;"
-                + " 'holdfast pool history' on a member shows which"
+                + " 'holdfast history' on a member shows which"
         )
     }
 }

@@ -18,7 +18,7 @@ struct PoolCommands: ParsableCommand {
                 subcommands: [
                     PoolTokens.self, PoolRemove.self, PoolNetwork.self, PoolKeyCommands.self,
                     PoolRebalance.self, PoolReboot.self, PoolShutDown.self, PoolExport.self,
-                    PoolHistory.self, PoolVersions.self, PoolSetMaster.self,
+                    PoolVersions.self, PoolSetMaster.self,
                 ]
             ),
             CommandGroup(

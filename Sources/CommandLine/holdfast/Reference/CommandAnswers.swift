@@ -50,7 +50,6 @@ enum CommandAnswers {
         add(PoolChanging.Outcome.self, "pool network add, pool network drop, pool network address")
         add(Differences.self, "pool set")
         add(PoolGet.Shown.self, "pool get")
-        add(PoolHistory.Shown.self, "pool history")
         add(PoolVersions.Shown.self, "pool versions")
         add(PoolPlanReport.self, "pool status")
         add(PoolAnswer.self, "pool status, xapi plan")

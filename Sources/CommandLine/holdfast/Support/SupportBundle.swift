@@ -182,7 +182,7 @@ struct SupportBundle: ParsableCommand {
             ("hosts.json", "host list --json"), ("vms.json", "vm list --json"),
             ("history.txt", "history --since 366d --steps"),
             ("pool-status.txt", "pool status"), ("pool.json", "pool status --save -"),
-            ("versions.txt", "pool versions"), ("pool-changes.txt", "pool history"),
+            ("versions.txt", "pool versions"), ("pool-changes.txt", "history --since 366d"),
             ("flight-save.txt", "support-bundle --flight"),
         ]
         for (name, words) in reports {

@@ -161,7 +161,7 @@ package final class PoolDirectory {
             goal.other.utf8.count > former.other.utf8.count
         else { return }
         var largest = configuration
-        (largest.settings, largest.formerSettings) = (goal, goal)
+        largest.settings = goal
         largest.work = .settings(goal: goal, former: goal)
         // The reserve is for tokens, the history and the records that a rotation keeps.
         let needed = (SealedConfiguration(largest, now: nil, signer: signer)?.bytes.count ?? 0) + 8192
