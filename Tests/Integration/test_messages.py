@@ -26,7 +26,7 @@ pool network add spare lab1=10.1.0.1; pool network drop none; pool network addre
 pool export -; pool import /none; pool set-master none; pool force-form --by test
 pool recover --statefile /none --dry-run CONFIG; statefile move /none/statefile --dry-run CONFIG
 statefile dump CONFIG; statefile check --rounds 1 CONFIG; watchdog info CONFIG; gate test
-support-bundle --flight; xapi status; xapi plan
+support-bundle --flight; xapi status
 """.strip().replace("\n", "; ").split("; ")
 # These would act on the machine that runs the tests.
 LEFT_OUT = {"watchdog test", "xapi install", "xapi uninstall"}

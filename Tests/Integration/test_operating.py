@@ -34,12 +34,11 @@ def count(pool, event):
     return len(pool.events(event, on="lab1"))
 
 
-def test_lists_and_a_saved_plan(pool):
+def test_lists_and_a_plan(pool):
     pool.holdfast("host", "list")
     pool.holdfast("vm", "list", on="lab3")
     expect([host["state"] for host in pool.ask("host", "list", on="lab2")["hosts"]] == ["member"] * 3, "three members")
-    pool.holdfast("pool", "status", "--save", pool.work / "pool.json")
-    run(pool.programs / "holdfast", "pool", "status", "--from", pool.work / "pool.json", "--failures", 1)
+    pool.holdfast("pool", "status", "--failures", 1)
 
 
 def test_a_pool_reports_that_it_is_over_committed_and_recovers(pool):

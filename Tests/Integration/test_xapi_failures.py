@@ -25,8 +25,6 @@ def test_failover(pool):
     pool.script("lab2", "ha_propose_master", says="FALSE\n")
     pool.script("lab2", "dumpstatefile", "--json", says="266240")
     pool.cli("lab1", "pool", "set-master", uuid_of("lab2"), code=1, says="XAPI controls")
-    plan = pool.cli("lab1", "xapi", "plan", code=3, says="its CD 'setup.iso' is on SR 'Local ISOs', which is not shared")
-    expect("then no place for vm-" in plan, plan)
     mover = pool.file("lab1", "/sys/fs/cgroup/cpu/cgroup.procs").read_text().strip()
     pool.inside("lab1", "/bin/grep", "-q", "supervise", f"/proc/{mover}/cmdline")
     for host in "lab3", "lab1":

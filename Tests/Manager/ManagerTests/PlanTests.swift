@@ -78,15 +78,4 @@ struct PlanTests {
         let answer = try PoolQuestion(giants(64)).answer(failures: 1)
         #expect(!answer.planExists && answer.breach?.hosts == ["a"])
     }
-
-    @Test("a number that is none of bytes is named with its place", arguments: ["1.5", "1e30"])
-    func numbers(text: String) throws {
-        let error = #expect(throws: DecodingError.self) { try pool(#",{"id":"x","memory_bytes":\#(text)}"#) }
-        guard case .dataCorrupted(let context) = error else {
-            Issue.record("\(String(describing: error))")
-            return
-        }
-        #expect(context.codingPath.last?.stringValue == "memory_bytes")
-        #expect(context.debugDescription.contains("is not a whole number"))
-    }
 }

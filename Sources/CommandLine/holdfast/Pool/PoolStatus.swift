@@ -12,7 +12,7 @@ struct PoolStatus: ParsableCommand {
             racks, it also says whether the pool survives the loss of each rack.
 
             A pool tolerates n failures if any n hosts can fail one after the other, and every protected VM \
-            finds a place each time. With --from, --fail or --failures, the exit status is 3 if it does not.
+            finds a place each time. With --fail or --failures, the exit status is 3 if it does not.
 
             EXAMPLE: holdfast pool status
             EXAMPLE: holdfast pool status --fail lab1,lab2

@@ -52,7 +52,7 @@ enum CommandAnswers {
         add(PoolGet.Shown.self, "pool get")
         add(PoolVersions.Shown.self, "pool versions")
         add(PoolPlanReport.self, "pool status")
-        add(PoolAnswer.self, "pool status, xapi plan")
+        add(PoolAnswer.self, "pool status")
         add(AuditReport.self, "pool check")
         add(Rebalancing.self, "pool rebalance")
         add(StatefileReplacement.Outcome.self, "pool recover, statefile move")

@@ -181,7 +181,7 @@ struct SupportBundle: ParsableCommand {
             ("events.txt", "events --last 100000"),
             ("hosts.json", "host list --json"), ("vms.json", "vm list --json"),
             ("history.txt", "history --since 366d --steps"),
-            ("pool-status.txt", "pool status"), ("pool.json", "pool status --save -"),
+            ("pool-status.txt", "pool status"), ("pool.json", "pool status --json"),
             ("versions.txt", "pool versions"), ("pool-changes.txt", "history --since 366d"),
             ("flight-save.txt", "support-bundle --flight"),
         ]

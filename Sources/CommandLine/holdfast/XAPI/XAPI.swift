@@ -10,7 +10,7 @@ struct XAPI: ParsableCommand {
         commandName: "xapi",
         abstract: "Use Holdfast in place of xhad on XCP-ng or XenServer.",
         subcommands: [
-            XAPIInstall.self, XAPIUninstall.self, XAPIStatus.self, XAPIPlan.self, XAPIWake.self,
+            XAPIInstall.self, XAPIUninstall.self, XAPIStatus.self, XAPIWake.self,
             XAPISend.self, XAPIPing.self,
         ]
     )

@@ -1,7 +1,7 @@
 package import ManagerAPI
 import PoolModel
 
-/// Runs the production planner on a saved pool, for `holdfast pool status --from`.
+/// Runs the production planner on a snapshot of the pool.
 package struct PoolQuestion {
     /// The pool as it was saved.
     private let before: PlannedPool

@@ -60,7 +60,7 @@ package struct HostEvacuationCommand: AdminCommand {
 
 /// How many host failures the pool can tolerate.
 package struct PoolPlanReport: Codable, Sendable, Equatable {
-    /// The pool as the planner sees it; `pool status --from` reads it.
+    /// The pool as the planner sees it.
     package var pool = SavedPool(hosts: [], vms: [])
     package var answer = PoolAnswer()
     /// The host failures to tolerate; nil if none are configured.

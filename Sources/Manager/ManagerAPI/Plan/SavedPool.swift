@@ -1,4 +1,4 @@
-/// The hosts and VMs of a pool, in the file format of `holdfast pool status --from`.
+/// The hosts and VMs of a pool, as the planner sees them.
 ///
 /// Memory is in bytes. By default a host is enabled and live, and a VM is agile and unprotected. Unknown
 /// fields are ignored.
@@ -155,11 +155,11 @@ extension SavedPool.Host: Codable {
     package init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)
         id = try fields.decode(String.self, forKey: .id)
-        memoryTotalBytes = try fields.whole(.memoryTotalBytes)
-        memoryOverheadBytes = try fields.wholeIfPresent(.memoryOverheadBytes) ?? 0
+        memoryTotalBytes = try fields.decode(Int.self, forKey: .memoryTotalBytes)
+        memoryOverheadBytes = try fields.decodeIfPresent(Int.self, forKey: .memoryOverheadBytes) ?? 0
         enabled = try fields.decodeIfPresent(Bool.self, forKey: .enabled) ?? true
         live = try fields.decodeIfPresent(Bool.self, forKey: .live) ?? true
-        cpuCount = try fields.wholeIfPresent(.cpuCount)
+        cpuCount = try fields.decodeIfPresent(Int.self, forKey: .cpuCount)
         cpuModels = try fields.decodeIfPresent([String].self, forKey: .cpuModels)
         storages = try fields.decodeIfPresent([String].self, forKey: .storages)
         networks = try fields.decodeIfPresent([String].self, forKey: .networks)
@@ -187,47 +187,25 @@ extension SavedPool.VM: Codable {
     package init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)
         id = try fields.decode(String.self, forKey: .id)
-        memoryBytes = try fields.whole(.memoryBytes)
-        overheadBytes = try fields.wholeIfPresent(.overheadBytes) ?? 0
+        memoryBytes = try fields.decode(Int.self, forKey: .memoryBytes)
+        overheadBytes = try fields.decodeIfPresent(Int.self, forKey: .overheadBytes) ?? 0
         residentOn = try fields.decodeIfPresent(String.self, forKey: .residentOn)
         haRestartPriority = try fields.decodeIfPresent(String.self, forKey: .haRestartPriority) ?? ""
         let isRestart = haRestartPriority == "restart"
         haAlwaysRun = try fields.decodeIfPresent(Bool.self, forKey: .haAlwaysRun) ?? isRestart
         agile = try fields.decodeIfPresent(Bool.self, forKey: .agile) ?? true
         agileObstacle = try fields.decodeIfPresent(String.self, forKey: .agileObstacle)
-        order = try fields.wholeIfPresent(.order) ?? 0
-        startDelay = try fields.wholeIfPresent(.startDelay) ?? 0
+        order = try fields.decodeIfPresent(Int.self, forKey: .order) ?? 0
+        startDelay = try fields.decodeIfPresent(Int.self, forKey: .startDelay) ?? 0
         let usual = residentOn == nil ? "Halted" : "Running"
         powerState = try fields.decodeIfPresent(String.self, forKey: .powerState) ?? usual
         obstacles = try fields.decodeIfPresent([String: String].self, forKey: .obstacles)
         avoided = try fields.decodeIfPresent([String].self, forKey: .avoided)
         unreceiving = try fields.decodeIfPresent([String].self, forKey: .unreceiving)
         migrationObstacle = try fields.decodeIfPresent(String.self, forKey: .migrationObstacle)
-        cpuCount = try fields.wholeIfPresent(.cpuCount)
+        cpuCount = try fields.decodeIfPresent(Int.self, forKey: .cpuCount)
         cpuModel = try fields.decodeIfPresent(String.self, forKey: .cpuModel)
         storages = try fields.decodeIfPresent([String].self, forKey: .storages) ?? []
         networks = try fields.decodeIfPresent([String].self, forKey: .networks) ?? []
-    }
-}
-
-extension KeyedDecodingContainer {
-    /// Decodes an integer.
-    ///
-    /// For 1.5 or 1e30 the decoder itself reports invalid JSON and does not name the key.
-    fileprivate func whole(_ key: Key) throws -> Int {
-        do {
-            return try decode(Int.self, forKey: key)
-        } catch let error as DecodingError {
-            throw error
-        } catch {
-            guard let number = try? decode(Double.self, forKey: key) else { throw error }
-            let words = "\(number) is not a whole number, or is too large,"
-            throw DecodingError.dataCorruptedError(forKey: key, in: self, debugDescription: words)
-        }
-    }
-
-    /// A whole number; nil where there is none, or null.
-    fileprivate func wholeIfPresent(_ key: Key) throws -> Int? {
-        try contains(key) && !decodeNil(forKey: key) ? whole(key) : nil
     }
 }

@@ -16,8 +16,6 @@ package enum SavedPoolError: Error, Equatable, Sendable, CustomStringConvertible
     case noSuchHost(String, known: [String])
     /// A rule is malformed.
     case rule(String)
-    /// A value is not one of the allowed words.
-    case word(vm: String, field: String, value: String, allowed: [String])
 
     /// The message, with what is allowed.
     package var description: String {
@@ -34,9 +32,6 @@ package enum SavedPoolError: Error, Equatable, Sendable, CustomStringConvertible
             "vms: '\(vm)' is resident_on '\(host)', which is not a listed host"
         case .noSuchHost(let host, let known):
             "there is no host '\(host)' in this pool: it has \(known.joined(separator: ", "))"
-        case .word(let vm, let field, let value, let allowed):
-            "vms: '\(vm)': \(field) = \"\(value)\"; allowed: "
-                + allowed.map { "\"\($0)\"" }.joined(separator: ", ")
         }
     }
 }
@@ -66,35 +61,12 @@ extension SavedPool {
             if let host = vm.residentOn, !names.contains(host) {
                 throw .unknownHost(vm: vm.id, host: host)
             }
-            try Self.check(
-                vm,
-                "ha_restart_priority",
-                vm.haRestartPriority,
-                ["restart", "best-effort", ""]
-            )
-            try Self.check(
-                vm,
-                "power_state",
-                vm.powerState,
-                ["Running", "Halted", "Paused", "Suspended"]
-            )
         }
     }
 
     private static func check(_ value: Int, _ owner: String, _ field: String) throws(SavedPoolError) {
         guard (0...mostBytes).contains(value) else {
             throw .memory(owner: owner, field: field, value: value)
-        }
-    }
-
-    private static func check(
-        _ vm: VM,
-        _ field: String,
-        _ value: String,
-        _ allowed: [String]
-    ) throws(SavedPoolError) {
-        guard allowed.contains(value) else {
-            throw .word(vm: vm.id, field: field, value: value, allowed: allowed)
         }
     }
 }
