@@ -18,7 +18,7 @@ package struct AlertPace: Equatable, Sendable {
     package var updateInterval = TimeSpan.seconds(120)
     /// After this time an open incident is sent again although nothing has changed.
     package var repeatInterval = TimeSpan.seconds(12 * 3600)
-    /// The size of a burst, and the lasting rate; nil for no limit.
+    /// The size of a burst, and the lasting rate.
     package var messagesPerHour = 20
 
     package init() {}
