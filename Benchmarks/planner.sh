@@ -5,8 +5,8 @@
 #   FORMER   the programs of another commit; they plan each pool without its rules, in turn with BINARIES
 set -euo pipefail
 
-holdfast=${1:?usage: Benchmarks/planner.sh BINARIES}/holdfast
-former=${2:+$2/holdfast}
+programs=${1:?usage: Benchmarks/planner.sh BINARIES}
+former=${2-}
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 
@@ -44,9 +44,12 @@ pool() {
     }' >"$5"
 }
 
-# spent PROGRAM FAILURES: CPU milliseconds, so that a busy machine gives the same figures.
+# spent PROGRAMS FAILURES: CPU milliseconds, so that a busy machine gives the same figures.
 spent() {
-    { TIMEFORMAT='%U %S'; time "$1" pool status --from "$folder/pool.json" --failures "$2" --json >"$folder/answer" || [ $? = 3 ]; } 2>&1 |
+    local plan=("$1/holdfast-large-pool" plan "$2")
+    # Earlier commits plan a file with the command line.
+    [[ $("$1/holdfast" pool status --help) != *--from* ]] || plan=("$1/holdfast" pool status --from - --failures "$2" --json)
+    { TIMEFORMAT='%U %S'; time "${plan[@]}" <"$folder/pool.json" >"$folder/answer" || [ $? = 3 ]; } 2>&1 |
         awk '{ print int(($1 + $2) * 1000) }'
 }
 
@@ -60,7 +63,7 @@ for case in "4 40 60 0 1" "8 120 70 0 1" "8 120 70 0 2" "16 400 80 0 2" "32 1000
     times=() before=()
     for _ in 1 2 3 4 5; do
         [ -z "$former" ] || before+=("$(spent "$former" "$failures")")
-        times+=("$(spent "$holdfast" "$failures")")
+        times+=("$(spent "$programs" "$failures")")
     done
     read -r most plan < <(grep -oE '"(max_failures|plan_exists)" : [a-z0-9]*' "$folder/answer" | cut -d' ' -f3 | xargs)
     printf '| %s | %s | %s %% | %s | %s | %s | %s | %s | %s |\n' "$hosts" "$machines" "$fill" "$rules" "$failures" "$plan" "$most" \

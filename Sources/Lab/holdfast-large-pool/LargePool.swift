@@ -18,13 +18,22 @@ enum LargePool {
     private static let epoch: UInt64 = 7
 
     static func main() throws {
-        guard CommandLine.arguments.count == 3, ["daemon", "manager"].contains(CommandLine.arguments[1])
-        else {
-            print("usage: holdfast-large-pool daemon|manager SOCKET")
+        let words = CommandLine.arguments
+        switch (words.dropFirst().first, words.count) {
+        case ("daemon", 3): try AdminServer(path: words[2], router: daemon()).run()
+        case ("manager", 3): try AdminServer(path: words[2], router: manager()).run()
+        case ("plan", 3): try plan(failures: Int(words[2]) ?? 0)
+        default:
+            print("usage: holdfast-large-pool daemon SOCKET | manager SOCKET | plan FAILURES")
             exit(64)
         }
-        let router = CommandLine.arguments[1] == "daemon" ? daemon() : try manager()
-        try AdminServer(path: CommandLine.arguments[2], router: router).run()
+    }
+
+    /// Plans the pool that is on standard input, as one line of JSON.
+    private static func plan(failures: Int) throws {
+        let pool = try SavedPool(jsonBytes: Array((readLine() ?? "").utf8))
+        let answer = try PoolQuestion(pool).answer(failures: failures)
+        print(String(decoding: try answer.jsonBytes(isOneLine: false), as: UTF8.self))
     }
 
     private static func daemon() -> AdminRouter {
