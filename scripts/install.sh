@@ -151,7 +151,7 @@ case $verb in
         ;;
     uninstall)
         if [ -z "$destdir" ] && systemctl is-active --quiet holdfastd 2>/dev/null; then
-            echo "uninstall: holdfastd runs here. Leave the pool first: 'holdfast host leave', then stop the unit." >&2
+            echo "uninstall: holdfastd runs here. Leave the pool first: 'holdfast host maintenance on', then stop the unit." >&2
             exit 1
         fi
         remove_files

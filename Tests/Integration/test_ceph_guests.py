@@ -228,7 +228,7 @@ def test_pool_shutdown(pool):
     """No host ends its shutdown, and so its part of Ceph, before the slowest has left."""
     def shut_down(host):
         pool.holdfast("host", "evacuate", "--ceph-wait", "1", on=host)
-        return pool.begin(pool.command(host, "host", "leave", "--evacuate", "--wait", "180", "--or-fence"))
+        return pool.begin(pool.command(host, "host", "leave", "--shutdown", "--wait", "180"))
 
     within(60, "all know their OSDs", lambda: pool.holdfast("host", "list", "--json").stdout.count('"osd.') == 3)
     pool.holdfast("pool", "shutdown", "--yes", "--no-poweroff")

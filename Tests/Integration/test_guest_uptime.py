@@ -265,12 +265,11 @@ def test_reboot(pool):
     waiter.ask("set", "on-host-shutdown=wait")
     waiter.counts_on()
     units = TREE / "systemd"
-    text = pool.holdfast("host", "evacuate", "--dry-run", on="lab1").stdout
+    text = ""
     for unit in ("evacuate", "leave"):
         words = re.search("ExecStop=(.*)", (units / f"holdfast-{unit}.service").read_text())[1].split()
         text += pool.holdfast(*words[1:], on="lab1").stdout
-    for phrase in ("mover migrates to", "stuck is shut down, and restarted on", "when lab1 is back", "takes at most",
-                   "mover has migrated to", "stuck was shut down"):
+    for phrase in ("takes at most", "mover has migrated to", "stuck was shut down"):
         expect(phrase in text, f"'{phrase}' in: {text}")
     pool.power_off("lab1")
     for guest in (mover, stuck):

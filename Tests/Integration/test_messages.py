@@ -16,8 +16,8 @@ LINES = """
 status; status --verbose; why lab1; why web; events --last 3; metrics; reference
 vm list; history; vm protect web; vm release web; vm test-failover web; vm set web order=0 --wait 2; vm start web --wait 2; vm stop none
 vm migrate none; vm remove web; vm allow-start web; rule list; rule add apart none other --apart; rule remove none
-host list; host maintenance on --dry-run; host what-if lab1; host set lab1 rack= --wait 2; host evacuate --dry-run
-host leave --cancel; host fence lab1; host confirm-dead lab1 --by test; host confirm-off lab1; host clear-hold-out
+host list; host maintenance on --dry-run; host what-if lab1; host set lab1 rack= --wait 2
+host fence lab1; host confirm-dead lab1 --by test; host confirm-off lab1; host clear-hold-out
 host emergency-ha-disable --by test; fence list; fence test lab1; fence verify lab1; alerts status; alerts test
 pool create; pool join /none CONFIG; pool check; pool status; pool status --fail lab1; pool get; pool versions
 pool set stop-grace=9s --dry-run --wait 2; pool ha-enable --check; pool ha-disable; pool rebalance --dry-run; pool reboot --dry-run
@@ -127,7 +127,8 @@ def test_real_answers_fit_their_schemas(pool):
     for line in LINES:
         if walk.schemas.command_of(line) in walk.schemas.validators:
             walk.json(line, check=False)
-    for line in "vm migrate web", "vm stop web --force", "pool tokens new", "host leave":
+    for line in ("rule add near web --hosts lab3", "rule remove near", "vm migrate web", "vm stop web --force", "pool tokens new",
+                 "pool set-master lab2", "pool ha-disable --yes"):
         walk.json(line, check=False)
     print("answers that fit their schemas:", sorted(walk.schemas.seen))
     assert not walk.schemas.faults, "\n".join(walk.schemas.faults)
@@ -158,6 +159,10 @@ def test_every_command_in_every_state(pool):
     walk.through("member")
     for line in "pool tokens new", "rule add near web --hosts lab3", "rule remove near", "pool set stop-grace=9s --yes":
         walk.json(line)
+    walk.run("vm register other --memory 64MiB --host lab1 -- /bin/sleep 100000", check=True)
+    for line, state in ("vm migrate other --host lab2", "running"), ("vm stop other --force", "running"), ("vm remove other --yes", "off"):
+        within(60, f"the other VM is {state}", lambda: pool.vm("other")["state"] == state)
+        walk.json(line)
 
     assert "lab3 is empty and has left" in walk.run("host maintenance on", check=True).stdout
     walk.through("in maintenance")
@@ -186,7 +191,7 @@ def test_every_command_in_every_state(pool):
 def test_a_soft_reboot_ends_the_maintenance_of_its_shutdown(pool):
     """systemd stops the units as for any shutdown and starts them again, but the kernel's boot id stays."""
     pool.wait_until_whole()
-    pool.holdfast("host", "leave", "--evacuate", "--wait", 60, "--or-fence", on="lab2")
+    pool.holdfast("host", "leave", "--shutdown", "--wait", 60, on="lab2")
     pool.fault("kill-manager", "lab2")
     pool.fault("kill-daemon", "lab2")
     within(90, "the maintenance is over", lambda: not pool.ask("pool", "status")["maintenance"])

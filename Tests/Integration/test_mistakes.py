@@ -107,7 +107,11 @@ def test_a_host_with_nothing_to_guard_does_not_start_without_its_port(pool):
 
 def test_a_clean_leave_raises_no_alarm(pool):
     wait_until_well(pool)
-    pool.holdfast("host", "leave", "--stop-vms", "--wait", 60, "--by", "test")
+    for vm in pool.ask("vm", "list")["vms"]:
+        if vm.get("host") == "lab1":
+            pool.holdfast("vm", "stop", vm["name"])
+    within(60, "lab1 is empty", lambda: not pool.status("lab1")["hasGuests"])
+    pool.holdfast("host", "leave", "--wait", 60, "--by", "test")
     # Longer than Ts, so that a lost statefile would have been reported.
     time.sleep(8)
     assert not pool.events("storage-lost", on="lab1")

@@ -169,11 +169,11 @@ def test_enabling_does_not_fail_on_a_report_that_is_out_of_date(pool):
 
 def test_commands_about_a_host_work_from_another(pool):
     pool.move("vm-db", "lab2")
-    assert "vm-db" in pool.holdfast("host", "evacuate", "lab2", "--dry-run", on="lab1").stdout
-    pool.refuses("lab9", "host", "leave", "lab9", on="lab1")
-    pool.refuses("lab2: refused: guests run", "host", "leave", "lab2", on="lab1")
+    assert "vm-db" in pool.holdfast("host", "maintenance", "on", "lab2", "--dry-run", on="lab1").stdout
+    pool.refuses("lab9", "host", "clear-hold-out", "lab9", on="lab1")
+    pool.refuses("guests run", "host", "leave", on="lab2")
     assert pool.status("lab2")["phase"] == "member"
-    pool.holdfast("host", "leave", "lab2", "--evacuate", "--wait", 60, on="lab1", timeout=300)
+    pool.holdfast("host", "maintenance", "on", "lab2", "--until-left", 60, on="lab1", timeout=300)
     assert pool.status("lab2")["phase"] == "left" and pool.vm("vm-db")["host"] != "lab2"
     pool.holdfast("host", "emergency-ha-disable", "lab3", "--yes", "--by", "me", on="lab1")
     within(30, "lab3 is disarmed", lambda: not pool.status("lab3")["fencing"]["isArmed"])

@@ -34,7 +34,7 @@ def is_told_to_reboot(pool, host):
 
 def test_vms_return_after_a_shutdown_and_after_maintenance(pool):
     before = spread(pool)
-    pool.holdfast("host", "leave", "--evacuate", "--wait", 60, "--or-fence", on="lab2")
+    pool.holdfast("host", "leave", "--shutdown", "--wait", 60, on="lab2")
     cycle(pool, "lab2")
     within(120, "the VM is back", lambda: places(pool) == before and pool.is_whole())
     assert "tolerates 1 host failure instead of 2" in pool.holdfast("host", "maintenance", "on", "lab3").stdout

@@ -295,6 +295,6 @@ def test_a_pool_shutdown_powers_the_hosts_off(site, lab1, lab2):
 def test_a_host_that_cannot_leave_fences_itself(lab1, lab2):
     lab1.site.may_reset(lab1)
     lab1.run("systemctl", "stop", "holdfast-manager")
-    lab1.run("holdfast", "host", "leave", "--evacuate", "--wait", 5, "--or-fence", "--by", "test", check=False)
+    lab1.run("holdfast", "host", "leave", "--shutdown", "--wait", 5, "--by", "test", check=False)
     within(10, "lab1 is fenced", lab1.was_reset)
     wait_for_vm(lab2, 1, 60)

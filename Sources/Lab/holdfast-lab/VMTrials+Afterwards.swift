@@ -75,11 +75,7 @@ extension VMTrials {
                 return VMTrial.Outcome(seen: "a member was tested", seconds: 0, isAsExpected: false)
             }
             let moved = drill.vms.filter { drill.writer(of: $0)?.contains(host.name) == true }
-            try drill.order(
-                host,
-                "holdfast host leave --stop-vms --wait 90 --by holdfast-lab",
-                seconds: 120
-            )
+            try drill.leave(host, stopping: moved)
             for vm in moved {
                 try drill.order(drill.host(1), "holdfast vm start \(vm) --by holdfast-lab")
             }

@@ -48,18 +48,29 @@ extension VMTrials {
         case started = "its daemon was started"
 
         func carryOut(_ drill: VMDrill, _ host: VMHost) throws(LabError) {
-            let leave = "holdfast host leave --stop-vms --wait 90 --by holdfast-lab"
             switch self {
-            case .left: try drill.order(host, leave, seconds: 120)
+            case .left:
+                let vms = drill.vms.filter { drill.writer(of: $0)?.contains(host.name) == true }
+                try drill.leave(host, stopping: vms)
             case .daemonKilled: try drill.order(host, "kill -9 $(pidof holdfastd)")
             case .stopped:
                 // A new run of the daemon joins.
                 let isBack = try drill.wait(seconds: 60) { drill.status(of: host)?.phase == .member }
                 guard isBack else { throw LabError("\(host.name) does not join again") }
-                try drill.order(host, leave, seconds: 120)
+                try drill.leave(host, stopping: [])
                 try drill.order(host, "touch /run/stopped.holdfastd; kill $(pidof holdfastd)")
             case .started: try drill.order(host, "rm /run/stopped.holdfastd")
             }
         }
+    }
+}
+
+extension VMDrill {
+    /// Takes a host out of the pool until the next run of its daemon.
+    func leave(_ host: VMHost, stopping vms: [String]) throws(LabError) {
+        for vm in vms { try order(host, "holdfast vm stop \(vm) --by holdfast-lab") }
+        let isEmpty = try wait(seconds: 90) { status(of: host)?.hasGuests == false }
+        guard isEmpty else { throw LabError("guests still run on \(host.name)") }
+        try order(host, "holdfast host leave --wait 90 --by holdfast-lab", seconds: 120)
     }
 }

@@ -104,12 +104,12 @@ struct ServiceLoopTests {
     @Test("another host's order reaches the daemon once, and never if it is old", arguments: [5, 3600])
     func order(ageSeconds: Int64) {
         let bench = ServiceBench()
-        var order = HostOrderRequest(host: "lab1", order: .leave)
+        var order = HostOrderRequest(host: "lab1", order: .clearHoldOut)
         order.givenAt = bench.wallMilliseconds / 1000 - ageSeconds
         bench.pool.reports[1]?.tasks = [request("order", order)]
         bench.read()
         bench.pass(3)
-        #expect(bench.deeds == (ageSeconds == 5 ? ["leave"] : []))
+        #expect(bench.deeds == (ageSeconds == 5 ? [ClearHoldOutCommand.name] : []))
         #expect(bench.published.answers.map(\.isAccepted) == [ageSeconds == 5])
     }
 

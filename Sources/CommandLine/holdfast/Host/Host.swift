@@ -6,12 +6,12 @@ import ManagerAPI
 struct Host: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "List hosts, empty them for maintenance, or fence them.",
+        subcommands: [HostEvacuate.self, HostLeave.self],
         groupedSubcommands: [
             CommandGroup(
                 name: "Daily",
                 subcommands: [HostList.self, HostMaintenance.self, HostWhatIf.self, HostSetting.self]
             ),
-            CommandGroup(name: "Shutdown", subcommands: [HostEvacuate.self, HostLeave.self]),
             CommandGroup(
                 name: "Emergency",
                 subcommands: [

@@ -7,22 +7,15 @@ import PoolModel
 struct HostEvacuate: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "evacuate",
-        abstract: "Move the VMs off a host for a shutdown; a system shutdown runs this by itself.",
+        abstract: "Move the VMs off this host; its shutdown runs this.",
         discussion: """
             Each VM follows its setting on-host-shutdown. By default it migrates. If it cannot, it is shut down \
             and restarted elsewhere, or here after the boot. The host takes VMs again after its next boot, or \
             after 'holdfast host maintenance off'.
             If the host runs Ceph OSDs or a monitor, the command then waits until Ceph can do without them.
-
-            EXAMPLE: holdfast host evacuate --dry-run
-            """
+            """,
+        shouldDisplay: false
     )
-
-    @Argument(help: "The host. (default: this one)")
-    var host: String?
-
-    @Flag(help: "Show what a shutdown would do, and change nothing.")
-    var dryRun = false
 
     @Option(help: ArgumentHelp("Wait for Ceph at most this long.", valueName: "seconds"))
     var cephWait: UInt16 = 600
@@ -35,23 +28,17 @@ struct HostEvacuate: ParsableCommand {
         // systemd forces a reboot after 30 minutes, and the host must still leave the pool.
         let latest = BootClock().now() + .seconds(24 * 60)
         let status = try connection.ask(.daemon, StatusCommand())
-        let name = try host == nil ? status.host : connection.host(host).name
+        let name = status.host
         if status.phase == .member, status.poolState == .active, status.members.contains(name) {
-            try ShutdownEvacuation(host: name, connection: connection, output: output).run(
-                by: asker.name,
-                isDry: dryRun
-            )
+            try ShutdownEvacuation(host: name, connection: connection, output: output).run(by: asker.name)
         } else {
             // No master takes this request, but the manager then knows why its guests stop.
-            if status.poolState == .disabled, !dryRun, name == status.host,
-                let own = try? connection.host(name)
-            {
+            if status.poolState == .disabled, let own = try? connection.host(name) {
                 var shutdown = MaintenanceRequest(host: own.row, isOn: true)
                 shutdown.endingBoot = ""
                 _ = try? connection.submit(shutdown, by: asker.name, wait: 0.5)
             }
-            let outsider = status.phase == .member ? name : status.host
-            try output.say("\(outsider) is not a member of an active pool: nothing is moved")
+            try output.say("\(name) is not a member of an active pool: nothing is moved")
         }
         // Without a master nobody can announce that all hosts shut down, so each would wait for the others.
         if status.poolState == .active { try awaitCeph(name, latest: latest) }
@@ -59,7 +46,7 @@ struct HostEvacuate: ParsableCommand {
 
     /// A shutdown cannot be called off, but systemd stops Ceph's daemons only after this command.
     private func awaitCeph(_ host: String, latest: MonotonicInstant) throws(CommandFailure) {
-        let limit = dryRun ? .zero : min(latest - BootClock().now(), .seconds(Double(cephWait)))
+        let limit = min(latest - BootClock().now(), .seconds(Double(cephWait)))
         var obstacle: String?
         var progress = ProgressBar(output)
         for _ in Polling(for: limit, every: .seconds(1)) {
@@ -68,7 +55,7 @@ struct HostEvacuate: ParsableCommand {
                 obstacle = report.dutyObstacle
             }
             guard let obstacle else { return }
-            if !dryRun { progress.show("\(obstacle); waiting at most \(cephWait) s") }
+            progress.show("\(obstacle); waiting at most \(cephWait) s")
         }
         let risk = "Guests' disks can hang while it is down; see 'ceph status'"
         throw CommandFailure(.refused, "\(obstacle ?? ""). \(risk)")
@@ -76,6 +63,8 @@ struct HostEvacuate: ParsableCommand {
 }
 
 /// Empties a host of the pool's VMs, and says what happens to each.
+///
+/// Unmanaged guests are left to libvirt-guests.
 struct ShutdownEvacuation {
     let host: String
     let connection: Connection
@@ -86,21 +75,15 @@ struct ShutdownEvacuation {
     /// It covers a change of master.
     private static let timeoutSeconds = 45
 
-    func run(by: String?, isDry: Bool = false) throws(CommandFailure) {
+    func run(by: String?) throws(CommandFailure) {
         var report = try look()
-        let (total, seconds) = (report.steps.count, report.shutdownSeconds ?? 0)
+        let (vms, seconds) = (report.heldVMs ?? [], report.shutdownSeconds ?? 0)
         try output.show(report) { _ in
-            // The other hosts may be about to shut down too, so only a dry run predicts.
-            let lines =
-                isDry
-                ? report.steps.map { "\($0.vm) \($0.atShutdown ?? "")" }
-                : ["emptying \(host) of \(report.steps.map(\.vm).joined(separator: ", "))"]
-            return total == 0
+            vms.isEmpty
                 ? "no VM of the pool runs on \(host)"
-                : (lines + ["this takes at most \(seconds) s"]).joined(separator: "\n")
+                : "emptying \(host) of \(vms.joined(separator: ", "))\nthis takes at most \(seconds) s"
         }
         // An empty host announces its shutdown too, so that no VM is sent to it.
-        guard !isDry else { return }
         var shutdown = MaintenanceRequest(host: try connection.host(host).row, isOn: true)
         shutdown.endingBoot = ""
         _ = try connection.submit(shutdown, by: by, wait: 0)
@@ -128,10 +111,7 @@ struct ShutdownEvacuation {
         }
     }
 
-    /// Unmanaged guests are left to libvirt-guests.
     private func look() throws(CommandFailure) -> EvacuationReport {
-        var report = try connection.ask(.manager, HostEvacuationCommand(host: host))
-        report.steps.removeAll { $0.atShutdown == nil }
-        return report
+        try connection.ask(.manager, HostEvacuationCommand(host: host))
     }
 }

@@ -11,11 +11,11 @@ struct WatchdogTest: ParsableCommand {
         commandName: "test",
         abstract: "Let the watchdog reset this host, to see that it does and after how long.",
         discussion: """
-            This works only on a host that has left the pool ('holdfast host leave') and runs no guest. The \
+            This works only on a host that is in maintenance and runs no guest. The \
             command opens the device, does not feed it, and measures the time. After the reboot, 'holdfast \
             watchdog info' shows how long the reset took.
 
-            EXAMPLE: holdfast host leave && holdfast watchdog test
+            EXAMPLE: holdfast host maintenance on && holdfast watchdog test
             """
     )
 
@@ -59,11 +59,12 @@ struct WatchdogTest: ParsableCommand {
     static func obstacle(to status: StatusReport) -> String? {
         let host = status.host
         if status.hasGuests {
-            return "guests run on \(host), or may run: migrate or stop them, then run 'holdfast host leave'"
+            return "guests run on \(host), or may run: run 'holdfast host maintenance on'"
         }
         if status.phase != .left {
             return
-                "\(host) is \(status.phase.rawValue) and has not left the pool; run 'holdfast host leave' first"
+                "\(host) is \(status.phase.rawValue) and has not left the pool; "
+                + "first run 'holdfast host maintenance on'"
         }
         if status.fencing.isUnstoppable == true {
             return

@@ -285,7 +285,7 @@ enum SafetyWarnings {
             .resetsNothing,
             message:
                 "watchdog \(facts.path) does not protect this host: \(limit); its VMs may run twice. Move them"
-                + " away, leave the pool ('holdfast host leave') and load \(limit.found.module) without that"
+                + " away ('holdfast host maintenance on'), and load \(limit.found.module) without that"
                 + " parameter"
         )
     }

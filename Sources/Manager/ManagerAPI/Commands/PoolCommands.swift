@@ -93,8 +93,6 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
         package var reason: String?
         /// It moves at this moment.
         package var isMoving: Bool
-        /// What a shutdown of the host does to it.
-        package var atShutdown: String?
         /// It is shut down, and restarted on `target`.
         package var isRestart = false
         /// What must end before it migrates.

@@ -272,12 +272,10 @@ package struct HostOrderRequest: Request {
 
 /// What a daemon does only to its own host.
 package enum HostOrder: String, Codable, Sendable {
-    case leave, stay, clearHoldOut, emergencyDisable
+    case clearHoldOut, emergencyDisable
 
     package func command(by name: String?) -> any DaemonOrder {
         switch self {
-        case .leave: LeaveCommand(by: name)
-        case .stay: StayCommand(by: name)
         case .clearHoldOut: ClearHoldOutCommand(by: name)
         case .emergencyDisable: EmergencyDisableCommand(isConfirmed: true, by: name ?? "")
         }

@@ -127,7 +127,6 @@ extension RecordTransaction {
                     line.waitsFor = job(of: vm)?.description
                     line.isGivenUp = hasGivenUp(vm)
                 }
-                line.atShutdown = atShutdown(vm, from: row, target: next?.host ?? step.target)
             }
             return line
         }
@@ -161,17 +160,5 @@ extension RecordTransaction {
             self
         )
         return answer.isAccepted ? nil : answer.text
-    }
-
-    /// What a shutdown of its host would do to a VM that finds `target`, or none.
-    private func atShutdown(_ vm: VMEntry, from row: Int, target: Int?) -> String {
-        if vm.migratesAtShutdown, let target { return "migrates to \(name(target))" }
-        let plan = plan([need(of: vm, barred: [row: "shuts down"])])
-        guard vm.spec.policy?.onHostShutdown != .wait,
-            let host = plan.placements[vm.name]
-        else {
-            return "is shut down, and starts again when \(name(row)) is back"
-        }
-        return "is shut down, and restarted on \(name(host.row))"
     }
 }
