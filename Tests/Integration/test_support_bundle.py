@@ -32,7 +32,7 @@ def unpack(archive, hidden):
 
 def expect_complete(files):
     expect(json.loads(files["status.json"])["host"] == "lab1", "status.json is not lab1's status")
-    for name, phrase in [("vms.json", b"vm-secret"), ("holdfast.toml", b"[fencing]"), ("statefile.txt", b"lab3")]:
+    for name, phrase in [("vms.json", b"vm-secret"), ("holdfast.toml", b"[fencing]"), ("statefile.json", b"lab3")]:
         expect(phrase in files[name], f"{name} lacks {phrase}: {files[name]}")
     expect(any(name.endswith(".flight") for name in files), "there is no flight recording")
 

@@ -23,7 +23,7 @@ def test_failover(pool):
     pool.script("lab1", "ha_set_pool_state", "init", code=15)
     pool.script("lab1", "ha_propose_master", says="TRUE\n")
     pool.script("lab2", "ha_propose_master", says="FALSE\n")
-    pool.script("lab2", "dumpstatefile", "--json", says="266240")
+    pool.script("lab2", "dumpstatefile", says="266240")
     pool.cli("lab1", "pool", "set-master", uuid_of("lab2"), code=1, says="XAPI controls")
     mover = pool.file("lab1", "/sys/fs/cgroup/cpu/cgroup.procs").read_text().strip()
     pool.inside("lab1", "/bin/grep", "-q", "supervise", f"/proc/{mover}/cmdline")

@@ -56,7 +56,7 @@ def test_restarts(pool):
                 pool.xe("toolstack-restart", on=host)
                 pool.upgrade(host)
             pool.script("lab2", "ha_set_host_weight", "storage", "23")
-            within(60, "the weight counts", lambda: pool.script("lab1", "dumpstatefile", "--json", says='"weight" : 123'))
+            within(60, "the weight counts", lambda: pool.script("lab1", "dumpstatefile", says='"weight" : 123'))
         finally:
             is_over = True
         asking.result()
@@ -314,7 +314,7 @@ def test_support_bundle_and_names(pool):
     pool.wait_until_whole()
     pool.cli("lab1", "support-bundle", "--directory", "/support")
     names = [file.name for file in pool.file("lab1", "/support").iterdir()]
-    expect({"statefile.txt", "xhad.conf", "daemon.log"} <= {*names} and any(name.endswith(".flight") for name in names), names)
+    expect({"statefile.json", "xhad.conf", "daemon.log"} <= {*names} and any(name.endswith(".flight") for name in names), names)
     key = next((pool.root / "lab1/state/xapi").glob("*/pool.key")).read_bytes().strip()
     expect(not [file for file in pool.file("lab1", "/support").iterdir() if key in file.read_bytes()], "the key is left out")
     text = pool.cli("lab1", "status", "--verbose")

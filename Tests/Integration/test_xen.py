@@ -86,7 +86,7 @@ def test_guest(bundle):
         xl destroy guest
         printf '#!/bin/sh\\necho stopping' >/usr/bin/systemctl; chmod +x /usr/bin/systemctl
         script ha_set_excluded
-        holdfast-cluster-stack dumpstatefile --json""")
+        holdfast-cluster-stack dumpstatefile""")
     console.scripts_ended("ha_disarm_fencing -> 0", "ha_stop_daemon -> 0", "ha_set_excluded -> 17", "ha_set_excluded -> 0")
     console.shows("Xen lists the domains [1]")
     console.shows('"phase" : "left"')

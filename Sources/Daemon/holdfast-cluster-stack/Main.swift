@@ -51,7 +51,7 @@ enum HoldfastClusterStack {
             return scripts.run(.exclude)
         case (.clearExcluded, []): return scripts.clear()
         case (.setHostWeight, _) where words.count == 2: return Scripts.setWeight(words[1], of: words[0])
-        case (.dumpStatefile, _): return scripts.dump(words)
+        case (.dumpStatefile, []): return scripts.dump()
         case (nil, []) where name == "restart": return Scripts.restart()
         case (nil, []) where name == "supervise": return DaemonSupervisor.run()
         default: return StackReply(.invalidParameter, usage)
@@ -68,7 +68,7 @@ enum HoldfastClusterStack {
           ha_set_excluded                         tell the pool that this host runs no VM and has left
           ha_clear_excluded                       let this host join although it failed repeatedly
           ha_set_host_weight CLASS WEIGHT         add 0 to 65535 to this host's weight, until it reboots
-          dumpstatefile [--json]                  print the statefile
+          dumpstatefile                           print the statefile as JSON
           restart                                 restart the daemon gracefully, after an upgrade
         -C FILE names another configuration than \(Dom0.configuration). A running daemon keeps its own.
         XAPI calls the first seven. xcp-ng.md explains the exit codes.

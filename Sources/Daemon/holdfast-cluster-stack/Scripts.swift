@@ -51,9 +51,9 @@ struct Scripts {
         StackSession.isRunning ? run("holdfast", ["host", "clear-hold-out"]) : run(.clear)
     }
 
-    func dump(_ options: [String]) -> StackReply {
+    func dump() -> StackReply {
         let file = StackSession.isOpen ? StackSession.configuration : configuration
-        return run("holdfast", ["statefile", "dump", "--config", file] + options)
+        return run("holdfast", ["statefile", "dump", "--config", file])
     }
 
     static func setWeight(_ text: String, of name: String) -> StackReply {

@@ -29,12 +29,9 @@ struct StatefileTests {
         try body(path)
     }
 
-    private func contents(_ path: String) throws -> StatefileContents {
+    private func contents(_ path: String) throws -> StatefileDump {
         var authenticator = try authenticator(key)
-        return StatefileContents(
-            path: path,
-            dump: try StatefileReading.dump(StatefileSource(path: path), authenticator: &authenticator)
-        )
+        return try StatefileReading.dump(StatefileSource(path: path), authenticator: &authenticator)
     }
 
     private func problems(_ path: String) throws -> [StatefileProblem] {
@@ -57,36 +54,29 @@ struct StatefileTests {
         try data.write(to: URL(filePath: path))
     }
 
-    private func geometry(_ contents: StatefileContents) throws -> StatefileGeometry {
-        try StatefileGeometry(
-            deviceBytes: contents.byteCount,
-            hostCount: contents.hosts.count,
-            blockBytes: contents.blockBytes
-        )
-    }
-
     @Test("a fresh statefile has its hosts, empty slots, view 0 and nothing off")
     func fresh() throws {
         try withStatefile { path in
             let contents = try contents(path)
             #expect(contents.hosts == ["lab1", "lab2"])
-            #expect(contents.timing == "fast")
-            #expect(contents.largestDSeconds == 11.0095)
-            #expect(contents.slots.allSatisfy { $0.verdict == "valid" && $0.phase == .empty })
-            #expect(contents.view?.epoch == 0)
+            #expect(contents.timingWords == "fast")
+            #expect(contents.header.largestD.inSeconds == 11.0095)
+            #expect(contents.slots.allSatisfy { $0.rejection == nil && $0.slot?.phase == .empty })
+            #expect(contents.view?.epoch == .zero)
             #expect(contents.view?.members.isEmpty == true)
             #expect(try problems(path).isEmpty)
-            #expect(StatefileText(contents: contents, ink: Ink(isColoured: false)).all.contains("lab2"))
+            let text = try Output.json(contents.document)
+            #expect(text.contains(#""place" : "lab2""#) && text.contains(#""phase" : "empty""#))
         }
     }
 
     @Test("a damaged slot is found, is not fatal, and leaves the other slot as it is")
     func damagedSlot() throws {
         try withStatefile { path in
-            let slot = try geometry(contents(path)).slot(of: HostIndex(1))
+            let slot = try contents(path).header.geometry.slot(of: HostIndex(1))
             try damage(path, at: [slot.lowerBound + 40..<slot.lowerBound + 41])
             let damaged = try contents(path)
-            #expect(damaged.slots.map(\.verdict) == ["valid", "wrong-checksum"])
+            #expect(damaged.slots.map { RejectionWords.of($0.rejection) } == ["valid", "wrong-checksum"])
             let findings = try problems(path)
             #expect(findings.count == 1)
             #expect(findings.allSatisfy { !$0.isFatal && "\($0)".contains("lab2") })
@@ -96,7 +86,7 @@ struct StatefileTests {
     @Test("a host without a single ballot record that can be used makes the statefile unusable")
     func damagedBallots() throws {
         try withStatefile { path in
-            let geometry = try geometry(contents(path))
+            let geometry = try contents(path).header.geometry
             let first = geometry.ballot(of: HostIndex(0), subBlock: 0)
             try damage(path, at: [first.lowerBound + 40..<first.lowerBound + 41])
             let findings = try problems(path)

@@ -57,7 +57,6 @@ enum CommandAnswers {
         add(Rebalancing.self, "pool rebalance")
         add(StatefileReplacement.Outcome.self, "pool recover, statefile move")
         add(PoolEnable.Outcome.self, "pool ha-enable")
-        add(StatefileContents.self, "statefile dump")
         add(CheckStatefile.Result.self, "statefile check")
         add([GateTest.Outcome].self, "gate test")
         add(WatchdogInfoReport.self, "watchdog info")

@@ -91,8 +91,7 @@ struct CheckStatefile: ParsableCommand {
         var dump = report.dump
         let settings = try? access.key.settings()
         dump.header = settings?.naming(dump.header) ?? dump.header
-        let contents = StatefileContents(path: "\(source)", dump: dump)
-        let members = contents.view?.members.count ?? 0
+        let members = dump.view?.members.count ?? 0
         let cover = report.clusterStorage.map {
             StallCover(
                 $0,
@@ -101,7 +100,7 @@ struct CheckStatefile: ParsableCommand {
                     dump.header.majorityLease,
                     settings?.timing.majorityLease ?? dump.header.majorityLease
                 ),
-                hostCount: members > 0 ? members : contents.hosts.count
+                hostCount: members > 0 ? members : dump.hosts.count
             )
         }
         var findings = report.problems.map { Finding(isFatal: $0.isFatal, sentence: "\($0)") }
@@ -121,7 +120,7 @@ struct CheckStatefile: ParsableCommand {
             readOnlyBecause: permit.refusal,
             safeProfile: report.safeProfile.name
         )
-        try output.show(result) { StatefileText(contents: contents, ink: $0).verdict(result) }
+        try output.show(result) { StatefileCheckText(dump: dump, ink: $0).verdict(result) }
         guard result.isUsable else { throw ExitCode(ExitStatus.badData.rawValue) }
         guard result.findings.isEmpty else { throw ExitCode(ExitStatus.reduced.rawValue) }
     }

@@ -4,17 +4,16 @@ import Config
 struct DumpStatefile: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dump",
-        abstract: "Show header, slots, ballot records and views as stored on disk.",
+        abstract: "Print header, slots, ballot records and views as JSON.",
         discussion: """
             This command only reads and is safe while the pool runs. Unusable records are marked.
 
             EXAMPLE: holdfast statefile dump /srv/copy-of-statefile
-            EXAMPLE: holdfast statefile dump --json | jq .view
+            EXAMPLE: holdfast statefile dump | jq .view
             """
     )
 
     @OptionGroup var access: StatefileAccess
-    @OptionGroup var output: Output
 
     func run() throws {
         let source = try access.place()
@@ -25,8 +24,6 @@ struct DumpStatefile: ParsableCommand {
             naming: { settings?.naming($0) ?? $0 },
             authenticator: &authenticator
         )
-        try output.show(StatefileContents(path: "\(source)", dump: dump)) {
-            StatefileText(contents: StatefileContents(path: "\(source)", dump: dump), ink: $0).all
-        }
+        print(try Output.json(dump.document))
     }
 }

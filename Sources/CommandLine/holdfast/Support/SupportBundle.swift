@@ -190,7 +190,7 @@ struct SupportBundle: ParsableCommand {
         }
         // Their complaint about an invalid file would quote its values.
         guard hasValidConfiguration else { return }
-        try bundle.command("statefile.txt", [own, "statefile", "dump", "--config", config])
+        try bundle.command("statefile.json", [own, "statefile", "dump", "--config", config])
         try bundle.command("watchdog.txt", [own, "watchdog", "info", "--config", config])
     }
 
