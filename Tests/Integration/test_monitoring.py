@@ -110,7 +110,7 @@ def test_the_death_of_the_master_is_one_incident(pool, world):
     world.webhook_status = 204
     post = wait("the webhook gets it on a retry", lambda: world.posts)[0]
     assert [(problem["kind"], problem["subject"]) for problem in post["problems"]] == [("host-lost", master)]
-    wait("Prometheus' rule reaches Alertmanager", lambda: active_alerts(alertname="HoldfastHostLost", subject=master, job="holdfast"))
+    wait("Prometheus' rule reaches Alertmanager", lambda: active_alerts(alertname="HoldfastProblem", kind="host-lost", subject=master, job="holdfast"))
     check_dashboard()
     print(world.mails[-1].get_content())
     pool.fault("power-on", master)
@@ -133,7 +133,7 @@ def test_the_next_manager_and_the_next_master_continue_the_incident(pool, world)
 def test_alerts_need_no_statefile(pool, world):
     pool.fault("cut-storage", "all")
     wait("a critical mail without the statefile", lambda: any(mail["X-Holdfast-Level"] == "critical" for mail in world.mails))
-    wait("Prometheus' rule fires", lambda: query("ALERTS{alertname='HoldfastStatefileLost'}"))
+    wait("Prometheus' rule fires", lambda: query("ALERTS{alertname='HoldfastProblem', kind='statefile-lost'}"))
     wait("the webhook has it", lambda: world.posts)
     pool.fault("heal")
     check_one_incident(world)

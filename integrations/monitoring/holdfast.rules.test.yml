@@ -14,8 +14,8 @@ tests:
       - expr: count by (alertname, pool) (ALERTS)
         eval_time: 1m
         exp_samples:
-          - {labels: '{alertname="HoldfastHostLost",pool="p"}', value: 1}
-          - {labels: '{alertname="HoldfastHostLost",pool="q"}', value: 1}
+          - {labels: '{alertname="HoldfastProblem",pool="p"}', value: 1}
+          - {labels: '{alertname="HoldfastProblem",pool="q"}', value: 1}
       - {expr: ALERTS, eval_time: 3m, exp_samples: []}
 
   - name: each kind of problem has its alert
@@ -37,18 +37,17 @@ tests:
       - expr: count by (alertname, subject) (ALERTS{alertstate="firing"})
         eval_time: 0m
         exp_samples:
-          - {labels: '{alertname="HoldfastHostFenced",subject="a"}', value: 1}
-          - {labels: '{alertname="HoldfastHostStorageLost",subject="b"}', value: 1}
-          - {labels: '{alertname="HoldfastManagerSilent",subject="c"}', value: 1}
-          - {labels: '{alertname="HoldfastVMDown",subject="d"}', value: 1}
-          - {labels: '{alertname="HoldfastVMRunsTwice",subject="e"}', value: 1}
-          - {labels: '{alertname="HoldfastVMAtRisk",subject="f"}', value: 1}
-          - {labels: '{alertname="HoldfastFenceAgentLied",subject="g"}', value: 1}
-          - {labels: '{alertname="HoldfastVMCutOff",subject="h"}', value: 1}
-          - {labels: '{alertname="HoldfastRuleBroken",subject="i"}', value: 1}
-          - {labels: '{alertname="HoldfastStatefileLost"}', value: 1}
-          - {labels: '{alertname="HoldfastCannotFailOver"}', value: 1}
-          - {labels: '{alertname="HoldfastOvercommitted"}', value: 1}
+          - {labels: '{alertname="HoldfastProblem",subject="a"}', value: 1}
+          - {labels: '{alertname="HoldfastProblem",subject="b"}', value: 1}
+          - {labels: '{alertname="HoldfastProblem",subject="c"}', value: 1}
+          - {labels: '{alertname="HoldfastProblem",subject="d"}', value: 1}
+          - {labels: '{alertname="HoldfastProblem",subject="e"}', value: 1}
+          - {labels: '{alertname="HoldfastRisk",subject="f"}', value: 1}
+          - {labels: '{alertname="HoldfastProblem",subject="g"}', value: 1}
+          - {labels: '{alertname="HoldfastProblem",subject="h"}', value: 1}
+          - {labels: '{alertname="HoldfastRisk",subject="i"}', value: 1}
+          - {labels: '{alertname="HoldfastProblem"}', value: 2}
+          - {labels: '{alertname="HoldfastRisk"}', value: 1}
 
   - name: a failure that lasts fires, and a short one or a healthy host does not
     interval: 1m
@@ -59,10 +58,6 @@ tests:
       - {series: 'holdfast_manager_up{instance="good"}', values: 1x18 0 0}
       - {series: 'holdfast_metrics_timestamp_seconds{instance="bad"}', values: 0+0x20}
       - {series: 'holdfast_metrics_timestamp_seconds{instance="good"}', values: 0+60x20}
-      - {series: 'holdfast_network_up{instance="bad",network="n"}', values: 0+0x20}
-      - {series: 'holdfast_network_hold{instance="held"}', values: 1x20}
-      - {series: 'holdfast_network_hold{instance="good"}', values: 0+0x20}
-      - {series: 'holdfast_statefile_path_failed{instance="bad",path="x"}', values: 1x20}
       - {series: 'holdfast_fence_agent_failing{instance="bad",host="x"}', values: 1x20}
       - {series: 'holdfast_receiver_failing{instance="bad",receiver="r"}', values: 1x20}
       - {series: 'holdfast_receiver_failing{instance="good",receiver="r"}', values: 0+0x17 1x2}
@@ -73,9 +68,6 @@ tests:
           - {labels: '{alertname="HoldfastDaemonDown",instance="bad"}', value: 1}
           - {labels: '{alertname="HoldfastManagerDown",instance="bad"}', value: 1}
           - {labels: '{alertname="HoldfastMetricsStale",instance="bad"}', value: 1}
-          - {labels: '{alertname="HoldfastNetworkDown",instance="bad"}', value: 1}
-          - {labels: '{alertname="HoldfastNetworkDown",instance="held"}', value: 1}
-          - {labels: '{alertname="HoldfastStatefilePathFailed",instance="bad"}', value: 1}
           - {labels: '{alertname="HoldfastFenceAgentFailing",instance="bad"}', value: 1}
           - {labels: '{alertname="HoldfastReceiverFailing",instance="bad"}', value: 1}
 
@@ -108,12 +100,13 @@ tests:
           - {labels: '{alertname="HoldfastStatefileSlow",instance="fast"}', value: 1}
           - {labels: '{alertname="HoldfastHeartbeatsLate",instance="fast"}', value: 2}
 
-  - name: pools that are off, gone or have just recovered; one host outside a pool is none of these
+  - name: pools that are off, gone or have just recovered; a warning or a short fault is none of these
     interval: 1m
     input_series:
-      - {series: 'holdfast_pool_state{pool="off",instance="a",state="active"}', values: 0+0x20}
-      - {series: 'holdfast_pool_state{pool="fine",instance="a",state="active"}', values: 0+0x20}
-      - {series: 'holdfast_pool_state{pool="fine",instance="b",state="active"}', values: 1x20}
+      - {series: 'holdfast_condition{pool="off",instance="a",code="pool-not-active",severity="error"}', values: 1x20}
+      - {series: 'holdfast_condition{pool="off",instance="b",code="pool-not-active",severity="error"}', values: 1x20}
+      - {series: 'holdfast_condition{pool="fine",instance="a",code="link-down",severity="error"}', values: _x19 1 1}
+      - {series: 'holdfast_condition{pool="fine",instance="b",code="softdog",severity="warning"}', values: 1x20}
       - {series: 'holdfast_daemon_up{pool="gone",instance="a"}', values: 1x10 stale}
       - {series: 'holdfast_daemon_up{pool="fine",instance="a"}', values: 1x10 stale}
       - {series: 'holdfast_daemon_up{pool="fine",instance="b"}', values: 1x20}
@@ -123,6 +116,6 @@ tests:
       - expr: count by (alertname, pool) (ALERTS{alertstate="firing"})
         eval_time: 20m
         exp_samples:
-          - {labels: '{alertname="HoldfastPoolNotActive",pool="off"}', value: 1}
+          - {labels: '{alertname="HoldfastProtectionReduced",pool="off"}', value: 1}
           - {labels: '{alertname="HoldfastPoolUnseen",pool="gone"}', value: 1}
           - {labels: '{alertname="HoldfastVMsRestarted",pool="hit"}', value: 1}

@@ -137,7 +137,7 @@ struct MetricsTests {
         }
     }
 
-    @Test("every problem has a rule, and every rule has its section of the runbook")
+    @Test("every problem and every rule has its section of the runbook")
     func runbook() throws {
         let (rules, runbook) = (
             try file("integrations/monitoring/holdfast.rules.yml"), try file("docs/reference/alerts.md")
@@ -151,9 +151,6 @@ struct MetricsTests {
                 "\(name)"
             )
         }
-        for (kind, (name, _)) in Problem.words {
-            let selector = kind == .condition ? "severity=\"critical\"" : "kind=\"\(kind.rawValue)\""
-            #expect(alerts.contains { $0.name == name && $0.rule.contains(selector) }, "\(name)")
-        }
+        for (name, _) in Problem.words.values { #expect(runbook.contains("### \(name)\n"), "\(name)") }
     }
 }
