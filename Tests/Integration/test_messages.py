@@ -124,6 +124,7 @@ def test_real_answers_fit_their_schemas(pool):
     walk = Walk(pool)
     walk.run("vm register web --memory 64MiB --ha-restart-priority restart --host lab3 -- /bin/sleep 100000", check=True)
     walk.reach(STATES["member"][1]["status"][1])
+    assert "delay-not-measured" not in walk.run("pool check").stdout
     for line in LINES:
         if walk.schemas.command_of(line) in walk.schemas.validators:
             walk.json(line, check=False)

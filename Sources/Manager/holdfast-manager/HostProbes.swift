@@ -1,5 +1,6 @@
 import CephAccess
 import Config
+import Control
 import DaemonAPI
 import FoundationEssentials
 import Health
@@ -37,6 +38,8 @@ final class HostProbes: Sendable {
         }
         audit.networks = status.networks.map { measure($0, status, own) }
         audit.storage = storage(status.statefile, own)
+        let daemon = AdminClient(path: settings.paths.daemonSocket, timeout: .seconds(2))
+        if let figures = try? daemon.call(FiguresCommand()) { audit.take(figures, timing: status.timing) }
         for warning in status.warnings { audit.warnings[warning.code, default: []].append(warning.message) }
         examineCeph(status, own, into: &audit)
         if settings.manager.driver == .libvirt {

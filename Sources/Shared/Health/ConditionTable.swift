@@ -64,6 +64,7 @@ extension Condition {
         case oneServer = "one-server"
         case onePath = "one-path"
         case slowStorage = "slow-storage"
+        case slowRound = "slow-round"
         case noDirectIO = "no-direct-io"
         case otherMajorityLease = "other-majority-lease"
         // The heartbeat networks.
@@ -83,6 +84,8 @@ extension Condition {
         case smallMTU = "small-mtu"
         case smallPathMTU = "small-path-mtu"
         case mtuNotMeasured = "mtu-not-measured"
+        case longSilence = "long-silence"
+        case delayNotMeasured = "delay-not-measured"
         case noLinkEvidence = "no-link-evidence"
         case portsUnknown = "ports-unknown"
         case portMissing = "port-missing"
@@ -616,6 +619,14 @@ extension Condition.Kind {
                 + "recurs, use faster storage, or run 'holdfast pool set timing.profile=conservative'."
         ),
         Self(
+            .slowRound,
+            .warning,
+            "the worst statefile round since the daemon's start took {longest} ms; the profile allows {limit} ms",
+            consequence: "Beyond that limit the host counts as without storage, and can be fenced.",
+            remedy:
+                "Unless you know the cause, check the path to the storage, or choose a slower timing.profile."
+        ),
+        Self(
             .noDirectIO,
             .warning,
             consequence: "The page cache may hide a lost path for a while.",
@@ -744,6 +755,21 @@ extension Condition.Kind {
             "no echo came from {peers} on network {network}",
             consequence: "A small MTU between these hosts would not be noticed.",
             remedy: "Allow ICMP echo between the hosts."
+        ),
+        Self(
+            .longSilence,
+            .warning,
+            "the longest silence of a peer since the daemon's start took {longest} ms; the profile allows {limit} ms",
+            consequence: "A host that is silent beyond that limit on all networks can be fenced.",
+            remedy:
+                "Unless you know the cause, check the heartbeat networks, or choose a slower timing.profile."
+        ),
+        Self(
+            .delayNotMeasured,
+            .warning,
+            "its daemon has reported the time of no {what}",
+            consequence: "It is not known whether the timing profile fits this host.",
+            remedy: "Run 'holdfast pool check' again once all hosts are armed."
         ),
         Self(
             .noLinkEvidence,

@@ -18,7 +18,22 @@ struct PoolAuditTests {
         (audit.storage.transport, audit.storage.pathCount, audit.storage.ports) = ("iscsi", 2, ["eth0"])
         (audit.storage.longestMilliseconds, audit.storage.deadlineMilliseconds) = (250, 1000)
         audit.libvirt = HostAudit.Libvirt()
+        measure(&audit, round: 1500, heartbeatDelays: [1000, 0])
         return audit
+    }
+
+    /// Gives a host these worst times, in milliseconds; nil if it has measured none.
+    private func measure(_ audit: inout HostAudit, round: Int64?, heartbeatDelays: [Int64?]) {
+        func histogram(_ longest: Int64?) -> HistogramReport {
+            var histogram = HistogramReport()
+            if let longest { histogram.add(microseconds: longest * 1000) }
+            return histogram
+        }
+        var (figures, timing) = (FiguresReport(), TimingReport())
+        (figures.rounds, figures.heartbeatDelays) = (histogram(round), heartbeatDelays.map(histogram))
+        (timing.storageTimeoutMilliseconds, timing.networkTimeoutMilliseconds) = (3000, 4000)
+        timing.heartbeatIntervalMilliseconds = 1000
+        audit.take(figures, timing: timing)
     }
 
     /// Audits three sound hosts after a change.
@@ -114,6 +129,25 @@ struct PoolAuditTests {
             results[2].storage.failedPaths = ["10.0.0.1"]
         })
         #expect(found(report) == ["path-failed lab3", "one-path lab2", "slow-storage lab1"])
+    }
+
+    @Test("the worst round and the longest silence may take half of their timeouts")
+    func delays() {
+        let report = audit(results: { results in
+            measure(&results[0], round: 1501, heartbeatDelays: [0, 0])
+            measure(&results[1], round: 1, heartbeatDelays: [0, 1001])
+        })
+        #expect(found(report) == ["slow-round lab1", "long-silence lab2"])
+        #expect(report.findings.last?.text.hasSuffix("took 2001 ms; the profile allows 4000 ms") == true)
+    }
+
+    @Test("a delay that was not measured is a warning")
+    func unknownDelays() {
+        let round = audit(results: { measure(&$0[0], round: nil, heartbeatDelays: [0, 0]) })
+        let silence = audit(results: { measure(&$0[0], round: 1, heartbeatDelays: [nil, nil]) })
+        for report in [round, silence] {
+            #expect(found(report) == ["delay-not-measured lab1"] && report.isOff)
+        }
     }
 
     @Test("autostart is critical where it can start a second copy")

@@ -28,6 +28,8 @@ struct PoolAudit {
             judgeHearing(host.name, result.networks)
             for network in result.networks { judgeMTU(host.name, network) }
             judge(host.name, result.storage)
+            judge(host.name, result.round, of: "statefile round", as: .slowRound)
+            if hosts.count > 1 { judge(host.name, result.silence, of: "heartbeat", as: .longSilence) }
             for (peer, error) in (result.libvirt?.unreachable ?? [:]).sorted(by: { $0.key < $1.key }) {
                 add(.noMigration, host.name, ["peer": peer, "error": error])
             }
@@ -134,6 +136,18 @@ struct PoolAudit {
         if !network.unmeasured.isEmpty {
             add(.mtuNotMeasured, host, ["network": name, "peers": network.unmeasured.listed])
         }
+    }
+
+    /// The worst delay is still to come, so one may take only half of its timeout.
+    private mutating func judge(
+        _ host: String,
+        _ delay: HostAudit.Delay?,
+        of what: String,
+        as code: Condition.Code
+    ) {
+        guard let delay else { return add(.delayNotMeasured, host, ["what": what]) }
+        guard delay.longestMilliseconds > delay.limitMilliseconds / 2 else { return }
+        add(code, host, ["longest": "\(delay.longestMilliseconds)", "limit": "\(delay.limitMilliseconds)"])
     }
 
     private mutating func judge(_ host: String, _ storage: HostAudit.Storage) {

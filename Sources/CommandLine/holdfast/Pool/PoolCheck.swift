@@ -16,6 +16,8 @@ struct PoolCheck: ParsableCommand {
             heartbeats and migration. For each VM it checks disks, firmware state and the definition. This \
             changes nothing and is safe while VMs run.
 
+            Each host compares its worst statefile round and the longest silence of a peer with the timing profile.
+
             It also lists all that 'status' shows. The exit status is 3 for a critical finding, an error or a \
             warning. To accept a warning for good, run 'holdfast pool set acknowledged-warnings=CODE,CODE'.
 

@@ -1,4 +1,4 @@
-import DaemonAPI
+package import DaemonAPI
 package import Health
 
 /// `pool-audit`: submits an `AuditRequest`, which the read-only group may do too.
@@ -47,6 +47,13 @@ package struct HostAudit: Codable, Hashable, Sendable {
         package init() {}
     }
 
+    /// The worst wait of one kind since the daemon's start.
+    package struct Delay: Codable, Hashable, Sendable {
+        package var longestMilliseconds: Int
+        /// The profile's timeout for it.
+        package var limitMilliseconds: Int
+    }
+
     /// The Ceph pool of the statefile.
     package struct CephCopies: Codable, Hashable, Sendable {
         package var pool = ""
@@ -77,6 +84,10 @@ package struct HostAudit: Codable, Hashable, Sendable {
 
     package var networks: [Network] = []
     package var storage = Storage()
+    /// The worst statefile round; nil if none was measured.
+    package var round: Delay?
+    /// The longest time between two heartbeats of a peer on one network; nil if none was measured.
+    package var silence: Delay?
     /// Nil unless the statefile is in RADOS and Ceph has answered.
     package var ceph: CephCopies?
     /// Nil with another driver.
@@ -88,6 +99,22 @@ package struct HostAudit: Codable, Hashable, Sendable {
 }
 
 extension HostAudit {
+    /// Takes the worst delays from the daemon's figures.
+    package mutating func take(_ figures: FiguresReport, timing: TimingReport) {
+        func longest(_ histogram: HistogramReport) -> Int? {
+            histogram.counts.contains { $0 > 0 } ? Int(histogram.longestMicroseconds / 1000) : nil
+        }
+        round = longest(figures.rounds).map {
+            Delay(longestMilliseconds: $0, limitMilliseconds: timing.storageTimeoutMilliseconds)
+        }
+        silence = figures.heartbeatDelays.compactMap(longest).max().map {
+            Delay(
+                longestMilliseconds: $0 + timing.heartbeatIntervalMilliseconds,
+                limitMilliseconds: timing.networkTimeoutMilliseconds
+            )
+        }
+    }
+
     /// What the host can tell from its own measurements, without those of its peers.
     package func conditions(on host: String) -> [Condition] {
         let own = warnings.sorted { $0.key < $1.key }.flatMap { code, messages in
