@@ -31,7 +31,7 @@ struct ReferenceTests {
         #expect(words.count == 12 && words.isSubset(of: Reference.commands().map(\.words)))
     }
 
-    @Test("the reference has every key that the readers know")
+    @Test("the reference has every key that the readers know, except those that serve the lab")
     func keys() {
         let sections = ["host", "pool", "statefile", "manager", "metrics", "paths", "flight-recorder"]
         let own = sections.map { "\($0).zzz = 1\n" }.joined() + "fencing.agent = [{ zzz = 1 }]"
@@ -48,7 +48,11 @@ struct ReferenceTests {
             known += keys.map { (section.hasPrefix("alerts") ? "alerts.receivers.NAME." : section) + $0 }
         }
         #expect(known.count > 70)
-        let listed = (SettingNote.pool + SettingNote.host).map(\.key)
+        let ofLab = [
+            "host.boot-id-file", "host.machine-id-file", "fencing.sysrq",
+            "manager.libvirt-run-directory", "paths.run-directory",
+        ]
+        let listed = (SettingNote.pool + SettingNote.host).map(\.key) + ofLab
         for key in known { #expect(listed.contains { $0 == key || $0.hasPrefix(key + ".") }, "\(key)") }
     }
 }

@@ -100,7 +100,6 @@ struct SettingNote {
             "With `auto` a host that is cut off waits behind its gate where it can; `off` resets it."
         ),
         Self("fencing.end", "How a host fences itself: `reset` or `power-off`."),
-        Self("fencing.sysrq", "The file through which a host resets itself at once."),
         Self("fencing.guest-cgroup", "The cgroup v2 that holds every guest.", unset: setUp),
         Self("fencing.agent-check-interval", "How often each host checks the fence agents; 5s to 7 days."),
         Self("fencing.agent.N.host", "The host whose power this fence agent switches.", unset: "required"),
@@ -159,9 +158,7 @@ struct SettingNote {
                 "How much it counts when the network splits evenly; 1 to 65535.",
                 "\(host.weight)"
             ),
-            Self("host.boot-id-file", "Where the kernel's boot id is read.", host.bootIDFile),
             Self("host.hardware-id-file", "The UUID in which a clone differs.", host.hardwareIDFile),
-            Self("host.machine-id-file", "An id that no two hosts may share.", host.machineIDFile),
             Self("pool.host-key-file", "This host's private key, mode 600.", read.keyFile),
             Self(
                 "heartbeat.interfaces.NAME",
@@ -190,11 +187,6 @@ struct SettingNote {
             Self("manager.memory", "This host's memory for VMs.", unset: "three quarters of all"),
             Self("manager.libvirt-uri", "Where this host's libvirt answers.", manager.libvirtURI),
             Self(
-                "manager.libvirt-run-directory",
-                "Where libvirt keeps its pid files.",
-                manager.libvirtRunDirectory
-            ),
-            Self(
                 "manager.migration-uri",
                 "How other hosts reach this libvirt: `ssh`, or a URI.",
                 unset: setUp
@@ -208,7 +200,6 @@ struct SettingNote {
                 "\(read.metrics.vmSeries)"
             ),
             Self("paths.state-directory", "What this host keeps across boots.", read.paths.stateDirectory),
-            Self("paths.run-directory", "The sockets.", read.paths.runDirectory),
             Self(
                 "flight-recorder.memory",
                 "Up to 256 MiB, or `off`.",
