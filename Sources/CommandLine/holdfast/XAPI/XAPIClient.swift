@@ -42,8 +42,6 @@ enum XAPIValue: Codable, Equatable {
 
     var isTrue: Bool { self == .truth(true) }
     var text: String { if case .text(let text) = self { text } else { "" } }
-    /// XAPI sends whole numbers as numbers or as strings.
-    var number: Int { if case .number(let number) = self { number } else { Int(text) ?? 0 } }
     var list: [XAPIValue] { if case .list(let list) = self { list } else { [] } }
     var fields: [String: XAPIValue] { if case .record(let fields) = self { fields } else { [:] } }
     subscript(field: String) -> XAPIValue { fields[field] ?? .none }
