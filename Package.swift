@@ -238,12 +238,20 @@ let package = Package(
             ]
         ),
 
-        program(
-            "CommandLine/holdfast",
+        library(
+            "CommandLine/Commands",
             [
                 "ByteFormat", "ClusterStack", "Config", "Control", "DaemonAPI", "Dom0", "FailoverPlanner",
                 "Health", "LinuxPlatform", "ManagerAPI", "MessageAuthentication", "Mounts", "NodeRuntime",
                 "PoolChange", "PoolModel", "Statefile", "StatefileLayout", "StorageAccess", argumentParser,
+            ]
+        ),
+        program("CommandLine/holdfast", ["Commands"]),
+        program(
+            "CommandLine/holdfast-reference",
+            [
+                "Commands", "Config", "Control", "DaemonAPI", "Health", "LinuxPlatform", "ManagerAPI",
+                argumentParser,
             ]
         ),
 
@@ -458,7 +466,7 @@ let package = Package(
             [
                 "Config", "Control", "DaemonAPI", "FailoverPlanner", "Health", "ManagerAPI",
                 "MessageAuthentication", "PoolChange", "PoolModel", "Statefile", "StatefileLayout",
-                "StorageAccess", "holdfast", argumentParser,
+                "StorageAccess", "Commands", "holdfast-reference", argumentParser,
             ]
         ),
         tests("Proof/ExplorerTests", ["Explorer", "LivesetEngine", "PoolModel", "SlowSuites"]),

@@ -13,7 +13,7 @@ from lab.schemas import Schemas
 # Each command in a form that leaves the state as it is: a question, a dry run, a request without effect, or one
 # that lacks its confirmation.
 LINES = """
-status; status --verbose; why lab1; why web; events --last 3; metrics; reference
+status; status --verbose; why lab1; why web; events --last 3; metrics
 vm list; history; vm protect web; vm release web; vm test-failover web; vm set web order=0 --wait 2; vm start web --wait 2; vm stop none
 vm migrate none; vm remove web; vm allow-start web; rule list; rule add apart none other --apart; rule remove none
 host list; host maintenance on --dry-run; host what-if lab1; host set lab1 rack= --wait 2
@@ -106,7 +106,7 @@ class Walk:
             note = f"[{state}] $ holdfast {line} -> {result.returncode}\n{text[:1500]}"
             print(note)
             status, pattern = wanted.get(line, (result.returncode, ""))
-            is_present = not line.startswith(("reference", "metrics", "events", "xapi"))
+            is_present = not line.startswith(("metrics", "events", "xapi"))
             advice = re.findall(r"'holdfast (\w[^']*)'", " ".join(text.split()))
             rules = {
                 "it ends as documented, and says something": result.returncode in (0, 1, 3, 64, 65, 66, 69, 73, 75) and text.strip(),

@@ -69,6 +69,6 @@ enum Layers {
         }
         return ["System", "Proof"].contains(file.folder) || file.target == "LabPlatform"
             || file.imports.contains { importers[$0.module] != nil }
-            || file.path.contains("/holdfast/Terminal/")
+            || file.path.contains("/Commands/Terminal/")
     }
 }

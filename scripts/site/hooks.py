@@ -19,7 +19,7 @@ LINK = re.compile(r"\[([^][]*)\]\(([^)#:\s]+)(#[^)\s]*)?\)")
 
 
 def reference(*options):
-    return subprocess.check_output([f"{PROGRAMS}/holdfast", "reference", *options], text=True)
+    return subprocess.check_output([f"{PROGRAMS}/holdfast-reference", *options], text=True)
 
 
 def decisions():

@@ -3,7 +3,7 @@ import ManagerAPI
 import PoolChange
 import Testing
 
-@testable import holdfast
+@testable import Commands
 
 @Suite("pool set and pool get")
 struct AllSettingsTests {

@@ -3,7 +3,7 @@ import ManagerAPI
 import Statefile
 import Testing
 
-@testable import holdfast
+@testable import Commands
 
 @Suite("What has to be well on every host before a pool is armed")
 struct EnableCheckTests {

@@ -3,7 +3,7 @@ import ManagerAPI
 import StorageAccess
 import Testing
 
-@testable import holdfast
+@testable import Commands
 
 @Suite("What the hook finds out without the manager")
 final class HookListsTests {

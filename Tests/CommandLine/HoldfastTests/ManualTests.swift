@@ -2,7 +2,8 @@ import ArgumentParser
 import FoundationEssentials
 import Testing
 
-@testable import holdfast
+@testable import Commands
+@testable import holdfast_reference
 
 @Suite("The manual page and the help")
 struct ManualTests {

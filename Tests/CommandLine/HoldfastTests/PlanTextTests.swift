@@ -1,7 +1,7 @@
 import ManagerAPI
 import Testing
 
-@testable import holdfast
+@testable import Commands
 
 @Suite("The planner's answer as text")
 struct PlanTextTests {

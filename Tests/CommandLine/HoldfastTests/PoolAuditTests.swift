@@ -3,7 +3,7 @@ import Health
 import ManagerAPI
 import Testing
 
-@testable import holdfast
+@testable import Commands
 
 @Suite("What the audit of a pool finds")
 struct PoolAuditTests {

@@ -3,7 +3,7 @@ import Health
 import ManagerAPI
 import Testing
 
-@testable import holdfast
+@testable import Commands
 
 @Suite("Commands about the pool and its hosts")
 struct PoolCommandTests {

@@ -1,7 +1,7 @@
 import Config
 import Testing
 
-@testable import holdfast
+@testable import Commands
 
 @Suite("pool versions")
 struct PoolVersionsTests {

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import holdfast
+@testable import Commands
 
 @Suite("A support bundle holds no secret")
 struct RedactionTests {

@@ -3,7 +3,8 @@ import Config
 import PoolChange
 import Testing
 
-@testable import holdfast
+@testable import Commands
+@testable import holdfast_reference
 
 @Suite("The reference and the schemas")
 struct ReferenceTests {

@@ -1,7 +1,7 @@
 import DaemonAPI
 import Health
 
-@testable import holdfast
+@testable import Commands
 
 /// Reports as a daemon of a healthy pool of three gives them.
 enum SampleReports {

@@ -7,7 +7,7 @@ import Statefile
 import StatefileLayout
 import Testing
 
-@testable import holdfast
+@testable import Commands
 
 @Suite("holdfast statefile")
 struct StatefileTests {

@@ -2,7 +2,7 @@ import DaemonAPI
 import Health
 import Testing
 
-@testable import holdfast
+@testable import Commands
 
 @Suite("holdfast status")
 struct StatusTests {

@@ -3,8 +3,8 @@ import DaemonAPI
 import PoolModel
 import Testing
 
+@testable import Commands
 @testable import Control
-@testable import holdfast
 
 @Suite("Texts and arguments of the command line")
 struct TextTests {

@@ -1,7 +1,7 @@
 import DaemonAPI
 import Testing
 
-@testable import holdfast
+@testable import Commands
 
 @Suite("holdfast why")
 struct WhyTests {

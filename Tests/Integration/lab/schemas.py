@@ -1,4 +1,4 @@
-"""The commands and the JSON Schemas, as `holdfast reference` gives them."""
+"""The commands and the JSON Schemas, as `holdfast-reference` gives them."""
 
 import json
 import re
@@ -15,8 +15,8 @@ class Schemas:
     def __init__(self, programs, folder):
         from jsonschema import Draft202012Validator
 
-        self.commands = re.findall(r"^### holdfast (.*)", run(programs / "holdfast", "reference").stdout, re.M)
-        run(programs / "holdfast", "reference", "--schemas", folder)
+        self.commands = re.findall(r"^### holdfast (.*)", run(programs / "holdfast-reference").stdout, re.M)
+        run(programs / "holdfast-reference", "--schemas", folder)
         # The commands of which an answer was checked.
         self.validators, self.seen, self.faults = {}, set(), []
         for command in self.commands:

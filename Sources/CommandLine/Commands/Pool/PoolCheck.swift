@@ -42,7 +42,7 @@ struct PoolCheck: ParsableCommand {
 
     func validate() throws {
         guard let word = ignore.first(where: { Condition.Code(rawValue: $0) == nil }) else { return }
-        throw ValidationError("--ignore \(word): there is no such code; 'holdfast reference' lists them")
+        throw ValidationError("--ignore \(word): there is no such code; each finding begins with its code")
     }
 
     func run() throws {

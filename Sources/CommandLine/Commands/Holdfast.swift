@@ -1,11 +1,10 @@
-import ArgumentParser
+package import ArgumentParser
 import Config
 import PoolModel
 
 /// The Holdfast command line, which inspects and controls the pool through this host's sockets.
-@main
-struct Holdfast: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct Holdfast: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         abstract: "Keeps virtual machines running when hosts fail.",
         discussion: """
             Set up a pool:
@@ -46,13 +45,15 @@ struct Holdfast: ParsableCommand {
             ),
             CommandGroup(
                 name: "Other",
-                subcommands: [SupportBundle.self, Reference.self, Feed.self]
+                subcommands: [SupportBundle.self, Feed.self]
             ),
         ]
     )
 
+    package init() {}
+
     /// Runs the command and exits with its status.
-    static func main() {
+    package static func main() {
         do {
             var command = try parseAsRoot()
             try command.run()

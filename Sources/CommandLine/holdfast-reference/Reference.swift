@@ -1,17 +1,21 @@
 import ArgumentParser
+import Commands
+import Control
 import DaemonAPI
 import Health
 import LinuxPlatform
 import ManagerAPI
 
+@main
 struct Reference: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "holdfast-reference",
         abstract: "Print every setting, condition, command and exit status as Markdown.",
         discussion: """
             The command needs neither root nor a pool. The documentation site is built from its output.
 
-            EXAMPLE: holdfast reference | less
-            EXAMPLE: holdfast reference --schemas schemas
+            EXAMPLE: holdfast-reference | less
+            EXAMPLE: holdfast-reference --schemas schemas
             """
     )
 
@@ -26,13 +30,12 @@ struct Reference: ParsableCommand {
 
     func run() throws {
         guard let schemas else { return print(Self.page) }
-        do throws(SystemError) { try Folder.make(schemas) } catch {
-            throw CommandFailure(.notWritten, "\(error)")
-        }
+        try Folder.make(schemas)
         for (words, answers) in CommandAnswers.all {
-            let text = try Output.json(JSONSchema(title: "holdfast \(words) --json", answers: answers))
-            let file = "\(schemas)/\(words.replacing(" ", with: "-")).schema.json"
-            try TextFile.write(whole: text + "\n", to: file, permissions: 0o644)
+            let schema = try JSONSchema(title: "holdfast \(words) --json", answers: answers)
+            let bytes = try schema.jsonBytes(isOneLine: false)
+            let name = "\(words.replacing(" ", with: "-")).schema.json"
+            try WholeFile.write([bytes, [UInt8(ascii: "\n")]], as: name, in: schemas, permissions: 0o644)
         }
     }
 
@@ -51,7 +54,7 @@ struct Reference: ParsableCommand {
         let head = """
             # Settings and commands
 
-            `holdfast reference` prints this page. Most pools need no setting: `pool create` and `pool join` write \
+            Most pools need no setting: `pool create` and `pool join` write \
             what they find out about a host, and the rest has a default. An empty value restores the default.
             """
         let settings = [

@@ -5,14 +5,14 @@ import ManagerAPI
 /// What each command prints with `--json`.
 ///
 /// A unit test checks that no command is missing, and an integration case that real answers fit.
-enum CommandAnswers {
+package enum CommandAnswers {
     struct Tokens: Codable { var tokens: [PoolTokens.List.Entry] }
     struct Receivers: Codable { var receivers: [ReceiverReport] }
     struct Differences: Codable { var differences: [SettingDifference] }
     struct Trials: Codable { var hosts: [String: TrialOutcome] }
 
     /// By the command's words: the types of its documents, which depend on its options.
-    static var all: [String: [any Decodable.Type]] {
+    package static var all: [String: [any Decodable.Type]] {
         var all: [String: [any Decodable.Type]] = [:]
         func add(_ type: any Decodable.Type, _ commands: String) {
             for command in commands.split(separator: ", ") { all[String(command), default: []].append(type) }

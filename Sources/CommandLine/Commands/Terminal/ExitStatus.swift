@@ -1,5 +1,5 @@
 /// The exit statuses of the command line.
-enum ExitStatus: Int32, CaseIterable {
+package enum ExitStatus: Int32, CaseIterable {
     /// Done; for `status`: the pool is protected.
     case done = 0
     /// The daemon or the manager refused.
@@ -40,7 +40,7 @@ enum ExitStatus: Int32, CaseIterable {
     }
 
     /// The table for the reference, as Markdown.
-    static let help =
+    package static let help =
         "| status | meaning |\n|---|---|\n"
         + allCases.map { "| \($0.rawValue) | \($0.meaning) |" }.joined(separator: "\n")
 }
