@@ -71,8 +71,10 @@ extension Engine {
     /// Whether no view may record a death yet, because XAPI would start its VMs on a host without storage.
     func holdsDeathsBack(at now: MonotonicInstant) -> Bool {
         guard settings.hasMasterLock, life == .member, adopted.state == .active else { return false }
-        let living = members.without(own).filter { !peers[$0.row].isCertified(adopted.entries[$0].number) }
-        return living.contains { lacksStorage($0, at: now) }
+        let hasMemberWithoutStorage = members.without(own).contains {
+            !peers[$0.row].isCertified(adopted.entries[$0].number) && lacksStorage($0, at: now)
+        }
+        return hasMemberWithoutStorage
             || uncertified.contains { adopted.entries[$0].reason == .storageLost && expires($0) }
     }
 
