@@ -90,12 +90,17 @@ final class HostGate: GateBarriers, Sendable {
             let ports = state.withLock { links.ports(containers: &$0.containers) }
             try filter.exempt(links, sshPorts: sshPorts)
             state.withLock { $0.covered = Set(ports) }
-            let results = ports.map { port in (port, Result { try filter.cover(port) }) }
-            let bare = results.filter { (try? $1.get()) != true }
+            var bare: [(port: Port, error: (any Error)?)] = []
+            for port in ports {
+                do {
+                    if try !filter.cover(port) { bare.append((port, nil)) }
+                } catch { bare.append((port, error)) }
+            }
             // A port that has gone meanwhile lets nothing out.
             let present = bare.isEmpty ? [] : try Links().interfaces
-            let lacking = try bare.filter { try present.contains($0) && !$1.get() }
-            return covered?.isDisjoint(with: lacking.map(\.0)) ?? true
+            bare.removeAll { !present.contains($0.port) }
+            if let error = bare.compactMap(\.error).first { throw error }
+            return covered?.isDisjoint(with: bare.map(\.port)) ?? true
         }
     }
 

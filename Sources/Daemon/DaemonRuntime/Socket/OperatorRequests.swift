@@ -50,6 +50,7 @@ struct OperatorRequests: Sendable {
         }
         let level: EventLevel = answer == .accepted ? .notice : .info
         log.note(.operatorRequest, level, "\(who) asks: \(what): \(answer)", ["REQUEST": what])
+        let status = parts.engine.status.read()
         switch answer {
         case .accepted: return Accepted(message: message)
         case .guestsRun:
@@ -57,17 +58,15 @@ struct OperatorRequests: Sendable {
                 .guestsRun,
                 "refused: guests run on this host; move or stop them first, then ask again"
             )
-        case .wrongPhase
-        where parts.engine.status.read().map { $0.isolatedSince != nil && !$0.peers[$0.own].mayWithdraw }
-            == true:
+        case .wrongPhase where status.map { $0.isolatedSince != nil && !$0.peers[$0.own].mayWithdraw } == true:
             throw AdminFailure(
                 .wrongPhase,
                 "refused: this host is cut off and waits behind its gate, and its VMs may run elsewhere by now;"
                     + " repair its network, or reset it with 'holdfast host fence \(shared.settings.host.name)'"
             )
         case .wrongPhase:
-            let phase = parts.engine.status.read().map { PhaseWord($0.phase).rawValue } ?? "starting"
-            let isCutOff = parts.engine.status.read()?.isolatedSince != nil
+            let phase = status.map { PhaseWord($0.phase).rawValue } ?? "starting"
+            let isCutOff = status?.isolatedSince != nil
             throw AdminFailure(
                 .wrongPhase,
                 "refused: this host is \(isCutOff ? "cut off" : phase), which does not allow: \(what)"
