@@ -240,6 +240,10 @@ def lose_storage(pool, host):
     pool.fault("cut-storage", host)
 
 
+def disabled(pool):
+    return snapshot(pool.root).get("disabled", [])
+
+
 def failed_starts(pool):
     return [one["text"] for one in pool.xapi_events("message") if "RESTART_FAILED" in one["text"]]
 
@@ -254,7 +258,31 @@ def test_a_host_without_storage_gets_no_vm(pool):
     lose_storage(pool, "lab2")
     pool.fault("power-off", "lab3")
     within(75, "the VM of lab3 runs on lab1", lambda: set(pool.homes().values()) == {"lab1"})
-    expect(not failed_starts(pool) and not snapshot(pool.root).get("disabled"), failed_starts(pool))
+    expect(not failed_starts(pool) and not disabled(pool), failed_starts(pool))
+
+
+def test_maintenance_that_begins_during_a_loss_of_storage_stands(pool):
+    """The operator sees the alert, and puts the host into maintenance mode. Then the cable is back for a moment."""
+    pool.enable(60)
+    pool.wait_until_whole()
+    pool.evacuate("lab2")
+    lose_storage(pool, "lab2")
+    time.sleep(20)
+    pool.xe("host.disable", "lab2")
+    pool.fault("restore-storage", "lab2")
+    time.sleep(20)
+    expect(disabled(pool) == ["lab2"], "the operator's choice stands")
+
+
+def test_no_host_stays_disabled_after_ha_is_switched_off(pool):
+    """The operator switches HA off during the loss, and then repairs the cable."""
+    pool.enable(60)
+    pool.wait_until_whole()
+    lose_storage(pool, "lab2")
+    time.sleep(20)
+    pool.xe("pool-ha-disable")
+    pool.fault("restore-storage", "lab2")
+    within(45, "lab2 is enabled", lambda: not disabled(pool))
 
 
 CABLE_TESTS = {"power": lambda pool: pool.fault("power-off", "lab2"), "storage": lambda pool: lose_storage(pool, "lab2"),
@@ -283,7 +311,7 @@ def test_a_hold_is_reported(pool):
     pool.enable()
     pool.wait_until_whole()
     pool.fault("cut-network", "lab2", "--silent")
-    within(60, "XAPI gets a message", lambda: any("no host hears another" in body for body in pool.messages("PROTECTION_REDUCED")))
+    within(45, "XAPI gets a message", lambda: any("no host hears another" in body for body in pool.messages("PROTECTION_REDUCED")))
 
 
 def test_dead_host_is_not_blamed_for_the_stall(pool):

@@ -97,15 +97,15 @@ struct XAPIOutageTests {
     /// The times in docs/how-to/xcp-ng.md.
     ///
     /// Without storage it is sooner if one of the two has shown the other's removal.
-    @Test(arguments: [(isPowerLoss: true, seconds: 95.0...110), (false, 85...160)], UInt64(1)...3)
-    func twoOfThreeAreReportedTLater(given: (isPowerLoss: Bool, seconds: ClosedRange<Double>), seed: UInt64)
-        throws
-    {
+    @Test(arguments: [true, false], UInt64(1)...3)
+    func twoOfThreeAreReportedTLater(isPowerLoss: Bool, seed: UInt64) throws {
+        let withoutStorage: ClosedRange<Double> = seed == 2 ? 85...100 : 145...160
+        let seconds = isPowerLoss ? 95...110 : withoutStorage
         let pool = try settledPool(seed: seed)
         let begun = pool.world.now
-        for host in 0...1 { given.isPowerLoss ? pool.world.powerOff(host) : pool.world.cutStorage(of: host) }
+        for host in 0...1 { isPowerLoss ? pool.world.powerOff(host) : pool.world.cutStorage(of: host) }
         pool.run(for: .seconds(300)) { $0.world.view(of: 2).liveness.count == 1 }
-        #expect(given.seconds.contains((pool.world.now - begun).inSeconds))
+        #expect(seconds.contains((pool.world.now - begun).inSeconds))
     }
 
     /// Host 0 is disarmed first; the others follow, or their storage returns after its own.
