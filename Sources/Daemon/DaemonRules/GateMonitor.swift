@@ -15,8 +15,6 @@ package protocol GateBarriers: GatePort {
     /// Puts the filter on each port that lacks it; false if a port that had it has lost it.
     func cover() throws(GateObstacle) -> Bool
     func uncover()
-    /// Whether the heartbeats leave in a way that a closed gate allows.
-    var passesHeartbeats: Bool { get }
     var hasSeal: Bool { get }
     func seal() throws(GateObstacle)
     func unseal() throws(GateObstacle)
@@ -46,10 +44,12 @@ package struct GateMonitor {
     /// Runs one turn, and returns the latest time for the next.
     ///
     /// `passage` is the word on the host and its VMs. `publish` passes `holds` on to the engine. `mayBeGated`
-    /// then asks the engine, and answers true in doubt.
+    /// then asks the engine, and answers true in doubt. `passesHeartbeats` says whether the heartbeats leave
+    /// in a way that a closed gate allows.
     package mutating func turn(
         _ barriers: some GateBarriers,
         passage: GatePassage,
+        passesHeartbeats: Bool,
         now: MonotonicInstant,
         publish: (Bool?) -> Void,
         mayBeGated: () -> Bool
@@ -65,7 +65,7 @@ package struct GateMonitor {
         }
         // A host that has disarmed has opened its gate for ever. The seal has gone first.
         if barriers.isInPlace, !isClosed, barriers.deadline == .distantFuture { barriers.uncover() }
-        judge(barriers, passage)
+        judge(barriers, passage, passesHeartbeats: passesHeartbeats)
         publish(holds)
         let isUnwanted = obstacle != nil && obstacle?.kind != .markUnseen
         if barriers.isInPlace, !isClosed, isUnwanted, !mayBeGated() { barriers.uncover() }
@@ -100,11 +100,12 @@ package struct GateMonitor {
         barriers.sealedAt = !isBreached && barriers.arePortsDrained() ? now : .distantPast
     }
 
-    private mutating func judge(_ barriers: some GateBarriers, _ passage: GatePassage) {
+    private mutating func judge(_ barriers: some GateBarriers, _ passage: GatePassage, passesHeartbeats: Bool)
+    {
         if case .bypasses(let reason) = passage {
             obstacle = reason
         } else {
-            let isUnproved = barriers.isInPlace && !barriers.passesHeartbeats
+            let isUnproved = barriers.isInPlace && !passesHeartbeats
             obstacle = failure?.obstacle ?? (isUnproved ? GateObstacle(.markUnseen) : nil)
         }
         let isInForce = obstacle == nil && barriers.isInPlace && !isBreached

@@ -48,7 +48,6 @@ final class SimulatedGate: GateBarriers {
     }
 
     func uncover() { (isInPlace, hasFilter) = (false, false) }
-    var passesHeartbeats: Bool { true }
     func seal() { hasSeal = true }
     func unseal() { hasSeal = false }
     func arePortsDrained() -> Bool { !isQueueStuck }
@@ -66,7 +65,8 @@ extension World {
         if !run.isFrozen(.engine, at: time), !run.isStoppedAtOrder {
             if !hasManagers { run.guestLedger.take(gate.passage) }
             var monitor = run.gateMonitor
-            next = monitor.turn(gate, passage: run.guestLedger.settledPassage, now: host.now) { holds in
+            let passage = run.guestLedger.settledPassage
+            next = monitor.turn(gate, passage: passage, passesHeartbeats: true, now: host.now) { holds in
                 run.gateHolds = holds
                 showGate(of: host)
             } mayBeGated: {

@@ -18,7 +18,6 @@ final class HostGate: GateBarriers, Sendable {
         var drainedAfter: MonotonicInstant?
         var sshPorts = GateSurvey.sshPorts()
         var containers: [Int32: Bool] = [:]
-        var passesHeartbeats = false
         var unsealedAt = MonotonicInstant.distantPast
     }
 
@@ -69,10 +68,6 @@ final class HostGate: GateBarriers, Sendable {
         set { sealed.store(newValue.nanoseconds, ordering: .releasing) }
     }
     var isInPlace: Bool { state.withLock { $0.covered != nil } }
-    var passesHeartbeats: Bool {
-        get { state.withLock { $0.passesHeartbeats } }
-        set { state.withLock { $0.passesHeartbeats = newValue } }
-    }
     /// When the seal was last removed.
     var unsealedAt: MonotonicInstant { state.withLock { $0.unsealedAt } }
     var hasSeal: Bool { isInPlace ? GateSeal.isWhole : GateSeal.hasRemains }
@@ -87,7 +82,9 @@ final class HostGate: GateBarriers, Sendable {
             // The fence loop stores one at its next feed.
             guard filter.hasDeadline else { return true }
             let links = try Links()
-            let ports = state.withLock { links.ports(containers: &$0.containers) }
+            var containers = state.withLock { $0.containers }
+            let ports = links.ports(containers: &containers)
+            state.withLock { [containers] in $0.containers = containers }
             try filter.exempt(links, sshPorts: sshPorts)
             state.withLock { $0.covered = Set(ports) }
             var bare: [(port: Port, error: (any Error)?)] = []

@@ -16,6 +16,8 @@ struct GateThread {
     private let log: DaemonLog
     private var monitor = GateMonitor()
     private var proof = HeartbeatProof()
+    /// The last word of that proof.
+    private var isProved = false
     private var host: (obstacle: GateObstacle?, at: MonotonicInstant) = (nil, .distantPast)
     private var logged = ""
 
@@ -43,9 +45,10 @@ struct GateThread {
             gate.surveyAgain()
         }
         let status = parts.engine.status.read()
-        if let status { gate.passesHeartbeats = passesHeartbeats(status, now: now) }
+        if let status { isProved = passesHeartbeats(status, now: now) }
         let passage = host.obstacle.map(GatePassage.bypasses) ?? shared.guests.settledPassage
-        let next = monitor.turn(gate, passage: passage, now: BootClock().now()) { [shared, parts] holds in
+        let next = monitor.turn(gate, passage: passage, passesHeartbeats: isProved, now: BootClock().now()) {
+            [shared, parts] holds in
             shared.note(gateHolds: holds)
             _ = shared.showGuests(to: parts.engineClient)
         } mayBeGated: { [shared, parts] in
