@@ -168,10 +168,7 @@ let package = Package(
         library("Shared/Health", ["DaemonAPI", "PoolModel"]),
         library("Shared/PoolChange", ["LivesetEngine", "PoolModel"]),
 
-        library(
-            "Daemon/DaemonRules",
-            ["ByteFormat", "DaemonAPI", "LivesetEngine", "NodeRuntime", "PoolModel", "StatefileLayout"]
-        ),
+        library("Daemon/DaemonRules", ["DaemonAPI", "LivesetEngine", "NodeRuntime", "PoolModel"]),
         program("Daemon/holdfast-cluster-stack", ["ClusterStack", "Dom0", "LinuxPlatform", "PoolModel"]),
         library(
             "Daemon/DaemonRuntime",

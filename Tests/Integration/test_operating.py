@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from lab import expect, run, within
+from lab import expect, within
 
 # Feeds a watchdog until its input ends, and then closes it properly.
 HOLD_WATCHDOG = 'exec 9>"$0"; while read -t 0.5; [ $? -gt 128 ]; do printf . >&9; done; printf V >&9'

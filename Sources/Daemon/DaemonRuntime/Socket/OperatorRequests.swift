@@ -58,7 +58,8 @@ struct OperatorRequests: Sendable {
                 .guestsRun,
                 "refused: guests run on this host; move or stop them first, then ask again"
             )
-        case .wrongPhase where status.map { $0.isolatedSince != nil && !$0.peers[$0.own].mayWithdraw } == true:
+        case .wrongPhase
+        where status.map { $0.isolatedSince != nil && !$0.peers[$0.own].mayWithdraw } == true:
             throw AdminFailure(
                 .wrongPhase,
                 "refused: this host is cut off and waits behind its gate, and its VMs may run elsewhere by now;"
