@@ -72,7 +72,6 @@ struct RecordSettingsTests {
         func start() -> AlertSettingsStore {
             AlertSettingsStore(
                 directory: folder,
-                former: AlertSettings(),
                 log: Logger(label: "") { _ in SwiftLogNoOpLogHandler() }
             )
         }

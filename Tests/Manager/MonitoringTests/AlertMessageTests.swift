@@ -9,9 +9,9 @@ import Testing
 @testable import Config
 @testable import ManagerRuntime
 
-private func settings(_ toml: String = "", own: String = "") throws(ConfigError) -> DaemonSettings {
+private func settings(own: String) throws(ConfigError) -> DaemonSettings {
     let network = "heartbeat.network = [{ name = 'mgmt', addresses = { lab1 = '10.0.0.1' } }]\n"
-    let shared = try PoolSettings(toml: network + toml, file: "h.toml")
+    let shared = try PoolSettings(toml: network, file: "h.toml")
     let founder = PoolHost(row: 0, name: "lab1", publicKey: "", machine: 0)
     let pool = PoolConfiguration(id: 7, settings: shared, room: 2, founder: founder, key: "")
     return try DaemonSettings(

@@ -59,8 +59,7 @@ extension CommandFailure {
             case .cannotOpen, .noSuchFile: .missing
             case .inUse, .holdsData, .writeFailed, .shortWrite: .notWritten
             case .hostTable: .usage
-            case .unusableKind, .noSize, .readFailed, .shortRead, .header, .otherGeneration, .geometry,
-                .notCarried:
+            case .unusableKind, .noSize, .readFailed, .shortRead, .header, .otherGeneration, .geometry:
                 .badData
             case .transport(let failure): ExitStatus(failure.sort)
             case .formerProcess, .closed: .missing

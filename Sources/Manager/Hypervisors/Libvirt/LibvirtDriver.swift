@@ -163,7 +163,7 @@ package final class LibvirtDriver: HypervisorDriver {
 
     /// The run with this UUID.
     ///
-    /// A VM that an earlier version registered is asked for by name.
+    /// A caller that knows no UUID asks by name.
     func run(_ id: String) -> DomainRun? { runs[id] ?? runs.values.first { $0.record.name == id } }
 
     /// What is wrong with libvirt; what ran counts as running meanwhile.
