@@ -83,7 +83,7 @@ struct LayerTests {
         }
     }
 
-    @Test("unsafe code stands only where C is called, and in AlignedBuffer and WordAccess")
+    @Test("unsafe code stands only where C is called, and in AlignedBuffer, WordAccess and Boxed")
     func unsafeIsFencedIn() throws {
         for file in try SourceTree.files(in: "Sources") where !Layers.allowsUnsafeCode(in: file) {
             for (line, word) in file.uses(of: ["unsafe", "unchecked"]) {

@@ -65,7 +65,7 @@ enum Layers {
     /// Whether a file may hold `unsafe` code: it is part of a layer over C, or of the simulator.
     static func allowsUnsafeCode(in file: SourceFile) -> Bool {
         if core.contains(file.target) {
-            return ["AlignedBuffer.swift", "WordAccess.swift"].contains(file.name)
+            return ["AlignedBuffer.swift", "WordAccess.swift", "Boxed.swift"].contains(file.name)
         }
         return ["System", "Proof"].contains(file.folder) || file.target == "LabPlatform"
             || file.imports.contains { importers[$0.module] != nil }

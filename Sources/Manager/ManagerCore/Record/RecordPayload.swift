@@ -3,9 +3,9 @@ import ManagerAPI
 /// The content of a host's record area: its report, and the newest pool record that it wrote.
 package struct RecordPayload: Hashable, Sendable {
     /// The host's own report.
-    package var report: AgentReport
+    @Boxed package var report: AgentReport
     /// The newest record that the host has written or adopted; a reader may skip one that is out of date.
-    package var master: PoolRecord?
+    @Boxed package var master: PoolRecord?
 
     /// Whether only the sign of life differs from `other`.
     package func saysTheSame(as other: RecordPayload) -> Bool {

@@ -2,7 +2,7 @@ package import DaemonAPI
 package import ManagerAPI
 
 /// Work that can block, and therefore runs on a worker thread.
-package enum ServiceJob: Sendable {
+package indirect enum ServiceJob: Sendable {
     /// Runs a fence agent, for at most its timeout.
     case agent(AgentCall)
     /// Makes storage drop a dead host's locks. The worker checks `isDue` before its last step.
@@ -54,7 +54,7 @@ package enum ServiceFile: Hashable, Sendable {
 }
 
 /// What the deciders of the service loop ask it to do.
-enum ServiceOrder {
+indirect enum ServiceOrder {
     case begin(ServiceJob)
     case enable(by: String)
     /// Gives the daemon the order of the request `id`.

@@ -8,9 +8,9 @@ struct ServiceSnapshot {
     var view: ManagerView
     /// The requests to hosts that stand.
     var tasks: [HostRequest] = []
-    var outlook: PoolOutlook?
+    @Boxed var outlook: PoolOutlook?
     /// What the daemon said at the last look; nil if it did not answer.
-    var status: StatusReport?
+    @Boxed var status: StatusReport?
     /// Why `status` is nil.
     var statusError = "it was not asked yet"
     /// Why the daemon did not report the pool's hosts when it was last asked.

@@ -5,10 +5,10 @@ import PoolModel
 /// What the service loop knows at one moment, as a value for other threads.
 package struct ServiceView: Sendable {
     /// For this host's report; nil before the first survey.
-    package var facts: HostFacts?
+    @Boxed package var facts: HostFacts?
     /// For this host's report: its answers to the requests that stand.
     package var answers: [HostAnswer] = []
-    package var agents = FenceAgentDecider(agents: [], checkInterval: .forever)
+    @Boxed package var agents = FenceAgentDecider(agents: [], checkInterval: .forever)
     /// The pool's problems; nil while this host cannot judge it.
     package var problems: [Problem]?
     /// The conditions that only the service loop can find.

@@ -55,7 +55,7 @@ package struct HostAgent: Sendable {
     /// The newest epoch shown: nothing is started for an earlier one.
     package private(set) var epoch: UInt64 = 0
     /// The newest record adopted, nil when none is known to this run.
-    package private(set) var record: PoolRecord?
+    @Boxed package private(set) var record: PoolRecord?
     /// Its VMs that have an order for this host.
     private(set) var ordered: [VMEntry] = []
     /// The newest record that this host ever said it acts on.

@@ -39,28 +39,28 @@ package struct AreaWrite: Hashable, Sendable {
 ///   its own copy of the newest record is acknowledged.
 package struct ManagerState: Sendable {
     /// The part that every host has.
-    package private(set) var agent: HostAgent
+    @Boxed package private(set) var agent: HostAgent
     /// What this host does about the record.
     package private(set) var role = MasterRole.none
     /// The newest liveset that the daemon reported; nil before its first answer.
-    package private(set) var liveset: LivesetSnapshot?
+    @Boxed package private(set) var liveset: LivesetSnapshot?
     private(set) var areaMonitor = AreaMonitor()
     /// What operators asked through this host and has no answer yet.
     package private(set) var requests: [HostRequest] = []
     /// The decisions made since they were last taken, for the log.
     package private(set) var journal: [RecordChange] = []
     /// The host facts for the next report.
-    package var facts: HostFacts?
+    @Boxed package var facts: HostFacts?
     /// This host's answers to tasks, for the next report.
     var answers: [HostAnswer] = []
-    package var hypervisor: HypervisorReport?
+    @Boxed package var hypervisor: HypervisorReport?
     /// The last turn has left nothing to decide.
     private(set) var hasDecided = false
     var budget: RecordBudget
-    private var decider = RestartDecider()
-    private var part: PoolRecord?
+    @Boxed private var decider = RestartDecider()
+    @Boxed private var part: PoolRecord?
     /// The record of this host's local copy, until it is a member.
-    private var kept: PoolRecord?
+    @Boxed private var kept: PoolRecord?
     private var acknowledged: RecordPayload?
     private var inFlight: RecordPayload?
     /// The sequence that this host's area has since its last write.
@@ -74,7 +74,7 @@ package struct ManagerState: Sendable {
     private let distrustsOwnArea: Bool
     private var hasRead = false
     private var takenOver = RecordVersion.zero
-    private var report: AgentReport
+    @Boxed private var report: AgentReport
     private var beat: UInt64
     private var beatAt = MonotonicInstant.distantPast
     private var beatWallSeconds: Int64?

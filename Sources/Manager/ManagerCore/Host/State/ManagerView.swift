@@ -5,15 +5,15 @@ package import PoolModel
 package struct ManagerView: Sendable {
     package var host: String
     /// Everything that was decided and read; nil before the record areas are open.
-    package var core: ManagerState?
+    @Boxed package var core: ManagerState?
     /// What this host keeps on its own disk; nil before it has adopted a record.
-    package var copy: LocalCopy?
+    @Boxed package var copy: LocalCopy?
     /// The record with the hosts' changes that no master has taken yet; nil if there are none.
-    package var claimed: PoolRecord?
+    @Boxed package var claimed: PoolRecord?
     /// The names of the hosts, by row.
     package var hosts: [String] = []
     /// The newest liveset; nil before the daemon's first answer.
-    package var liveset: LivesetSnapshot?
+    @Boxed package var liveset: LivesetSnapshot?
     package var guests: [RunningGuest] = []
     /// By the id of a request of the hook: why its start is not admitted yet.
     package var interimRefusals: [String: String] = [:]

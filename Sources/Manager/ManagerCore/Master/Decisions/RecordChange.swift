@@ -2,7 +2,7 @@ import DaemonAPI
 package import ManagerAPI
 
 /// One change of the pool record, decided by the acting master.
-package enum RecordChange: Hashable, Sendable {
+package indirect enum RecordChange: Hashable, Sendable {
     /// A host must start a VM.
     case order(vm: String, StartOrder)
     /// A host reported it running: the restart is done.

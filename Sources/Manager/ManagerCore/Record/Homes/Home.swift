@@ -19,7 +19,7 @@ package struct Home: Codable, Hashable, Sendable {
 /// It stands in the host's report until a master has taken it. Every host counts it before that, so it needs
 /// no master to have its effect.
 package struct HomeChange: Codable, Hashable, Sendable {
-    package enum Kind: Codable, Hashable, Sendable {
+    package indirect enum Kind: Codable, Hashable, Sendable {
         /// The VM joins the pool.
         case protect(Registration)
         /// It leaves the pool.
