@@ -25,7 +25,6 @@ BuildRequires:  librados-devel
 BuildRequires:  librbd-devel
 BuildRequires:  make
 BuildRequires:  pkgconfig(expat)
-BuildRequires:  pkgconfig(fuse3)
 BuildRequires:  pkgconfig(libbpf)
 BuildRequires:  pkgconfig(libcrypto)
 BuildRequires:  pkgconfig(libmnl)
@@ -62,18 +61,6 @@ Requires:       %{name} = %{version}
 With this package, Holdfast keeps its shared state in a Ceph pool, and protects
 virtual machines whose disks are RBD images.
 
-%package lab
-Summary:        Lab and simulator of Holdfast
-Group:          Development/Tools
-Requires:       %{name} = %{version}-%{release}
-Requires:       fuse3
-Requires:       iproute
-Requires:       nftables
-
-%description lab
-The lab runs a whole Holdfast pool on one machine with emulated watchdogs. The
-simulator plays faults in simulated time, and explains flight recordings.
-
 %package cockpit
 Summary:        Cockpit page of Holdfast
 Group:          System/Management
@@ -99,7 +86,7 @@ for file in $(find %{buildroot} -type f -name '*holdfast*' -exec file {} + | sed
 done
 gzip -9n %{buildroot}%{_mandir}/man?/*
 packaging/licences.sh %{binaries} >third-party-notices
-for part in ceph cockpit lab; do sed 's|^|/|' packaging/debian/holdfast-$part.install >$part.files; done
+for part in ceph cockpit; do sed 's|^|/|' packaging/debian/holdfast-$part.install >$part.files; done
 packaging/unclaimed.sh %{buildroot} packaging/debian/holdfast-*.install >unclaimed
 sed 's|^|/|; s|^/etc/ssh/|%%config(noreplace) &|; s|^/etc/holdfast/|%%config(noreplace) &|; s|/man/man.*|&*|' unclaimed >main.files
 # The package also owns the folders that have its name.
@@ -139,8 +126,6 @@ fi
 
 %files ceph -f ceph.files
 %doc docs/how-to/ceph.md
-
-%files lab -f lab.files
 
 %files cockpit -f cockpit.files
 %doc docs/how-to/page.md

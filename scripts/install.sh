@@ -14,9 +14,8 @@ cd "$(dirname "$0")/.."
 
 verb=${1:?}; binaries=${2:?}; destdir=${3-}; prefix=${4:?}; sysconfdir=${5:?}
 root=$destdir$prefix
-user_programs=(holdfast holdfast-sim)
+user_programs=(holdfast)
 system_programs=(holdfastd holdfast-manager)
-lab_programs=(holdfast-lab holdfast-lab-host holdfast-lab-guest)
 units_folder=$destdir${UNIT_DIRECTORY:-$prefix/lib/systemd/system}
 install_program=(install -m 755)
 [ -n "${KEEP_SYMBOLS:-}" ] || install_program+=(-s)
@@ -35,30 +34,21 @@ completion_path() {  # SHELL PROGRAM
 
 install_programs() {
     local program
-    for program in "${user_programs[@]}" "${system_programs[@]}" "${lab_programs[@]}"; do
+    for program in "${user_programs[@]}" "${system_programs[@]}"; do
         [ -x "$binaries/$program" ] || { echo "install: no $binaries/$program; run 'make build' first" >&2; exit 2; }
     done
     install -d "$root/bin" "$root/sbin"
     for program in "${user_programs[@]}"; do "${install_program[@]}" "$binaries/$program" "$root/bin/"; done
     for program in "${system_programs[@]}"; do "${install_program[@]}" "$binaries/$program" "$root/sbin/"; done
-    # The lab looks for the programs of its hosts next to itself.
-    install -d "$root/lib/holdfast"
-    for program in "${lab_programs[@]}"; do "${install_program[@]}" "$binaries/$program" "$root/lib/holdfast/"; done
-    # SwiftPM's copy of this C library would load libstdc++ into every program of a lab host. This one needs only libc.
-    "${CC:-cc}" -shared -Wl,--build-id -o "$root/lib/holdfast/libholdfast-lab-clock.so" "$binaries"/CLab{,Clock}.build/*.o
-    chmod 644 "$root/lib/holdfast/libholdfast-lab-clock.so"
-    for program in "${system_programs[@]}"; do ln -sfn "../../sbin/$program" "$root/lib/holdfast/$program"; done
     # Only this program needs Ceph's libraries, and a build may leave it out.
     if [ -x "$binaries/holdfast-ceph" ]; then
         "${install_program[@]}" -D "$binaries/holdfast-ceph" "$root/libexec/holdfast/holdfast-ceph"
     fi
-    ln -sfn ../../bin/holdfast "$root/lib/holdfast/holdfast"
-    ln -sfn ../lib/holdfast/holdfast-lab "$root/bin/holdfast-lab"
 }
 
 install_completions() {
     local shell program path
-    for program in "${user_programs[@]}" holdfast-lab; do
+    for program in "${user_programs[@]}"; do
         for shell in bash zsh fish; do
             path=$(completion_path "$shell" "$program")
             install -d "$(dirname "$path")"
@@ -93,7 +83,8 @@ install_files() {
     install -D -m 644 -t "$root/share/holdfast" integrations/monitoring/holdfast.{rules.yml,dashboard.json} docs/reference/alerts.md
     install -D -m 644 systemd/holdfast.catalog "$root/lib/systemd/catalog/holdfast.catalog"
     for file in docs/reference/man/*.[1-8]; do
-        [ -f "$file" ] || continue
+        # The lab and the simulator are not installed.
+        case $file in */holdfast-lab.1 | */holdfast-sim.1) continue ;; esac
         install -D -m 644 "$file" "$root/share/man/man${file##*.}/$(basename "$file")"
     done
     [ ! -f config/holdfast.toml ] || install -D -m 644 config/holdfast.toml "$sample"
@@ -118,16 +109,11 @@ tell_system() {
 
 remove_files() {
     local program shell file
-    for program in "${user_programs[@]}" holdfast-lab; do
+    for program in "${user_programs[@]}"; do
         rm -f "$root/bin/$program"
         for shell in bash zsh fish; do rm -f "$(completion_path "$shell" "$program")"; done
     done
     for program in "${system_programs[@]}"; do rm -f "$root/sbin/$program"; done
-    for program in "${user_programs[@]}" "${system_programs[@]}" "${lab_programs[@]}"; do
-        rm -f "$root/lib/holdfast/$program"
-    done
-    rm -f "$root/lib/holdfast/libholdfast-lab-clock.so"
-    rmdir "$root/lib/holdfast" 2>/dev/null || true
     for file in systemd/*.service systemd/*.timer; do rm -f "$units_folder/$(basename "$file")"; done
     for file in systemd/tmpfiles.d/*.conf; do rm -f "$root/lib/tmpfiles.d/$(basename "$file")"; done
     rm -rf "$root/share/cockpit/holdfast" "$root/share/holdfast/sos"

@@ -139,7 +139,7 @@ def new_containers(request, programs, lab_id):
         pytest.skip("no cgroup v2 is mounted")
     sites = []
 
-    def bring_up(count, programs=programs, kind=Containers):
+    def bring_up(count, kind=Containers):
         sites.append(stack.enter_context(kind(programs, lab_id, count)))
         return sites[-1]
 

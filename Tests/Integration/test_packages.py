@@ -53,8 +53,7 @@ def template(built):
     source = "deb [signed-by=/etc/apt/keyrings/holdfast.asc] file:/opt/holdfast-apt ./\n"
     (root / "etc/apt/sources.list.d/holdfast.list").write_text(source)
     reach_mirror(root)
-    inside(root, "apt-get", "install", "-y", "--download-only", "holdfast", "holdfast-lab")
-    run("dpkg-deb", "--extract", *built.glob("apt/holdfast-lab_*.deb"), built / "lab")
+    inside(root, "apt-get", "install", "-y", "--download-only", "holdfast")
     run("dpkg-deb", "--raw-extract", *built.glob("apt/holdfast_*.deb"), built / "upgrade")
     control = built / "upgrade/DEBIAN/control"
     control.write_text(re.sub(r"(?m)^Version: .*", r"\g<0>+upgrade", control.read_text()))
@@ -63,10 +62,10 @@ def template(built):
 
 
 @pytest.fixture
-def boot(new_containers, built, template):
+def boot(new_containers, template):
     """Boots this many hosts. The watchdog of lab3 cannot be stopped."""
     def boot(count):
-        site = new_containers(count, built / "lab/usr/lib/holdfast")
+        site = new_containers(count)
         for host in site.hosts:
             host.make(template, nowayout=host.name == "lab3")
             host.boot()
@@ -260,7 +259,7 @@ def test_libvirt_vms_outlast_the_purge(new_containers, built, template):
     root = built / "with-libvirt"
     run("cp", "-a", template, root)
     run("chroot", root, "apt-get", "install", "-y", "--download-only", "--no-install-recommends", *LIBVIRT)
-    site = new_containers(2, built / "lab/usr/lib/holdfast")
+    site = new_containers(2)
     start_storage(site)
     first, second = site.hosts
     for host in site.hosts:
@@ -309,15 +308,11 @@ def test_lintian_and_rpmlint_find_nothing(built, pytestconfig):
 
 def test_without_a_pool_nothing_runs_and_a_purge_leaves_no_file(boot):
     host, = boot(1).hosts
-    assert "nothing runs yet" in apt(host, "install", "holdfast", "holdfast-lab").stdout
+    assert "nothing runs yet" in apt(host, "install", "holdfast").stdout
     assert not running_units(host)
     assert not run("find", host.root / "etc/systemd", "-type", "l", "-name", "holdfast*").stdout, "nothing is enabled"
     host.run("getent", "group", "holdfast")
     assert not host.succeeds("dpkg", "--status", "librados2"), "only holdfast-ceph needs Ceph"
-    for program in ("holdfast-lab", "holdfast-sim"):
-        host.run(program, "--version")
-    assert not re.search("not found|undefined", host.run("sh", "-c", "ldd -r /usr/lib/holdfast/*.so").stdout)
-    apt(host, "remove", "holdfast-lab")
     apt(host, "install", "/opt/upgrade.deb")
     assert not running_units(host)
     apt(host, "remove", "holdfast")
