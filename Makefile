@@ -21,8 +21,10 @@ export COMPILE ?= yes
 export SIGNING_KEY ?=
 
 binaries = $(SCRATCH)/release
+# Line tables are enough for backtraces.
+release = scripts/swift.sh build $(SCRATCH) --static-swift-stdlib -Xswiftc -gline-tables-only -Xcc -gline-tables-only
 
-.PHONY: help deps build demo test test-all integration mutants fuzz lint format docs bench install uninstall packages clean
+.PHONY: help deps build tools demo test test-all integration mutants fuzz lint format docs bench install uninstall packages clean
 
 help:  ## Show this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 13
@@ -30,8 +32,11 @@ help:  ## Show this list
 deps:  ## Install the missing Debian packages for the build and the lab
 	@scripts/install-deps.sh
 
-build: deps  ## Build everything for release
-	swift build --scratch-path $(SCRATCH) -c release --static-swift-stdlib
+build: deps  ## Build the programs that hosts run
+	HOLDFAST_SCOPE=shipped $(release)
+
+tools: deps  ## Build those, and also the lab, the simulator and the generator of the reference
+	$(release)
 
 demo: deps  ## Pull the plug and the cables of a pool on this machine; XAPI=1: below a stand-in for XAPI
 ifdef XAPI
@@ -48,11 +53,11 @@ test: deps  ## Run the unit tests, a short swarm and one storm in the lab
 test-all: test  ## Run what CI runs: also searches, mutants, the required cases and today's share (root)
 	@scripts/test-more.sh
 
-integration: build  ## Run the integration cases (root); choose some with M=MARKER or K=NAME
+integration: tools  ## Run the integration cases (root); choose some with M=MARKER or K=NAME
 	@scripts/prepare-cases.sh "$(M)"
 	@scripts/install-deps.sh --xapi
 	@packaging/xcp/build.sh $(binaries) $(SCRATCH)/xcp
-	$(if $(K)$(filter-out libvirt,$(M)),,scripts/quick.sh test --no-parallel --filter HypervisorLibvirtTests)
+	$(if $(K)$(filter-out libvirt,$(M)),,scripts/quick.sh test --no-parallel --filter '^LibvirtTests\.')
 	PATH="$$PATH:$(abspath $(SCRATCH))/sushy/bin" /usr/bin/python3 -B -m pytest Tests/Integration --verbose \
 		--programs=$(binaries) --bundle=$(SCRATCH)/xcp -m "$(M)" -k "$(K)" $(ARGS)
 
@@ -68,11 +73,11 @@ lint:  ## Check the formatting and the documentation comments
 format:  ## Format the sources in place
 	swift format format --in-place --parallel --recursive Sources Tests
 
-docs: build  ## Build the documentation site in SCRATCH/site
+docs: tools  ## Build the documentation site in SCRATCH/site
 	@scripts/install-deps.sh --docs
 	@scripts/site.sh $(binaries)
 
-bench: build  ## Measure the simulator, the idle daemon and a flood of heartbeats
+bench: tools  ## Measure the simulator, the idle daemon and a flood of heartbeats
 	@Benchmarks/run.sh $(binaries)
 
 install:  ## Install programs, units and manual pages below PREFIX (after make build)

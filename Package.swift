@@ -20,25 +20,48 @@ let strict: [SwiftSetting] =
         .enableUpcomingFeature("InferIsolatedConformances"), .enableUpcomingFeature("ImmutableWeakCaptures"),
     ]
 
-/// Targets that scripts/quick.sh optimises as well.
+/// Which part of the package is built; the scripts name it in HOLDFAST_SCOPE.
 ///
-/// Simulations and searches are too slow otherwise.
-let alwaysOptimised: Set = [
+/// SwiftPM builds either one product or all that a package has, so the end of this file removes the rest.
+enum Scope: String {
+    case shipped, demo, test, fuzz, all
+}
+
+let scope = Context.environment["HOLDFAST_SCOPE"].flatMap(Scope.init) ?? .all
+
+/// The code of an engine turn.
+let engine: Set = [
     "PoolModel", "ByteFormat", "HeartbeatWire", "StatefileLayout", "LivesetEngine", "FlightFormat",
-    "NodeRuntime", "FailoverPlanner", "RuntimeFakes", "Simulator", "Explorer", "ClusterStack", "TidyTests",
-    "RecordStorage",
+    "NodeRuntime",
+]
+
+/// Targets that scripts/quick.sh optimises as well; simulations and searches are too slow otherwise.
+let alwaysOptimised = engine.union(
+    ["FailoverPlanner", "RuntimeFakes", "Simulator", "ClusterStack", "TidyTests", "RecordStorage"]
+        + (scope == .test ? [] : ["Explorer"])
+)
+
+/// The rest of what the real-time threads run. It must not allocate, so it is optimised for speed.
+let realTime: Set = [
+    "LinuxPlatform", "MessageAuthentication", "Statefile", "DaemonRuntime", "holdfast-alloc-check",
 ]
 
 func name(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
 
+/// docs/internals/decisions/0270-the-build.md has the measurements behind these options.
 func settings(_ path: String) -> [SwiftSetting] {
-    // The loops and codecs are generic. They take half the time when they are specialised across modules.
-    var optimised = ["-cross-module-optimization"]
+    // Otherwise each file gets its own copy of the routines that the compiler generates.
+    var options = ["-Xfrontend", "-enable-single-module-llvm-emission"]
+    if alwaysOptimised.contains(name(path)) {
+        // The loops and codecs are generic. They take half the time when they are specialised across modules.
+        // The frontend's own option wins over the -Onone of the quick build.
+        options += ["-cross-module-optimization", "-Xfrontend", "-O"]
+    } else {
+        options += [realTime.contains(name(path)) ? "-cross-module-optimization" : "-Osize"]
+    }
     // These checks cost a sixth of a swarm's time.
-    if name(path) == "Simulator" { optimised.append("-enforce-exclusivity=unchecked") }
-    // The frontend's own option wins over the -Onone of the quick build.
-    if alwaysOptimised.contains(name(path)) { optimised += ["-Xfrontend", "-O"] }
-    return strict + [.unsafeFlags(optimised, .when(configuration: .release))]
+    if name(path) == "Simulator" { options.append("-enforce-exclusivity=unchecked") }
+    return strict + [.unsafeFlags(options, .when(configuration: .release))]
 }
 
 func library(_ path: String, _ needs: [Target.Dependency]) -> Target {
@@ -54,8 +77,18 @@ func program(_ path: String, _ needs: [Target.Dependency]) -> Target {
     )
 }
 
-func tests(_ path: String, _ needs: [Target.Dependency]) -> Target {
-    .testTarget(name: name(path), dependencies: needs, path: "Tests/" + path, swiftSettings: settings(path))
+func tests(_ folder: String, _ needs: [Target.Dependency]) -> Target {
+    .testTarget(
+        name: folder + "Tests",
+        dependencies: needs,
+        path: "Tests/" + folder,
+        swiftSettings: settings(folder + "Tests")
+    )
+}
+
+func excluding(_ file: String, from target: Target) -> Target {
+    target.exclude = [file]
+    return target
 }
 
 func cLibrary(_ path: String, _ needs: [Target.Dependency] = []) -> Target {
@@ -83,15 +116,6 @@ func system(_ path: String, pkgConfig: String, apt: String) -> Target {
 
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
-
-/// The fuzzers' targets: as tests that replay their seeds, or as the program that scripts/fuzz.sh asks for.
-func fuzzing(_ needs: [Target.Dependency]) -> Target {
-    let isProgram = Context.environment["HOLDFAST_FUZZ"] != nil
-    let path = "Proof/FuzzTests"
-    let target = isProgram ? program("Proof/holdfast-fuzz", needs) : tests(path, needs)
-    (target.path, target.exclude) = ("Tests/" + path, [isProgram ? "FuzzReplayTests.swift" : "Fuzzer.swift"])
-    return target
-}
 
 let package = Package(
     name: "holdfast",
@@ -323,189 +347,140 @@ let package = Package(
             ["HypervisorContract", "Hypervisors", "LinuxPlatform", "ManagerAPI", "StorageAccess"]
         ),
 
-        tests("Engine/ByteFormatTests", ["ByteFormat", "MessageAuthentication", "RuntimeFakes"]),
         tests(
-            "Engine/FlightFormatTests",
-            ["ByteFormat", "FlightFormat", "LivesetEngine", "PoolModel", "RuntimeFakes"]
-        ),
-        tests(
-            "Engine/HeartbeatWireTests",
-            ["ByteFormat", "HeartbeatWire", "MessageAuthentication", "PoolModel", "RuntimeFakes"]
-        ),
-        tests(
-            "Engine/LivesetEngineTests",
-            ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios", "SlowSuites"]
-        ),
-        tests(
-            "Engine/NodeRuntimeTests",
+            "Engine",
             [
-                "FlightFormat", "HeartbeatWire", "LivesetEngine", "NodeRuntime", "PoolModel", "RuntimeFakes",
-                "SlowSuites", "StatefileLayout",
-            ]
-        ),
-        tests("Engine/PoolModelTests", ["PoolModel"]),
-        tests(
-            "Engine/StatefileLayoutTests",
-            [
-                "ByteFormat", "MessageAuthentication", "PoolModel", "RuntimeFakes", "SlowSuites",
-                "StatefileLayout",
+                "ByteFormat", "FlightFormat", "HeartbeatWire", "LivesetEngine", "MessageAuthentication",
+                "NodeRuntime", "PoolModel", "RuntimeFakes", "Simulator", "SlowSuites", "StatefileLayout",
             ]
         ),
         tests(
-            "System/LinuxPlatformTests",
-            [
-                "CLinux", "LabPlatform", "LinuxPlatform", "LivesetEngine", "NodeRuntime", "PoolModel",
-                "RuntimeFakes",
-            ]
-        ),
-        tests(
-            "System/StatefileBlockTests",
+            "System",
             [
                 "ByteFormat", "CLinux", "LabPlatform", "LinuxPlatform", "LivesetEngine", "NodeRuntime",
                 "PoolModel", "RuntimeFakes", "Statefile", "StatefileLayout",
             ]
         ),
         tests(
-            "System/StatefileISCSITests",
+            "Shared",
             [
-                "ByteFormat", "LinuxPlatform", "LivesetEngine", "NodeRuntime", "PoolModel", "RuntimeFakes",
-                "SlowSuites", "Statefile", "StatefileLayout",
+                "ClusterStack", "Config", "Control", "DaemonAPI", "Dom0", "LinuxPlatform", "LivesetEngine",
+                "MessageAuthentication", "PoolChange", "PoolModel", "Simulator", "SimulatorScenarios",
+                "SlowSuites", "Statefile", logging,
             ]
         ),
         tests(
-            "System/StatefileMediumTests",
+            "Daemon",
             [
-                "ByteFormat", "LinuxPlatform", "NodeRuntime", "PoolModel", "RuntimeFakes", "Statefile",
-                "StatefileLayout",
+                "Config", "Control", "DaemonAPI", "DaemonRules", "DaemonRuntime", "FlightFormat", "Health",
+                "LinuxPlatform", "LivesetEngine", "MessageAuthentication", "NodeRuntime", "PoolChange",
+                "PoolModel", "PortGate", "RuntimeFakes", "Statefile", "StatefileLayout",
             ]
         ),
         tests(
-            "System/StatefileNFSTests",
+            "Manager",
             [
-                "ByteFormat", "LabPlatform", "LinuxPlatform", "NodeRuntime", "PoolModel", "RuntimeFakes",
-                "SlowSuites", "Statefile", "StatefileLayout",
-            ]
-        ),
-        tests("Shared/AdminSocketTests", ["Control", "DaemonAPI", "LinuxPlatform", "PoolModel"]),
-        tests(
-            "Shared/ClusterStackTests",
-            [
-                "ClusterStack", "LinuxPlatform", "LivesetEngine", "PoolModel", "Simulator",
-                "SimulatorScenarios", "SlowSuites",
+                "ByteFormat", "CephAccess", "Config", "Control", "DaemonAPI", "FailoverPlanner", "Health",
+                "HypervisorContract", "Hypervisors", "LinuxPlatform", "ManagerAPI", "ManagerCore",
+                "ManagerRuntime", "MessageAuthentication", "Mounts", "PoolChange", "PoolModel",
+                "RecordStorage", "RuntimeFakes", "SlowSuites", "Statefile", "StatefileLayout",
+                "StorageAccess", logging,
             ]
         ),
         tests(
-            "Shared/DaemonConfigTests",
+            "CommandLine",
             [
-                "Config", "Control", "Dom0", "LinuxPlatform", "LivesetEngine", "PoolChange", "PoolModel",
-                "Statefile",
+                "Commands", "Config", "Control", "DaemonAPI", "Health", "ManagerAPI", "MessageAuthentication",
+                "PoolChange", "PoolModel", "Statefile", "StatefileLayout", "StorageAccess",
+                "holdfast-reference", argumentParser,
+            ]
+        ),
+        excluding(
+            "FuzzTests/Fuzzer.swift",
+            from: tests(
+                "Proof",
+                [
+                    "ByteFormat", "Config", "Control", "DaemonAPI", "FlightFormat", "FlightReplay",
+                    "HeartbeatWire", "Hypervisors", "LinuxPlatform", "LivesetEngine", "ManagerAPI",
+                    "ManagerCore", "ManagerRuntime", "MessageAuthentication", "NodeRuntime", "PoolChange",
+                    "PoolModel", "RuntimeFakes", "Simulator", "SimulatorScenarios", "SlowSuites", "Statefile",
+                    "StatefileLayout", "StorageAccess", "holdfast-sim", argumentParser,
+                ]
+            )
+        ),
+        tests(
+            "Lab",
+            [
+                "LabPlatform", "LabWorld", "LinuxPlatform", "LivesetEngine", "NodeRuntime", "PoolModel",
+                "holdfast-lab-guest", "holdfast-lab-host",
             ]
         ),
         tests(
-            "Shared/JournalLogTests",
-            ["Control", "DaemonAPI", "LinuxPlatform", "LivesetEngine", "PoolModel", logging]
-        ),
-        tests("Shared/PoolChangeTests", ["PoolChange", "PoolModel"]),
-        tests(
-            "Shared/PoolStoreTests",
-            ["Config", "LinuxPlatform", "MessageAuthentication", "PoolChange", "PoolModel", "Statefile"]
-        ),
-        tests(
-            "Daemon/DaemonRuntimeTests",
+            "Servers",
             [
-                "ByteFormat", "Config", "Control", "DaemonAPI", "DaemonRules", "DaemonRuntime",
-                "FlightFormat", "LinuxPlatform", "LivesetEngine", "MessageAuthentication", "NodeRuntime",
-                "Health", "PoolChange", "PoolModel", "PortGate", "RuntimeFakes", "Statefile",
-                "StatefileLayout",
-            ]
-        ),
-        tests("Manager/DomainXMLTests", ["Hypervisors"]),
-        tests(
-            "Manager/FailoverPlannerTests",
-            ["FailoverPlanner", "ManagerAPI", "PoolModel", "RuntimeFakes", "SlowSuites"]
-        ),
-        tests(
-            "Manager/FastRecoveryTests",
-            ["DaemonAPI", "Hypervisors", "ManagerAPI", "ManagerCore", "Mounts", "PoolModel", "StorageAccess"]
-        ),
-        tests(
-            "Manager/GuestFilesTests",
-            [
-                "CephAccess", "HypervisorContract", "Hypervisors", "LinuxPlatform", "ManagerAPI", "Mounts",
-                "PoolModel", "StorageAccess",
+                "ByteFormat", "LabPlatform", "LinuxPlatform", "LivesetEngine", "NodeRuntime", "PoolModel",
+                "RuntimeFakes", "SlowSuites", "Statefile", "StatefileLayout",
             ]
         ),
         tests(
-            "Manager/HypervisorLibvirtTests",
+            "Libvirt",
             [
                 "HypervisorContract", "Hypervisors", "LabPlatform", "LabWorld", "LinuxPlatform", "ManagerAPI",
                 "PoolModel", "SlowSuites",
             ]
         ),
         tests(
-            "Manager/ManagerTests",
+            "Long",
             [
-                "ByteFormat", "Config", "Control", "DaemonAPI", "FailoverPlanner", "Health",
-                "HypervisorContract", "Hypervisors", "LinuxPlatform", "ManagerAPI", "ManagerCore",
-                "ManagerRuntime", "MessageAuthentication", "PoolModel", "RecordStorage", "RuntimeFakes",
-                "SlowSuites", "Statefile", "StatefileLayout", logging,
+                "ClusterStack", "EngineTests", "Explorer", "FailoverPlanner", "FlightFormat", "LabPlatform",
+                "LabWorld", "LivesetEngine", "ManagerAPI", "NodeRuntime", "PoolChange", "PoolModel",
+                "ProofTests", "RuntimeFakes", "Simulator", "SimulatorProof", "SimulatorScenarios",
+                "SlowSuites", "holdfast-sim",
             ]
         ),
-        tests(
-            "Manager/MonitoringTests",
-            [
-                "Config", "DaemonAPI", "Health", "LinuxPlatform", "ManagerAPI", "ManagerCore",
-                "ManagerRuntime", "PoolChange", "PoolModel",
-            ]
-        ),
-        tests(
-            "CommandLine/HoldfastTests",
-            [
-                "Config", "Control", "DaemonAPI", "FailoverPlanner", "Health", "ManagerAPI",
-                "MessageAuthentication", "PoolChange", "PoolModel", "Statefile", "StatefileLayout",
-                "StorageAccess", "Commands", "holdfast-reference", argumentParser,
-            ]
-        ),
-        tests("Proof/ExplorerTests", ["Explorer", "LivesetEngine", "PoolModel", "SlowSuites"]),
-        tests(
-            "Proof/FlightReplayTests",
-            [
-                "FlightFormat", "FlightReplay", "LivesetEngine", "NodeRuntime", "PoolModel", "RuntimeFakes",
-                "SlowSuites",
-            ]
-        ),
-        fuzzing([
-            "ByteFormat", "Config", "Control", "DaemonAPI", "HeartbeatWire", "Hypervisors", "LinuxPlatform",
-            "ManagerAPI", "ManagerCore", "ManagerRuntime", "MessageAuthentication", "PoolChange", "PoolModel",
-            "Statefile", "StatefileLayout", "StorageAccess",
-        ]),
-        tests(
-            "Proof/HoldfastSimTests",
-            ["PoolModel", "SimulatorScenarios", "SlowSuites", "holdfast-sim", argumentParser]
-        ),
-        tests(
-            "Proof/SimulatorProofTests",
-            ["LivesetEngine", "PoolModel", "SimulatorProof", "SimulatorScenarios", "SlowSuites"]
-        ),
-        tests(
-            "Proof/SimulatorScenariosTests",
-            ["LivesetEngine", "PoolChange", "PoolModel", "Simulator", "SimulatorScenarios", "SlowSuites"]
-        ),
-        tests(
-            "Proof/SimulatorTests",
-            [
-                "HeartbeatWire", "LivesetEngine", "NodeRuntime", "PoolModel", "Simulator", "SlowSuites",
-                "StatefileLayout",
-            ]
-        ),
-        tests(
-            "Lab/LabWorldTests",
-            [
-                "LabPlatform", "LabWorld", "LinuxPlatform", "LivesetEngine", "NodeRuntime", "PoolModel",
-                "SlowSuites", "holdfast-lab-guest", "holdfast-lab-host",
-            ]
-        ),
-        tests("TidyTests", []),
+        .testTarget(name: "TidyTests", swiftSettings: settings("TidyTests")),
     ],
     cxxLanguageStandard: .cxx17
 )
+
+/// Removes every target that none of `roots` needs.
+@MainActor
+func keep(_ roots: [String]) {
+    var needed: Set = ["CompileGate"]
+    var open = roots
+    while let next = open.popLast() {
+        guard needed.insert(next).inserted else { continue }
+        for case .byNameItem(let name, _) in package.targets.first(where: { $0.name == next })?.dependencies
+            ?? []
+        {
+            open.append(name)
+        }
+    }
+    package.targets.removeAll { !needed.contains($0.name) }
+    if !needed.contains("CLabClock") { package.products = [] }
+}
+
+let hostPrograms = ["holdfast", "holdfastd", "holdfast-manager"]
+let labPrograms = ["holdfast-lab", "holdfast-lab-host", "holdfast-lab-guest", "CLabClock"]
+
+switch scope {
+case .shipped: keep(hostPrograms + ["holdfast-ceph", "holdfast-cluster-stack", "holdfast-xapi-tool"])
+case .demo: keep(hostPrograms + labPrograms)
+case .test:
+    let tests = Set(package.targets.filter(\.isTest).map(\.name))
+    keep(hostPrograms + labPrograms + tests.subtracting(["ServersTests", "LibvirtTests", "LongTests"]))
+case .fuzz:
+    // The tests replay the seeds of this program.
+    let fuzzer = program(
+        "holdfast-fuzz",
+        [
+            "ByteFormat", "Config", "Control", "DaemonAPI", "HeartbeatWire", "Hypervisors", "LinuxPlatform",
+            "ManagerAPI", "ManagerCore", "ManagerRuntime", "MessageAuthentication", "PoolChange", "PoolModel",
+            "Statefile", "StatefileLayout", "StorageAccess",
+        ]
+    )
+    fuzzer.path = "Tests/Proof/FuzzTests"
+    package.targets.append(excluding("FuzzReplayTests.swift", from: fuzzer))
+    keep([fuzzer.name])
+case .all: break
+}

@@ -9,11 +9,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/lab-access.sh
 
-products=(holdfast-manager holdfastd holdfast holdfast-lab holdfast-lab-host holdfast-lab-guest holdfast-lab-clock)
-for index in "${!products[@]}"; do
-    echo "demo: building ${products[index]} ($((index + 1)) of ${#products[@]}, $SECONDS s elapsed)"
-    scripts/quick.sh build --product "${products[index]}"
-done
+HOLDFAST_SCOPE=demo scripts/quick.sh build
 lab=${SCRATCH:-.build}-quick/release/holdfast-lab
 
 mode=netns

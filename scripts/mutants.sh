@@ -40,7 +40,7 @@ if [ "${1:-}" = --absent-from ]; then
 fi
 
 scratch=${1:-.build}-mutants
-HOLDFAST_MUTANTS=1 swift build --scratch-path "$scratch" -c release -debug-info-format none --product holdfast-sim
+HOLDFAST_MUTANTS=1 scripts/swift.sh build "$scratch" --product holdfast-sim
 # This build holds them: where they are not found in it, --absent-from would find them nowhere.
 holds_mutants "$scratch/release/holdfast-sim" || {
     echo "mutants: they are not found in a program that holds them; --absent-from is blind" >&2

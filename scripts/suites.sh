@@ -1,12 +1,4 @@
-# The test suites that `make test` leaves to `make test-all`, as regular expressions. Both scripts source this file.
-
-# These talk to real servers and have deadlines, so they run without the others.
-server_suites='StatefileISCSITests|StatefileNFSTests'
-libvirt_suites='HypervisorLibvirtTests'
-# These simulate or search for minutes.
-long_suites='XAPIPoolTests|ExplorerTests|SimulatorProofTests|SwarmScenarioTests|FailureTimelineTests'
-long_suites+='|ToleranceBruteForceTests|SimulatorScenariosTests.(Change|Player|Printer)Tests'
-long_suites+='|\.(Claim|Shrink|Swarm|Matrix|SwarmSharedState|FlightRecorder|Checker)Tests'
+# The environment of the unit tests and swarms. test.sh and test-more.sh source this file.
 
 # The scripts choose by name, so no suite skips itself for being slow (Sources/Proof/SlowSuites).
 export HOLDFAST_SLOW_SUITES=1

@@ -15,7 +15,7 @@ programs=$(realpath -ms "${PROGRAMS:-$scratch-quick/release}")
 optimised=$scratch-mutants/release
 swarm=("$optimised/holdfast-sim" swarm --hosts 1..5 --found "$optimised")
 suite=(Tests/Integration --programs="$programs")
-build=(env HOLDFAST_MUTANTS=1 swift build --scratch-path "$scratch-mutants" -c release -debug-info-format none --product)
+build=(env HOLDFAST_MUTANTS=1 scripts/swift.sh build "$scratch-mutants" --product)
 
 # These steps have no deadlines. They get the processor time that the labs leave, so their limits are six times as long.
 steps_yield=6
@@ -42,6 +42,7 @@ step 2 "no allocation in an engine turn" "$optimised/holdfast-alloc-check"
 steps_yield=
 
 meanwhile
+step 20 "the rest of the quick build" scripts/quick.sh build --build-tests
 step 20 "what the required cases need" scripts/prepare-cases.sh ci
 # Labs mostly wait, and the profile `default` keeps its deadlines with several of them. The guests' data comes first.
 cases 35 "cases with libvirt" "${suite[@]}" -n 3 -m "ci and libvirt and not (ceph or kernel)"
@@ -54,12 +55,12 @@ steps_yield=
 
 afterwards
 # These have deadlines that need a quiet machine.
-step 15 "the driver on a real libvirtd" scripts/quick.sh test --skip-build --no-parallel --filter "$libvirt_suites"
-step 8 "statefile on a real tgt and nfs-ganesha" scripts/quick.sh test --skip-build --filter "$server_suites"
+step 15 "the driver on a real libvirtd" scripts/quick.sh test --skip-build --no-parallel --filter '^LibvirtTests\.'
+step 8 "statefile on a real tgt and nfs-ganesha" scripts/quick.sh test --skip-build --filter '^ServersTests\.'
 
 # They repeat much of the simulator's steps, on the slower quick build.
 in_spare_time 30
-step 40 "long unit tests" scripts/quick.sh test --skip-build --filter "$long_suites"
+step 40 "long unit tests" scripts/quick.sh test --skip-build --filter '^LongTests\.'
 
 in_spare_time 10
 step 20 "what the day's share needs" scripts/prepare-cases.sh share

@@ -8,9 +8,10 @@ cd "$(dirname "$0")/.."
 . scripts/steps.sh
 . scripts/suites.sh
 programs=${SCRATCH:-.build}-quick/release
+export HOLDFAST_SCOPE=test
 
 step 30 "quick build, with the tests" scripts/quick.sh build --build-tests
-step 15 "unit tests" scripts/quick.sh test --skip-build --skip "$server_suites|$libvirt_suites|$long_suites"
+step 15 "unit tests" scripts/quick.sh test --skip-build
 # glibc overwrites freed memory, so that a use of it crashes.
 step 4 "short swarm with managers" env MALLOC_PERTURB_=165 "$programs/holdfast-sim" swarm --managers --seeds 1..12 \
     --hosts 1..5 --found "$programs"

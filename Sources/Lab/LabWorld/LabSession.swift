@@ -140,13 +140,13 @@ package final class LabSession {
         ]
         where !FileTree.isExecutable("\(plan.binaries)/\(program)") {
             throw LabError(
-                "\(program) is not in \(plan.binaries): build everything ('make build') or use --binaries"
+                "\(program) is not in \(plan.binaries): build everything ('make tools') or use --binaries"
             )
         }
         guard FileTree.exists("\(plan.binaries)/\(SkewedClock.library)") else {
             throw LabError(
                 "\(SkewedClock.library) is not in \(plan.binaries): without it no host can have a clock of its own; "
-                    + "build everything ('make build')"
+                    + "build everything ('make tools')"
             )
         }
         guard FileTree.exists("/dev/fuse") else {

@@ -3,6 +3,8 @@ import SimulatorScenarios
 import SlowSuites
 import Testing
 
+@testable import ProofTests
+
 @Suite("The fault matrix and its bars [LIVE-2]", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct MatrixTests {
     private static func rows() throws -> [MatrixRow] {

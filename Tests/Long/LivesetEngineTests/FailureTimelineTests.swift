@@ -4,6 +4,8 @@ import Simulator
 import SlowSuites
 import Testing
 
+@testable import EngineTests
+
 @Suite(
     "What a failure costs, second by second (docs/internals/timing.md section 7)",
     .enabled(if: Slow.runs, "\(Slow.reason)")

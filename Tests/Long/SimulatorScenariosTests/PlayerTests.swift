@@ -4,6 +4,8 @@ import SimulatorScenarios
 import SlowSuites
 import Testing
 
+@testable import ProofTests
+
 @Suite("Scenarios are played", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct PlayerTests {
     private func play(_ text: String) throws -> Playback {

@@ -2,6 +2,7 @@ import PoolModel
 import SlowSuites
 import Testing
 
+@testable import ProofTests
 @testable import SimulatorScenarios
 
 @Suite("A printed scenario reads as the same scenario", .enabled(if: Slow.runs, "\(Slow.reason)"))

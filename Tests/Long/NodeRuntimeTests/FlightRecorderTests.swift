@@ -8,6 +8,8 @@ import SlowSuites
 import Synchronization
 import Testing
 
+@testable import EngineTests
+
 /// What a host recorded, taken again by a fresh engine, gives the same orders in the same order.
 @Suite(.enabled(if: Slow.runs, "\(Slow.reason)"))
 struct FlightRecorderTests {
