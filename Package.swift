@@ -434,7 +434,8 @@ let package = Package(
             [
                 "ClusterStack", "EngineTests", "Explorer", "FailoverPlanner", "FlightFormat", "LabPlatform",
                 "LabWorld", "LivesetEngine", "ManagerAPI", "NodeRuntime", "PoolChange", "PoolModel",
-                "ProofTests", "RuntimeFakes", "Simulator", "SimulatorProof", "SimulatorScenarios",
+                "ProofTests", "SharedTests", "RuntimeFakes", "Simulator", "SimulatorProof",
+                "SimulatorScenarios",
                 "SlowSuites", "holdfast-sim",
             ]
         ),

@@ -7,9 +7,9 @@ import pytest
 
 from lab import Broken, expect, run, within
 from lab.boards import IPMI, SECRET, Redfish, toml
-from lab.recovery import RecoveryPool
+from lab.fencing import FencingPool
 
-pytestmark = [pytest.mark.pool(kind=RecoveryPool), pytest.mark.needs("fence_ipmilan", "ipmitool", "ipmi_sim")]
+pytestmark = [pytest.mark.pool(kind=FencingPool), pytest.mark.needs("fence_ipmilan", "ipmitool", "ipmi_sim")]
 
 
 @pytest.mark.slow

@@ -101,9 +101,9 @@ def test_the_death_of_the_master_is_one_incident(pool, world):
     survivor = next(host for host in pool.hosts if host != master)
     world.webhook_status = 503
     pool.fault("power-off", master)
-    line = wait("its VM runs again", lambda: next((line for line in pool.ask("history", "--steps", on=survivor)["steps"] if "recovery" in line), None))
+    line = wait("its VM runs again", lambda: next((line for line in pool.ask("history", "--steps", on=survivor)["steps"] if "failover" in line), None))
     # The receiver that hangs holds its message for 20 s.
-    assert line["recovery"]["placeMilliseconds"] + line["recovery"]["startMilliseconds"] < 15_000
+    assert line["failover"]["placeMilliseconds"] + line["failover"]["startMilliseconds"] < 15_000
     wait("a mail names the host and the restart", lambda: any(f"{line['vm']} runs on" in mail.get_content() for mail in world.mails))
     assert world.mails[0]["Subject"] == f"[lab] {master} is lost"
     wait("the webhook has failed", lambda: query("holdfast_receiver_failing{receiver='chat'} == 1"))

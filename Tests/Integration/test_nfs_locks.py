@@ -12,9 +12,9 @@ from lab import Broken, expect, run, within
 from lab.boards import ADDRESS
 from lab.nfs import client
 from lab.nfs.server import ganesha
-from lab.recovery import RecoveryPool
+from lab.fencing import FencingPool
 
-pytestmark = [pytest.mark.pool(kind=RecoveryPool, profile="fast"), pytest.mark.needs("ganesha.nfsd")]
+pytestmark = [pytest.mark.pool(kind=FencingPool, profile="fast"), pytest.mark.needs("ganesha.nfsd")]
 
 
 class Export:

@@ -9,9 +9,9 @@ import time
 import pytest
 
 from lab import expect, run
-from lab.recovery import RecoveryPool
+from lab.fencing import FencingPool
 
-pytestmark = pytest.mark.pool(kind=RecoveryPool)
+pytestmark = pytest.mark.pool(kind=FencingPool)
 
 
 def forced_reboot(pool, host):

@@ -1,6 +1,6 @@
 import PoolModel
 
-/// What the gate remembers of one peer: the highest incarnation number, and up to four daemon runs of it.
+/// What the verifier remembers of one peer: the highest incarnation number, and up to four daemon runs of it.
 ///
 /// Nonces are random, so they do not show which run is newer. Echoes do: a heartbeat that echoes *this*
 /// daemon's nonce was made while this daemon ran, and a newer run echoes newer sequences. The rules for one

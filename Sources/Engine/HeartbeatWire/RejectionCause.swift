@@ -1,6 +1,6 @@
 /// Why a datagram was dropped; each cause has a counter.
 ///
-/// The cases are in the order of the gate's checks. Those before `wrongCode` cost a few comparisons, so a
+/// The cases are in the order of the verifier's checks. Those before `wrongCode` cost a few comparisons, so a
 /// flood of garbage is cheap. Those after it apply to datagrams that a holder of the pool key made.
 public enum RejectionCause: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     /// Shorter than any heartbeat.

@@ -22,7 +22,7 @@ public struct EngineLoop<
 >: ~Copyable {
     var engine: Engine
     var orders: Orders
-    var gate: HeartbeatGate
+    var verifier: HeartbeatVerifier
     var authenticator: Authenticator
     let clock: Clock
     private var transport: Transport
@@ -78,7 +78,7 @@ public struct EngineLoop<
     /// calls `status()` directly can turn `publishesStatus` off. A `recorder` records every engine step.
     public init(
         engine: consuming Engine,
-        gate: consuming HeartbeatGate,
+        verifier: consuming HeartbeatVerifier,
         authenticator: consuming Authenticator,
         clock: consuming Clock,
         transport: consuming Transport,
@@ -96,11 +96,11 @@ public struct EngineLoop<
         orders = Orders(own: own)
         heartbeat = Heartbeat(sender: own, incarnation: .none)
         // One byte more than the largest heartbeat, so that a longer datagram is seen to be longer.
-        receiveBuffer = AlignedBuffer(minimumByteCount: gate.codec.largestBytes + 1)
-        sendBuffer = AlignedBuffer(minimumByteCount: gate.codec.largestBytes)
+        receiveBuffer = AlignedBuffer(minimumByteCount: verifier.codec.largestBytes + 1)
+        sendBuffer = AlignedBuffer(minimumByteCount: verifier.codec.largestBytes)
         linkState = LinkState(carriers: nil, pingTargets: hasPingTargets ? nil : true, reported: nil)
         self.engine = engine
-        self.gate = gate
+        self.verifier = verifier
         self.authenticator = authenticator
         self.clock = clock
         self.transport = transport
@@ -160,7 +160,7 @@ public struct EngineLoop<
     /// The loop's current statistics, for its driver.
     public borrowing func currentStatistics() -> EngineLoopStatistics {
         var statistics = statistics
-        (statistics.heartbeats, statistics.figures) = (gate.counters, watch.figures)
+        (statistics.heartbeats, statistics.figures) = (verifier.counters, watch.figures)
         statistics.takenAt = clock.now()
         return statistics
     }
@@ -240,10 +240,15 @@ public struct EngineLoop<
     }
 
     private mutating func admit(_ received: ReceivedDatagram) {
-        // A truncated datagram is longer than the largest heartbeat, so the gate counts it as too long.
+        // A truncated datagram is longer than the largest heartbeat, so the verifier counts it as too long.
         let byteCount = min(received.byteCount, receiveBuffer.byteCount)
         let verdict = receiveBuffer.withBytes(in: 0..<byteCount) { bytes in
-            gate.admit(bytes, from: received.addressOwner, into: &heartbeat, authenticator: &authenticator)
+            verifier.admit(
+                bytes,
+                from: received.addressOwner,
+                into: &heartbeat,
+                authenticator: &authenticator
+            )
         }
         let now = clock.now()
         switch verdict {
@@ -276,7 +281,7 @@ public struct EngineLoop<
         engine.roundCompleted(result, now: now, into: &orders)
         recorder?.close(orders)
         for row in 0..<engine.settings.hostCount {
-            gate.forget(HostIndex(row), above: engine.newestNumber(of: HostIndex(row)))
+            verifier.forget(HostIndex(row), above: engine.newestNumber(of: HostIndex(row)))
         }
         // Release the result first, because the orders may start the next round.
         rounds.release()
@@ -374,10 +379,10 @@ public struct EngineLoop<
 
     private mutating func broadcast() {
         let byteCount = sendBuffer.withMutableBytes { bytes in
-            gate.codec.encode(orders.heartbeat, into: &bytes, authenticator: &authenticator)
+            verifier.codec.encode(orders.heartbeat, into: &bytes, authenticator: &authenticator)
         }
         let own = orders.heartbeat.sender
-        for row in 0..<gate.codec.hostCount where row != own.row {
+        for row in 0..<verifier.codec.hostCount where row != own.row {
             for network in 0..<transport.networkCount {
                 sendBuffer.withBytes(in: 0..<byteCount) { bytes in
                     // The transport counts the outcome; a lost heartbeat is followed by the next.

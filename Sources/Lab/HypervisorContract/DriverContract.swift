@@ -26,7 +26,7 @@ package enum DriverContract: String, CaseIterable, Sendable {
 
     /// What the driver does wrong; empty when it keeps the clause.
     package func violations(on ground: any DriverGround) throws -> [String] {
-        let trial = try DriverTrial(ground)
+        let trial = try DriverCase(ground)
         defer { trial.clear() }
         switch self {
         case .refusedStart: try trial.refusedStart()
@@ -45,7 +45,7 @@ package enum DriverContract: String, CaseIterable, Sendable {
 }
 
 /// One clause under test.
-final class DriverTrial {
+final class DriverCase {
     let ground: any DriverGround
     private(set) var violations: [String] = []
     private(set) var drivers: [any HypervisorDriver] = []
@@ -55,7 +55,7 @@ final class DriverTrial {
         self.ground = ground
         for host in 0..<2 {
             let driver = try ground.makeDriver(host: host)
-            _ = try driver.recoverGuests()
+            _ = try driver.findGuests()
             drivers.append(driver)
         }
     }
@@ -80,7 +80,7 @@ final class DriverTrial {
 
     private func order(_ definition: String) -> GuestSpec {
         GuestSpec(
-            name: DriverTrial.name,
+            name: DriverCase.name,
             memoryMiB: 64,
             definition: definition,
             orderID: "e3-17",
@@ -88,10 +88,10 @@ final class DriverTrial {
         )
     }
 
-    private func isExecuting(_ host: Int) -> Bool { ground.isExecuting(DriverTrial.name, host: host) }
+    private func isExecuting(_ host: Int) -> Bool { ground.isExecuting(DriverCase.name, host: host) }
 
     private func state(_ driver: any HypervisorDriver) -> Guest? {
-        driver.guests().first { $0.name == DriverTrial.name }
+        driver.guests().first { $0.name == DriverCase.name }
     }
 
     /// Starts a guest on host 0; a driver that needs time is asked again, as the manager does.
@@ -114,8 +114,8 @@ final class DriverTrial {
     /// Resumes the guest that migrated to host 1.
     private func resume(_ permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError) {
         let driver = drivers[1]
-        try driver.insist(on: DriverTrial.name, timeout: ground.timeout) { () throws(HypervisorError) in
-            try driver.resume(DriverTrial.name, permit: permit)
+        try driver.insist(on: DriverCase.name, timeout: ground.timeout) { () throws(HypervisorError) in
+            try driver.resume(DriverCase.name, permit: permit)
         }
     }
 
@@ -181,9 +181,9 @@ final class DriverTrial {
         guard try begin() else { return }
         expect(eventually { isExecuting(0) }, "it does not execute")
         if byForce {
-            try drivers[0].kill(DriverTrial.name)
+            try drivers[0].kill(DriverCase.name)
         } else {
-            try drivers[0].stop(DriverTrial.name, grace: .seconds(2))
+            try drivers[0].stop(DriverCase.name, grace: .seconds(2))
         }
         let end = end()
         expect(end?.cause == .stopped, "it ended as \(end.map { "\($0.cause)" } ?? "nothing")")
@@ -205,7 +205,7 @@ final class DriverTrial {
         guard try begin() else { return }
         expect(eventually { isExecuting(0) }, "it does not execute")
         let next = try ground.makeDriver(host: 0)
-        _ = try next.recoverGuests()
+        _ = try next.findGuests()
         drivers.append(next)
         let found = state(next)
         expect(found?.orderID == "e3-17", "the next manager finds \(found.map { "\($0)" } ?? "nothing")")
@@ -219,7 +219,7 @@ final class DriverTrial {
         expect(state(drivers[1])?.state == .incoming, "it is not listed as incoming at once")
         expect(eventually { state(drivers[1])?.address != nil }, "it never gives an address")
         expect(!isExecuting(1), "it executes although nobody resumed it")
-        try drivers[1].kill(DriverTrial.name)
+        try drivers[1].kill(DriverCase.name)
         expect(end(of: 1)?.orderID == "e3-17", "after a cancel, it does not end with its order")
         expect(state(drivers[1]) == nil, "after a cancel, it is still listed")
     }
@@ -232,7 +232,7 @@ final class DriverTrial {
         else {
             return expect(false, "the destination never gives an address")
         }
-        try drivers[0].migrateOut(DriverTrial.name, to: address)
+        try drivers[0].migrateOut(DriverCase.name, to: address)
         let end = end()
         expect(end?.cause == .migratedOut, "the source reports \(end.map { "\($0)" } ?? "nothing")")
         expect(!isExecuting(0), "it still executes on the source")
@@ -255,7 +255,7 @@ final class DriverTrial {
         expect(eventually { isExecuting(0) }, "it does not execute")
         var isReported = false
         do {
-            try drivers[0].migrateOut(DriverTrial.name, to: "nowhere:0")
+            try drivers[0].migrateOut(DriverCase.name, to: "nowhere:0")
             isReported = eventually {
                 _ = drivers[0].ended()
                 return !drivers[0].failedMigrations().isEmpty

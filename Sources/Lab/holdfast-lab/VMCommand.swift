@@ -100,7 +100,7 @@ struct VMCommand: ParsableCommand {
     }
 
     /// Boots the pool, runs the trials and returns whether all of them passed.
-    private func play(_ chosen: [VMTrial], _ drill: VMDrill) throws(LabError) -> Bool {
+    private func play(_ chosen: [VMCase], _ drill: VMDrill) throws(LabError) -> Bool {
         let began = LabClock.now
         let boots = steadyClocks ? true : try drill.boots(within: VMCommand.longestBoot)
         guard boots else {
@@ -127,8 +127,8 @@ struct VMCommand: ParsableCommand {
         return load - Double(hosts) > 2 * Double(lines.count { $0.hasPrefix("processor") })
     }
 
-    private func chosenTrials(_ drill: VMDrill) throws(LabError) -> [VMTrial] {
-        let known = VMTrials.all(drill)
+    private func chosenTrials(_ drill: VMDrill) throws(LabError) -> [VMCase] {
+        let known = VMCases.all(drill)
         if let unknown = trials.first(where: { name in !known.contains { $0.name == name } }) {
             throw LabError("no trial '\(unknown)': \(known.map(\.name).joined(separator: ", "))")
         }
@@ -153,7 +153,7 @@ struct VMCommand: ParsableCommand {
     }
 
     /// Runs one trial and, if `waits` is set, waits for recovery; returns whether both succeeded.
-    private func play(_ trial: VMTrial, _ drill: VMDrill, waits: Bool) throws(LabError) -> Bool {
+    private func play(_ trial: VMCase, _ drill: VMDrill, waits: Bool) throws(LabError) -> Bool {
         var outcome = try trial.run(drill)
         let obstacle = waits ? try drill.obstacleAfterWaiting(seconds: 300) : nil
         if let obstacle {

@@ -107,14 +107,14 @@ enum LargePool {
         return router
     }
 
-    private static func byRow(_ reports: [AgentReport]) -> [Int: AgentReport] {
+    private static func byRow(_ reports: [ManagerReport]) -> [Int: ManagerReport] {
         Dictionary(uniqueKeysWithValues: reports.map { ($0.host, $0) })
     }
 
     /// Imports a backup whose VMs already run, as after a new format of the statefile.
-    private static func importVMs(_ liveset: LivesetSnapshot) -> (PoolRecord, [AgentReport]) {
+    private static func importVMs(_ liveset: LivesetSnapshot) -> (PoolRecord, [ManagerReport]) {
         var reports = names.indices.map { row in
-            var report = AgentReport(host: row, boot: "boot")
+            var report = ManagerReport(host: row, boot: "boot")
             (report.number, report.epoch, report.totalMiB) = (1, epoch, 192 << 10)
             report.seen = RecordVersion(epoch: epoch, sequence: 100)
             return report

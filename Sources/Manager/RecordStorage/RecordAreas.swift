@@ -170,7 +170,7 @@ package final class RecordAreas<Authenticator: MessageAuthenticator & ~Copyable>
             next.head = head
             next.reportLog = try log(head.logs[0], of: row, known: area.reportLog)
             let changes = ItemChanges(next.reportLog.changes(since: area.reportLog), coding: coding)
-            let report = try AgentReport(area.payload?.report, after: changes)
+            let report = try ManagerReport(area.payload?.report, after: changes)
             guard report.host == row else { throw .malformed("it has the report of row \(report.host)") }
             next.payload = RecordPayload(report: report, master: nil)
         } else if !bytes.isEmpty {

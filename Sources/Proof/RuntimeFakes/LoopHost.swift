@@ -55,7 +55,7 @@ public final class LoopHost<Authenticator: MessageAuthenticator & ~Copyable> {
         let codec = HeartbeatCodec(generation: disk.header.generation, hostCount: settings.hostCount)
         engineLoop = EngineLoop(
             engine: Engine(settings: settings, start: start, now: time.now),
-            gate: HeartbeatGate(codec: codec, own: settings.own, nonce: start.nonce),
+            verifier: HeartbeatVerifier(codec: codec, own: settings.own, nonce: start.nonce),
             authenticator: authenticator(),
             clock: FakeClock(time),
             transport: MemoryTransport(network, own: settings.own),

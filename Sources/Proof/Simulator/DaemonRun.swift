@@ -82,7 +82,7 @@ final class DaemonRun {
         let authenticator = world.authenticator(of: host)
         engineLoop = EngineLoop(
             engine: Engine(settings: settings, start: start, now: clock.now()),
-            gate: HeartbeatGate(codec: world.heartbeatCodec, own: host.index, nonce: start.nonce),
+            verifier: HeartbeatVerifier(codec: world.heartbeatCodec, own: host.index, nonce: start.nonce),
             authenticator: authenticator,
             clock: clock,
             transport: SimulatedTransport(world: world, host: host, shared: shared),

@@ -60,7 +60,7 @@ extension World {
         case .migration:
             hosts.contains { $0.hypervisor?.running.contains { $0.guest.state == .leaving } == true }
         case .disabled: hosts.contains { $0.phase == .disabled }
-        case .fenceAgent: !recovery.switchedOff.isEmpty && isAtWork(.failover)
+        case .fenceAgent: !fencing.switchedOff.isEmpty && isAtWork(.failover)
         // Each take-over is marked.
         case .lockRelease, .byHand, .unseen: false
         case .array: hosts.allSatisfy { $0.path != .healthy }

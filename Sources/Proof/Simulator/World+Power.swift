@@ -47,7 +47,7 @@ extension World {
     }
 
     func losePower(_ host: SimulatedHost) {
-        if host.place < hosts.count { recovery.switchedOff[host.index.row] = nil }
+        if host.place < hosts.count { fencing.switchedOff[host.index.row] = nil }
         guard host.hasPower else { return }
         note(.poweredOff, on: host)
         host.hasPower = false

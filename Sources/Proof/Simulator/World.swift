@@ -46,7 +46,7 @@ package final class World {
     var managersBusyUntil: Int64 = 0
     var managerLog: [(time: TimeSpan, host: String, text: String)] = []
     var requests = OperatorIntents()
-    var recovery = RecoveryDevices()
+    var fencing = FencingDevices()
     var outages = OutageTimes()
     /// How often each VM has begun to run.
     var vmRuns: [Int]

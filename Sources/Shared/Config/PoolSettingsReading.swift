@@ -31,8 +31,8 @@ extension PoolSettings {
         host.set("statefile.path", toText: "/")
         host.set("host.name", toText: name)
         let founder = PoolHost(row: 0, name: name, publicKey: "", machine: 0)
-        let trial = PoolConfiguration(id: 1, settings: self, room: 1, founder: founder, key: "")
-        _ = try DaemonSettings(toml: host.toml, file: file, shared: trial)
+        let candidate = PoolConfiguration(id: 1, settings: self, room: 1, founder: founder, key: "")
+        _ = try DaemonSettings(toml: host.toml, file: file, shared: candidate)
     }
 
     private mutating func read(heartbeat table: ConfigReader) {

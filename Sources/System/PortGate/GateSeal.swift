@@ -25,8 +25,8 @@ package enum GateSeal {
     package static var isWhole: Bool { chains.allSatisfy { unsafe hf_has_chain($0.family, table, $0.name) } }
     package static var hasRemains: Bool { chains.contains { unsafe hf_has_chain($0.family, table, $0.name) } }
 
-    /// Sets it in one transaction; with `isTrial` the kernel only checks that it could.
-    package static func set(sshPorts: [UInt16], isTrial: Bool = false) throws(Failure) {
+    /// Sets it in one transaction; with `isDryRun` the kernel only checks that it could.
+    package static func set(sshPorts: [UInt16], isDryRun: Bool = false) throws(Failure) {
         let rules = """
             table inet \(table) {
                 chain output {
@@ -48,7 +48,7 @@ package enum GateSeal {
             }
 
             """
-        try run(isTrial ? ["--check"] : [], removal + rules)
+        try run(isDryRun ? ["--check"] : [], removal + rules)
     }
 
     package static func remove() throws(Failure) { try run([], removal) }

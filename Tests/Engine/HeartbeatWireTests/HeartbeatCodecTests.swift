@@ -11,7 +11,7 @@ struct HeartbeatCodecTests {
     func roundTrip(hostCount: Int) throws {
         var heartbeats = RandomHeartbeats(seed: UInt64(hostCount), hostCount: hostCount)
         for _ in 0..<60 {
-            var bench = try GateBench(hostCount: hostCount)
+            var bench = try VerifierBench(hostCount: hostCount)
             let sender = HostIndex(1 + Int(heartbeats.random.next() % UInt64(hostCount - 1)))
             let heartbeat = heartbeats.heartbeat(from: sender)
             let datagram = bench.datagram(heartbeat)
@@ -24,7 +24,7 @@ struct HeartbeatCodecTests {
 
     @Test("the bytes of a heartbeat are those of docs/internals/formats.md")
     func goldenBytes() throws {
-        var bench = try GateBench(hostCount: 3)
+        var bench = try VerifierBench(hostCount: 3)
         var heartbeat = Heartbeat(
             sender: HostIndex(1),
             incarnation: Incarnation(
@@ -73,7 +73,7 @@ struct HeartbeatCodecTests {
     @Test("a full pool's heartbeat with its view fits one Ethernet frame, and the largest is 2,652 bytes")
     func sizes() throws {
         #expect(HeartbeatCodec.largestDatagramBytes == 2652)
-        var bench = try GateBench(hostCount: 64)
+        var bench = try VerifierBench(hostCount: 64)
         var heartbeat = Heartbeat(
             sender: HostIndex(1),
             incarnation: Incarnation(number: IncarnationNumber(7), boot: BootID(1), nonce: RunNonce(1))
@@ -119,7 +119,7 @@ struct HeartbeatCodecTests {
 
     @Test("a flip of any one bit, and any cut, is never accepted")
     func bitFlips() throws {
-        var bench = try GateBench(hostCount: 3)
+        var bench = try VerifierBench(hostCount: 3)
         var heartbeats = RandomHeartbeats(seed: 50, hostCount: 3)
         var datagram = bench.datagram(heartbeats.heartbeat(from: HostIndex(2)))
         for bit in 0..<datagram.count * 8 {
@@ -129,14 +129,14 @@ struct HeartbeatCodecTests {
         }
         for count in 0..<datagram.count { #expect(bench.admit(Array(datagram[0..<count])) != .accepted) }
         #expect(bench.admit(datagram + [0]) != .accepted)
-        #expect(bench.gate.counters.accepted == 0)
-        #expect(bench.gate.counters.duplicates == 0)
+        #expect(bench.verifier.counters.accepted == 0)
+        #expect(bench.verifier.counters.duplicates == 0)
         #expect(bench.admit(datagram) == .accepted)
     }
 
     @Test("random bytes and sealed nonsense never trap, and nothing read from them is out of range")
     func fuzz() throws {
-        var bench = try GateBench(hostCount: 5)
+        var bench = try VerifierBench(hostCount: 5)
         var heartbeats = RandomHeartbeats(seed: 51, hostCount: 5)
         for round in 0..<4000 {
             var datagram = bench.datagram(heartbeats.heartbeat(from: HostIndex(2)))

@@ -77,24 +77,24 @@ struct RandomHeartbeats {
     }
 }
 
-/// A sender and the gate of one receiver, as the tests use them.
-struct GateBench: ~Copyable {
+/// A sender and the verifier of one receiver, as the tests use them.
+struct VerifierBench: ~Copyable {
     static let generation = PoolGeneration(0x0011_2233_4455_6677_8899_AABB_CCDD_EEFF)
     static let own = HostIndex(0)
     static let ownNonce = RunNonce(0x0F0F)
 
     let codec: HeartbeatCodec
     var signer: HMACAuthenticator
-    var verifier: HMACAuthenticator
-    var gate: HeartbeatGate
-    var received = Heartbeat(sender: GateBench.own, incarnation: .none)
+    var authenticator: HMACAuthenticator
+    var verifier: HeartbeatVerifier
+    var received = Heartbeat(sender: VerifierBench.own, incarnation: .none)
 
     init(hostCount: Int = 3) throws {
-        let key = try GateBench.key(1)
-        codec = HeartbeatCodec(generation: GateBench.generation, hostCount: hostCount)
+        let key = try VerifierBench.key(1)
+        codec = HeartbeatCodec(generation: VerifierBench.generation, hostCount: hostCount)
         signer = HMACAuthenticator(current: key)
-        verifier = HMACAuthenticator(current: key)
-        gate = HeartbeatGate(codec: codec, own: GateBench.own, nonce: GateBench.ownNonce)
+        authenticator = HMACAuthenticator(current: key)
+        verifier = HeartbeatVerifier(codec: codec, own: VerifierBench.own, nonce: VerifierBench.ownNonce)
     }
 
     static func key(_ byte: UInt8) throws -> PoolKey {
@@ -122,7 +122,7 @@ struct GateBench: ~Copyable {
         )
         heartbeat.sequence = sequence
         if let echo {
-            heartbeat.echoes[GateBench.own] = Echo(
+            heartbeat.echoes[VerifierBench.own] = Echo(
                 kind: .plain,
                 number: IncarnationNumber(1),
                 nonce: echoedRun,
@@ -132,8 +132,8 @@ struct GateBench: ~Copyable {
         return datagram(heartbeat)
     }
 
-    mutating func admit(_ datagram: [UInt8], from address: HostIndex? = nil) -> GateVerdict {
-        gate.admit(datagram.span, from: address, into: &received, authenticator: &verifier)
+    mutating func admit(_ datagram: [UInt8], from address: HostIndex? = nil) -> HeartbeatVerdict {
+        verifier.admit(datagram.span, from: address, into: &received, authenticator: &authenticator)
     }
 
     /// The datagram with its code recomputed, as a holder of the key could.

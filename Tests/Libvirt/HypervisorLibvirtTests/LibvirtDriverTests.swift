@@ -31,7 +31,7 @@ extension LibvirtTests {
 
         private func makeDriver() throws -> any HypervisorDriver {
             let driver = try ground.makeDriver(host: 0)
-            _ = try driver.recoverGuests()
+            _ = try driver.findGuests()
             return driver
         }
 
@@ -275,12 +275,12 @@ struct TestDriverTests {
         let folder = "/tmp/holdfast-libvirt-test-\(Processes.ownPid)"
         defer { FileTree.removeAll(folder) }
         let driver = try makeDriver(folder)
-        #expect(try driver.recoverGuests().isEmpty)
+        #expect(try driver.findGuests().isEmpty)
         _ = driver.ended()
         #expect(driver.guests().map(\.name) == ["test"])
         #expect(driver.guests().first?.orderID == nil)
         let other = try makeDriver(folder)
-        _ = try other.recoverGuests()
+        _ = try other.findGuests()
         _ = other.ended()
         #expect(throws: HypervisorError.self) { try other.adopt(order(definition())) }
         #expect(other.guests().first?.orderID == nil)

@@ -21,7 +21,7 @@ extension LibvirtTests {
             self.ground = ground
             drivers = try [0, 1].map { host in
                 let driver = try ground.makeDriver(host: host)
-                _ = try driver.recoverGuests()
+                _ = try driver.findGuests()
                 return driver
             }
         }

@@ -4,8 +4,6 @@ import SimulatorScenarios
 import SlowSuites
 import Testing
 
-@testable import EngineTests
-
 @Suite("Swarm of random faults", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct SwarmScenarioTests {
     /// How many seeds a pool size is run with; HOLDFAST_SWARM_SEEDS asks for a longer run.

@@ -104,11 +104,11 @@ struct EmptyingTests {
     func switchedOff() {
         var lab = RunningPool(["a": (0, 100)])
         reboot(1, &lab)
-        var (agent, off) = (HostAgent(host: 2, boot: "former", previous: nil), lab.pool.liveset)
+        var (agent, off) = (OrderFollower(host: 2, boot: "former", previous: nil), lab.pool.liveset)
         off.poolState = .disabled
         agent.learn(lab.pool.record)
         agent.learn(off)
-        agent = HostAgent(
+        agent = OrderFollower(
             host: 2,
             boot: "next",
             previous: agent.report([], totalMiB: 0, requests: [], beat: 0)

@@ -78,7 +78,7 @@ struct HoldTests {
         vm.holds = [.blockJob(from: "a", to: "b")]
         var record = PoolRecord(version: .zero, master: 0, masterNumber: 0)
         record.add(vm, definition: "a")
-        #expect(PoolDisks(record, reports: [AgentReport]()).foreign == ["b"])
+        #expect(PoolDisks(record, reports: [ManagerReport]()).foreign == ["b"])
     }
 
     @Test mutating func theRecordKeepsHolds() throws {

@@ -116,14 +116,14 @@ struct ManagerStateTests {
             AreaReading(number: core.beginReading(), areas: [.blank, other(newer), other3(older)]),
             now: now
         )
-        #expect(core.agent.seen == newer.version)
+        #expect(core.orders.seen == newer.version)
         let isIdle = core.actions([]).isEmpty
         #expect(isIdle)
         core.learn(
             AreaReading(number: core.beginReading(), areas: [.blank, .blank, other3(older)]),
             now: now
         )
-        #expect(core.agent.seen == newer.version)
+        #expect(core.orders.seen == newer.version)
     }
 
     private func other3(_ record: PoolRecord) -> AreaContent {
@@ -132,23 +132,23 @@ struct ManagerStateTests {
 
     @Test("an order of an old epoch is not carried out once the new one was shown, nor one for another life")
     func oldOrders() {
-        var agent = HostAgent(host: 1, boot: "boot-1", previous: nil)
+        var orders = OrderFollower(host: 1, boot: "boot-1", previous: nil)
         var liveset = PoolFixture().liveset
         liveset.own = 1
-        agent.learn(liveset)
-        agent.learn(order("db", host: 1))
-        let count = agent.actions([]).count
+        orders.learn(liveset)
+        orders.learn(order("db", host: 1))
+        let count = orders.actions([]).count
         #expect(count == 1)
         liveset.epoch += 1
-        agent.learn(liveset)
-        let isIdle = agent.actions([]).isEmpty
+        orders.learn(liveset)
+        let isIdle = orders.actions([]).isEmpty
         #expect(isIdle)
         liveset.epoch -= 1
-        agent.learn(liveset)
-        let isStillIdle = agent.actions([]).isEmpty
+        orders.learn(liveset)
+        let isStillIdle = orders.actions([]).isEmpty
         #expect(isStillIdle, "a late answer of the daemon takes nothing back")
 
-        var reborn = HostAgent(host: 1, boot: "boot-2", previous: nil)
+        var reborn = OrderFollower(host: 1, boot: "boot-2", previous: nil)
         liveset.members[1] = 2
         reborn.learn(liveset)
         reborn.learn(order("db", host: 1))
@@ -161,17 +161,17 @@ struct ManagerStateTests {
         let record = order("db", host: 1)
         var liveset = PoolFixture().liveset
         liveset.own = 1
-        var agent = HostAgent(host: 1, boot: "boot-1", previous: nil)
-        agent.learn(liveset)
-        agent.learn(record)
-        guard case .start(let guest, let order)? = agent.actions([]).first else {
+        var orders = OrderFollower(host: 1, boot: "boot-1", previous: nil)
+        orders.learn(liveset)
+        orders.learn(record)
+        guard case .start(let guest, let order)? = orders.actions([]).first else {
             Issue.record("no start")
             return
         }
-        agent.failed(guest.name, order.orderID, "no")
-        let report = agent.report([], totalMiB: 1, requests: [], beat: 1)
+        orders.failed(guest.name, order.orderID, "no")
+        let report = orders.report([], totalMiB: 1, requests: [], beat: 1)
         for (boot, isBound) in [("boot-1", true), ("boot-2", false)] {
-            var next = HostAgent(host: 1, boot: boot, previous: report)
+            var next = OrderFollower(host: 1, boot: boot, previous: report)
             next.learn(liveset)
             next.learn(record)
             let isIdle = next.actions([]).isEmpty
@@ -185,12 +185,12 @@ struct ManagerStateTests {
         let record = order("db", host: 1)
         var liveset = PoolFixture().liveset
         liveset.own = 1
-        var agent = HostAgent(host: 1, boot: "boot-1", previous: nil, hasForgotten: true)
-        agent.learn(liveset)
-        agent.learn(record)
-        let isIdle = agent.actions([]).isEmpty
+        var orders = OrderFollower(host: 1, boot: "boot-1", previous: nil, hasForgotten: true)
+        orders.learn(liveset)
+        orders.learn(record)
+        let isIdle = orders.actions([]).isEmpty
         #expect(isIdle)
-        #expect(agent.results.map(\.outcome) == [.failed])
+        #expect(orders.results.map(\.outcome) == [.failed])
     }
 
     @Test("guests of an earlier life are killed, all of them when the host fences itself")
@@ -198,21 +198,21 @@ struct ManagerStateTests {
         var liveset = PoolFixture().liveset
         liveset.own = 1
         liveset.members[1] = 3
-        var agent = HostAgent(host: 1, boot: "boot-1", previous: nil)
-        agent.learn(liveset)
+        var orders = OrderFollower(host: 1, boot: "boot-1", previous: nil)
+        orders.learn(liveset)
         let guest = RunningGuest(name: "a", orderID: nil, state: .running, memoryMiB: 1, detail: "")
         let mine = RunningGuest(name: "b", orderID: nil, state: .running, memoryMiB: 1, detail: "")
         let listed = [ListedGuest(guest: guest, number: 2), ListedGuest(guest: mine, number: 3)]
-        guard case .kill("a", let why)? = agent.actions(listed).first else {
+        guard case .kill("a", let why)? = orders.actions(listed).first else {
             Issue.record("not killed")
             return
         }
         #expect(why.contains("incarnation 2"))
-        let leftoverCount = agent.actions(listed).count
+        let leftoverCount = orders.actions(listed).count
         #expect(leftoverCount == 1)
         liveset.isFencing = true
-        agent.learn(liveset)
-        let fencedCount = agent.actions(listed).count
+        orders.learn(liveset)
+        let fencedCount = orders.actions(listed).count
         #expect(fencedCount == 2)
     }
 
@@ -220,10 +220,10 @@ struct ManagerStateTests {
     func notMember() {
         var liveset = PoolFixture().liveset
         (liveset.own, liveset.isMember, liveset.phase) = (1, false, "joining")
-        var agent = HostAgent(host: 1, boot: "boot-1", previous: nil)
-        agent.learn(liveset)
-        agent.learn(order("db", host: 1))
-        let isIdle = agent.actions([]).isEmpty
+        var orders = OrderFollower(host: 1, boot: "boot-1", previous: nil)
+        orders.learn(liveset)
+        orders.learn(order("db", host: 1))
+        let isIdle = orders.actions([]).isEmpty
         #expect(isIdle)
     }
 
@@ -247,12 +247,12 @@ struct ManagerStateTests {
     @Test("a host rejoins when its maintenance was ended and forgotten while it was leaving")
     func maintenanceEndsWhileLeaving() {
         var pool = PoolFixture()
-        var agent = HostAgent(host: 0, boot: "b", previous: nil)
-        func actions(_ phase: String) -> [AgentAction] {
+        var orders = OrderFollower(host: 0, boot: "b", previous: nil)
+        func actions(_ phase: String) -> [GuestAction] {
             pool.liveset.phase = phase
-            agent.learn(pool.liveset)
-            agent.learn(pool.record)
-            return agent.actions([])
+            orders.learn(pool.liveset)
+            orders.learn(pool.record)
+            return orders.actions([])
         }
         pool.record.maintenance = [Maintenance(host: 0, by: "anna", wallSeconds: 0)]
         #expect(actions("member") == [.leave(by: "anna")])

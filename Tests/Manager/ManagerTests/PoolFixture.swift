@@ -9,7 +9,7 @@ import PoolModel
 struct PoolFixture {
     var liveset: LivesetSnapshot
     var record: PoolRecord
-    var reports: [Int: AgentReport] = [:]
+    var reports: [Int: ManagerReport] = [:]
     var silent: Set<Int> = []
     var doubtedBefore: RecordVersion?
     var seconds = 1000.0
@@ -37,8 +37,8 @@ struct PoolFixture {
         for host in 0..<hostCount { reports[host] = PoolFixture.report(host) }
     }
 
-    static func report(_ host: Int, number: UInt32 = 1, epoch: UInt64 = PoolFixture.epoch) -> AgentReport {
-        var report = AgentReport(host: host, boot: "boot-\(host)")
+    static func report(_ host: Int, number: UInt32 = 1, epoch: UInt64 = PoolFixture.epoch) -> ManagerReport {
+        var report = ManagerReport(host: host, boot: "boot-\(host)")
         (report.number, report.epoch, report.totalMiB) = (number, epoch, 1000)
         report.seen = RecordVersion(epoch: epoch, sequence: 1)
         return report

@@ -78,7 +78,7 @@ struct ProcessDriverTests {
     func start() throws {
         let ground = try Ground()
         let driver = ground.driver()
-        #expect(try driver.recoverGuests().isEmpty)
+        #expect(try driver.findGuests().isEmpty)
         var parked = ""
         try driver.start(order("a", sleep)) {
             let file = try? String(contentsOfFile: ground.directory + "/a.guest", encoding: .utf8)
@@ -175,7 +175,7 @@ struct ProcessDriverTests {
         try first.start(order("a", sleep)) { self.lease() }
         let guest = first.guests().first
         let second = ground.driver()
-        let sentences = try second.recoverGuests()
+        let sentences = try second.findGuests()
         #expect(sentences.count == 1)
         #expect(sentences.first?.contains("still runs as process \(pid(guest)), order e1-1") == true)
         #expect(second.guests() == first.guests())
@@ -200,7 +200,7 @@ struct ProcessDriverTests {
         var sentences: [String] = []
         // While the first driver waits for its permit, a second one looks around as after a crash.
         try? first.start(order("a", ["/usr/bin/touch", touched])) { () throws(StartRefusal) in
-            do { sentences = try second.recoverGuests() } catch { throw StartRefusal("\(error)") }
+            do { sentences = try second.findGuests() } catch { throw StartRefusal("\(error)") }
             return self.lease()
         }
         #expect(sentences.first?.contains("was parked by a former manager and never resumed") == true)
@@ -221,7 +221,7 @@ struct ProcessDriverTests {
             }
         )
         let second = ground.driver()
-        #expect(try second.recoverGuests().first?.contains("ended while no manager watched") == true)
+        #expect(try second.findGuests().first?.contains("ended while no manager watched") == true)
         #expect(eventually { second.ended().first?.orderID == "e1-1" })
         #expect(first.guests().count == 1)
         #expect(eventually { !first.ended().isEmpty })
@@ -234,7 +234,7 @@ struct ProcessDriverTests {
         try first.start(order("a", sleep)) { self.lease() }
         #expect(eventually { commandLine(pid(first.guests().first)).hasPrefix("/bin/sleep") })
         let second = ground.driver(boot: "boot-2")
-        #expect(try second.recoverGuests().first?.contains("is stopped") == true)
+        #expect(try second.findGuests().first?.contains("is stopped") == true)
         #expect(second.guests().isEmpty)
         #expect(eventually { !first.ended().isEmpty })
         #expect(!FileManager.default.fileExists(atPath: ground.directory + "/a.guest"))

@@ -86,7 +86,7 @@ struct RecordLogTests {
         #expect(throws: RecordError.self) { try writer.write(payload) }
         #expect(try bench.found?.master == old.record)
         _ = try bench.areas(of: 1).write(
-            RecordPayload(report: AgentReport(host: 1, boot: "b"), master: new.record)
+            RecordPayload(report: ManagerReport(host: 1, boot: "b"), master: new.record)
         )
         _ = try writer.read(ReadingScope(), rowCount: 2)
         _ = try writer.write(payload)
@@ -117,7 +117,9 @@ struct RecordLogTests {
     @Test("a report of another host, or a record with a row that the pool lacks, is damage")
     func foreignContent() throws {
         let bench = try AreaBench(mebibytes: 2, hosts: 2)
-        _ = try bench.areas(of: 0).write(RecordPayload(report: AgentReport(host: 1, boot: "b"), master: nil))
+        _ = try bench.areas(of: 0).write(
+            RecordPayload(report: ManagerReport(host: 1, boot: "b"), master: nil)
+        )
         #expect(try bench.areas(of: 1).read(ReadingScope(), rowCount: 2)[0].payload == nil)
         #expect(throws: RecordError.self) { try SamplePool(vms: 20, hosts: 4).record.check(hostCount: 2) }
     }

@@ -60,7 +60,7 @@ final class TemporaryStatefile {
 @Suite("The pool record on a statefile")
 struct RecordMediumTests {
     private func payload(_ row: Int, beat: UInt64, vms: Int = 0) -> RecordPayload {
-        var report = AgentReport(host: row, boot: "b")
+        var report = ManagerReport(host: row, boot: "b")
         report.beat = beat
         guard vms > 0 else { return RecordPayload(report: report, master: nil) }
         var pool = PoolFixture()

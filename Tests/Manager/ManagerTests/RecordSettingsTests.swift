@@ -47,7 +47,7 @@ struct RecordSettingsTests {
         var (pool, decider) = (PoolFixture(), RestartDecider())
         for (failures, isAccepted) in [("1", true), ("9", false)] {
             var change = PoolSettingsChange(["ha-host-failures-to-tolerate": failures])
-            change.isTrial = true
+            change.isDryRun = true
             #expect(pool.ask(change, with: &decider)?.isAccepted == isAccepted)
         }
         #expect(pool.record.settings == RecordSettings())

@@ -25,7 +25,7 @@ private struct Storage {
     }
 
     func write(_ beat: UInt64) {
-        var report = AgentReport(host: 0, boot: "b")
+        var report = ManagerReport(host: 0, boot: "b")
         report.beat = beat
         store.write(RecordPayload(report: report, master: nil))
     }

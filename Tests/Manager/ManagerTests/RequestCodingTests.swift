@@ -20,7 +20,7 @@ struct RequestCodingTests {
             #"{"start":{"host":1,"name":"db"}}"#, #"{"stop":{"isForced":true,"name":"db"}}"#,
             #"{"remove":{"name":"db"}}"#, #"{"move":{"name":"db"}}"#,
             #"{"set":{"settings":{"order":"1"},"target":"db"}}"#,
-            #"{"poolSettings":{"isTrial":false,"settings":{}}}"#, #"{"restore":{"vms":[]}}"#,
+            #"{"poolSettings":{"isDryRun":false,"settings":{}}}"#, #"{"restore":{"vms":[]}}"#,
             #"{"task":{"audit":{}}}"#, #"{"task":{"standIn":{"uuid":"u"}}}"#,
             #"{"task":{"protection":{"host":"lab1","isChosen":false,"uuids":["u"]}}}"#,
         ]

@@ -7,7 +7,7 @@ import RuntimeFakes
 struct SamplePool {
     var chance: SeededGenerator
     var record = PoolRecord(version: RecordVersion(epoch: 40, sequence: 1), master: 0, masterNumber: 1)
-    var report = AgentReport(host: 0, boot: "b")
+    var report = ManagerReport(host: 0, boot: "b")
     private var made = 0
     private let hosts: Int
 

@@ -84,7 +84,7 @@ struct SupervisionTests {
         seen.vm.spec.policy = VMPolicy()
         seen.vm.spec.policy?.heartbeatSeconds = 10
         #expect(steps(0, 100) == "--")
-        (seen.agentAnsweredAt, seen.isHypervisorDown) = (time(100), true)
+        (seen.guestAgentAnsweredAt, seen.isHypervisorDown) = (time(100), true)
         #expect(steps(200) == "-")
         (seen.isHypervisorDown, seen.vm.heartbeatRestarts) = (false, [0, 0, 0])
         #expect(steps(211) == "-")

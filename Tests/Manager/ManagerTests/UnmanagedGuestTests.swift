@@ -17,8 +17,8 @@ struct UnmanagedGuestTests {
         return (pool, decider)
     }
 
-    private func agent(of host: Int, _ pool: PoolFixture) -> HostAgent {
-        var agent = HostAgent(host: host, boot: "boot-\(host)", previous: nil)
+    private func agent(of host: Int, _ pool: PoolFixture) -> OrderFollower {
+        var agent = OrderFollower(host: host, boot: "boot-\(host)", previous: nil)
         var liveset = pool.liveset
         liveset.own = host
         agent.learn(liveset)

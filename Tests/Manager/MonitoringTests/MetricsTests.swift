@@ -33,7 +33,7 @@ private func largestPool() -> String {
         network.name = "network-\(number)"
         for row in 1..<64 { network.heartbeatAgesMilliseconds[name(row)] = 123 }
         status.networks.append(network)
-        figures.heartbeatDelays.append(LedgerTotals.noRecoveries)
+        figures.heartbeatDelays.append(LedgerTotals.noFailovers)
     }
     pool.vms = (0..<2000).map { number in
         var vm = VMReport()
@@ -43,7 +43,7 @@ private func largestPool() -> String {
         return vm
     }
     (pool.failuresTolerated, pool.failuresToTolerate) = (1, 1)
-    pool.totals.add(RecoveryTimes(), wallSeconds: 1)
+    pool.totals.add(FailoverTimes(), wallSeconds: 1)
     var (text, manager) = (MetricsText(isOpenMetrics: false), ManagerStatusReport())
     manager.readAgeMilliseconds = 1
     text.addSources(isDaemonUp: true, isManagerUp: true, wallSeconds: 1)

@@ -20,7 +20,7 @@ extension FuzzTarget {
         var record = PoolRecord(version: RecordVersion(epoch: 7, sequence: 1), master: 0, masterNumber: 1)
         record.add(VMEntry(name: "db", memoryMiB: 1, definitionHash: ContentHash.of("db")), definition: "db")
         record.carryOut(HostRequest(id: "1", by: "me", kind: request), 0)
-        var report = AgentReport(host: 0, boot: "b")
+        var report = ManagerReport(host: 0, boot: "b")
         report.requests = [HostRequest(id: "1", by: "me", kind: request)]
         return [
             try record.jsonBytes(), try report.jsonBytes(),
@@ -34,7 +34,7 @@ extension FuzzTarget {
     } run: {
         RecordHead($0, pageCount: 1000)?.bytes != nil
             || (try? PoolRecord(jsonBytes: $0).check(hostCount: 3)) != nil
-            || (try? AgentReport(jsonBytes: $0)) != nil
+            || (try? ManagerReport(jsonBytes: $0)) != nil
     }
 
     /// Knows every command that has fields, and refuses each with `failed`.

@@ -61,13 +61,13 @@ extension FuzzTarget {
             _ = RecoveryRule.outcome(of: order, [0: answer], off: [], pool, entry: entry)
             return true
         }
-        var gate = HeartbeatGate(codec: heartbeats, own: HostIndex(0), nonce: RunNonce(1))
+        var verifier = HeartbeatVerifier(codec: heartbeats, own: HostIndex(0), nonce: RunNonce(1))
         var heartbeat = Heartbeat(
             sender: HostIndex(0),
             incarnation: Incarnation(number: .none, boot: BootID(0), nonce: RunNonce(0))
         )
         var authenticator = TrustingAuthenticator()
-        return gate.admit(input.span, from: HostIndex(1), into: &heartbeat, authenticator: &authenticator)
+        return verifier.admit(input.span, from: HostIndex(1), into: &heartbeat, authenticator: &authenticator)
             == .accepted
             || (try? RecoveryOrder(jsonBytes: input)) != nil
     }

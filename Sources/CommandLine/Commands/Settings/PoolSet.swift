@@ -130,9 +130,9 @@ struct PoolSet: RequestCommand {
 
     /// Asks the master before the members are asked, so that a refusal of either leaves everything as it is.
     private func tryOut(_ change: PoolSettingsChange) throws(CommandFailure) {
-        var trial = change
-        trial.isTrial = true
-        let status = try submit(trial, waitingAtLeast: 15)
+        var dryRun = change
+        dryRun.isDryRun = true
+        let status = try submit(dryRun, waitingAtLeast: 15)
         guard status.state == .accepted else {
             throw CommandFailure(.timedOut, "nothing was changed: the request \(status.message)")
         }

@@ -109,17 +109,17 @@ final class JoinSession {
     func tryPaths(_ settings: DaemonSettings) throws(ChangeRefusal) {
         guard let keys = KeySet(pool.keys) else { return }
         let names = pool.names.enumerated().map { members.contains(HostIndex($0)) ? $1 : "" }
-        let trial: PathTrial
+        let pathProbe: PathProbe
         do throws(SystemError) {
-            trial = try PathTrial(settings.endpoints(names), keys: LiveValue(keys))
+            pathProbe = try PathProbe(settings.endpoints(names), keys: LiveValue(keys))
         } catch {
             throw ChangeRefusal("\(error); if holdfastd runs here, stop it first")
         }
         let clock = BootClock()
         let deadline = clock.now() + .seconds(5)
-        while let obstacle = trial.obstacle(names: names) {
+        while let obstacle = pathProbe.obstacle(names: names) {
             guard clock.now() < deadline else { throw ChangeRefusal(obstacle) }
-            trial.step()
+            pathProbe.step()
             clock.sleep(until: clock.now() + .milliseconds(20))
         }
     }
@@ -167,7 +167,7 @@ final class JoinSession {
                 }
             }
             let endpoint = NetworkEndpoint(name: network.name, bind: bind, peers: peers)
-            try? PathTrial([endpoint], keys: LiveValue(keys)).step()
+            try? PathProbe([endpoint], keys: LiveValue(keys)).step()
         }
     }
 }

@@ -239,7 +239,7 @@ enum LedgerText {
         let head = "\(time)  \(ink.strong(entry.vm)) \(entry.kind.rawValue)\(place): \(entry.text)"
         // A restart's text already includes its proof. List only the other proofs.
         let proofs = entry.proofs.map(\.sentence).filter { !entry.text.contains($0) }
-        let times = entry.recovery.map { ["    \($0.sentence)"] } ?? []
+        let times = entry.failover.map { ["    \($0.sentence)"] } ?? []
         return [head] + proofs.map { "    proof: \($0)" } + times
     }
 }

@@ -20,7 +20,7 @@ final class ConfigurationService: Sendable {
         /// The view and the phase at which the loop was last woken.
         var seen: (epoch: Epoch, id: UInt32, phase: HostPhase)?
         /// The running tests of proposals, by id.
-        var trials: [UInt32: PathTrial] = [:]
+        var pathProbes: [UInt32: PathProbe] = [:]
         /// Operators' requests that the loop has not taken yet.
         var inbox: [ChangeCommand] = []
         /// What the loop published last.
@@ -77,8 +77,8 @@ final class ConfigurationService: Sendable {
             guard next.epoch > state.applied.epoch else { return !state.needsRestart }
             let settings = try settings(with: next)
             guard let keySet = KeySet(next.keys) else { throw ChangeRefusal("it holds no valid key") }
-            for trial in state.trials.values { trial.end() }
-            state.trials = [:]
+            for pathProbe in state.pathProbes.values { pathProbe.end() }
+            state.pathProbes = [:]
             keys.replace(with: keySet)
             endpoints.replace(with: settings.endpoints(next.names))
             // The manager reads this file, and must have it before the daemon names a new host.

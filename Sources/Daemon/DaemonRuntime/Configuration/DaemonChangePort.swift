@@ -27,7 +27,7 @@ final class DaemonChangePort: ChangePort {
     private var examinations: [UInt32: (result: Examination, until: MonotonicInstant)] = [:]
 
     /// How long a host waits for answers over new heartbeat paths.
-    private static let trialLimit = TimeSpan.seconds(8)
+    private static let pathProbeLimit = TimeSpan.seconds(8)
 
     private init(
         _ store: ConfigurationService,
@@ -147,7 +147,7 @@ final class DaemonChangePort: ChangePort {
     func knock() {
         // Each network by itself, so that one without its address does not silence the others.
         for endpoint in store.endpoints.value {
-            try? PathTrial([endpoint.onFreePort], keys: store.keys).step()
+            try? PathProbe([endpoint.onFreePort], keys: store.keys).step()
         }
     }
 
@@ -158,18 +158,18 @@ final class DaemonChangePort: ChangePort {
     func examine(_ configuration: PoolConfiguration, members: [String]) -> Examination {
         let (id, now) = (configuration.id, BootClock().now())
         if examinations[id] == nil {
-            examinations[id] = (.pending, now + DaemonChangePort.trialLimit)
+            examinations[id] = (.pending, now + DaemonChangePort.pathProbeLimit)
             do throws(ChangeRefusal) { try beginExamination(configuration, members) } catch {
                 examinations[id]?.result = .unfit(error)
             }
         }
-        let trial = store.state.withLock { $0.trials[id] }
+        let pathProbe = store.state.withLock { $0.pathProbes[id] }
         // It keeps answering after this host has its result, because the others may not have theirs.
-        trial?.step()
+        pathProbe?.step()
         guard let (result, until) = examinations[id], result == .pending else {
             return examinations[id]?.result ?? .pending
         }
-        let obstacle = trial?.obstacle(names: configuration.names)
+        let obstacle = pathProbe?.obstacle(names: configuration.names)
         if obstacle == nil || now > until {
             examinations[id]?.result = obstacle.map { .unfit(ChangeRefusal($0)) } ?? .fit
         }
@@ -216,8 +216,8 @@ final class DaemonChangePort: ChangePort {
         let paths = newPaths(next.endpoints(configuration.names.map { members.contains($0) ? $0 : "" }))
         do throws(SystemError) {
             try present.configurations.keep(configuration)
-            let trial = paths.isEmpty ? nil : try PathTrial(paths, keys: store.keys)
-            store.state.withLock { $0.trials[configuration.id] = trial }
+            let pathProbe = paths.isEmpty ? nil : try PathProbe(paths, keys: store.keys)
+            store.state.withLock { $0.pathProbes[configuration.id] = pathProbe }
         } catch {
             throw ChangeRefusal("\(error)")
         }
@@ -237,7 +237,7 @@ final class DaemonChangePort: ChangePort {
 
     func endExaminations(except ids: Set<UInt32>) {
         examinations = examinations.filter { ids.contains($0.key) }
-        store.state.withLock { $0.trials = $0.trials.filter { ids.contains($0.key) } }
+        store.state.withLock { $0.pathProbes = $0.pathProbes.filter { ids.contains($0.key) } }
     }
 
     func stored(_ id: UInt32) -> PoolConfiguration? {

@@ -76,7 +76,7 @@ final class HostGate: GateBarriers, Sendable {
         let (covered, sshPorts) = state.withLock { ($0.covered, $0.sshPorts) }
         return try attempt {
             if !filter.isLoaded {
-                try GateSeal.set(sshPorts: sshPorts, isTrial: true)
+                try GateSeal.set(sshPorts: sshPorts, isDryRun: true)
                 try filter.load()
             }
             // The fence loop stores one at its next feed.

@@ -31,7 +31,7 @@ struct HeartbeatHearing {
     ) throws(SystemError) {
         sources = networks.map { _ in [:] }
         let codec = HeartbeatCodec(generation: header.generation, hostCount: header.hostNames.count)
-        var gate = HeartbeatGate(codec: codec, own: own, nonce: RunNonce(KernelRandom.bits64()))
+        var verifier = HeartbeatVerifier(codec: codec, own: own, nonce: RunNonce(KernelRandom.bits64()))
         var authenticator = HMACAuthenticator(following: keys)
         var heartbeat = Heartbeat(sender: own, incarnation: .none)
         var buffer = [UInt8](repeating: 0, count: codec.largestBytes + 1)
@@ -55,7 +55,12 @@ struct HeartbeatHearing {
                     var room = buffer.mutableSpan
                     guard let (byteCount, from) = ear.tap.next(into: &room) else { break }
                     let datagram = buffer.span.extracting(0..<min(byteCount, buffer.count))
-                    switch gate.admit(datagram, from: nil, into: &heartbeat, authenticator: &authenticator) {
+                    switch verifier.admit(
+                        datagram,
+                        from: nil,
+                        into: &heartbeat,
+                        authenticator: &authenticator
+                    ) {
                     case .accepted: sources[network][header.hostNames[heartbeat.sender.row]] = from
                     case .duplicate(let host): sources[network][header.hostNames[host.row]] = from
                     case .rejected: break

@@ -21,10 +21,10 @@ final class RecoveryService: Sendable {
         var memory: StatefileMemory
         /// From the moment that this run may start an engine.
         var hasEngine = false
-        /// The newest order, and the result of its trial: nil while that runs, empty after a success.
+        /// The newest order, and the result of its probe: nil while that runs, empty after a success.
         var order: RecoveryOrder?
-        var trial: String?
-        /// Since when the trial waits for a system call on the former statefile.
+        var probe: String?
+        /// Since when the probe waits for a system call on the former statefile.
         var hangsSince: MonotonicInstant?
         var askedAt = MonotonicInstant.distantPast
     }
@@ -77,9 +77,9 @@ final class RecoveryService: Sendable {
         var next = memory
         next.recordBytes = shared.parts?.header.geometry.poolCopyBytes ?? next.recordBytes
         if let status { next.note(epoch: status.newestEpoch, status.view, rows: pool.rowsUsed) }
-        let (order, trial) = state.withLock { state in
+        let (order, probe) = state.withLock { state in
             let hangs = state.hangsSince.map { BootClock().now() - $0 > ToolTimeouts.span } == true
-            return (state.order, state.trial ?? (hangs ? RecoveryService.hang : nil))
+            return (state.order, state.probe ?? (hangs ? RecoveryService.hang : nil))
         }
         if let order, order.step >= .abandon { next.order = order }
         let failure = remember(next)
@@ -90,7 +90,7 @@ final class RecoveryService: Sendable {
         }
         if let order, order.step == .survey {
             answer.attempt = order.attempt
-            answer.done = trial == nil ? nil : .survey
+            answer.done = probe == nil ? nil : .survey
         }
         answer.recoveryCount = pool.recoveryCount
         answer.configurationEpoch = pool.epoch
@@ -100,10 +100,10 @@ final class RecoveryService: Sendable {
         answer.statefile = shared.settings.statefile.path
         if answer.attempt != nil || order != nil {
             answer.heldNumber = heldNumber
-            answer.obstacle = failure ?? obstacle(trial, holdsNumber: answer.heldNumber > 0)
+            answer.obstacle = failure ?? obstacle(probe, holdsNumber: answer.heldNumber > 0)
         }
         mailbox.publish(answer)
-        if answer.hasAbandoned || order != nil && trial == nil { return .milliseconds(200) }
+        if answer.hasAbandoned || order != nil && probe == nil { return .milliseconds(200) }
         return .seconds(answer.isWorking ? 5 : 1)
     }
 
@@ -112,8 +112,8 @@ final class RecoveryService: Sendable {
         return record.flatMap { $0.boot == boot && $0.mark == .held ? $0.number.rawValue : nil } ?? 0
     }
 
-    private func obstacle(_ trial: String?, holdsNumber: Bool) -> String? {
-        if let trial, !trial.isEmpty { return String(trial.prefix(300)) }
+    private func obstacle(_ probe: String?, holdsNumber: Bool) -> String? {
+        if let probe, !probe.isEmpty { return String(probe.prefix(300)) }
         return shared.guests.mayRun && !holdsNumber
             ? "it runs VMs that the pool has not started in this membership; stop them" : nil
     }
@@ -122,7 +122,7 @@ final class RecoveryService: Sendable {
         let isNew = state.withLock { state in
             guard let known = state.order, known.attempt == order.attempt else {
                 state.order = order
-                state.trial = nil
+                state.probe = nil
                 return true
             }
             state.order?.step = max(known.step, order.step)
@@ -130,7 +130,7 @@ final class RecoveryService: Sendable {
         }
         guard isNew, order.step == .survey else { return }
         // The new place may hang, and a later command may name another one.
-        _ = try? PlatformThread.start(name: "hf-trial", stackByteCount: 2 << 20) { [self] in
+        _ = try? PlatformThread.start(name: "hf-probe", stackByteCount: 2 << 20) { [self] in
             var source = shared.settings.statefile.source
             if source.address.path != nil {
                 state.withLock { $0.hangsSince = BootClock().now() }
@@ -142,7 +142,7 @@ final class RecoveryService: Sendable {
                 source.address = address
                 result = source.obstacleToFormatting() ?? ""
             }
-            state.withLock { [result] in if $0.order?.attempt == order.attempt { $0.trial = result } }
+            state.withLock { [result] in if $0.order?.attempt == order.attempt { $0.probe = result } }
             mailbox.waker.wake()
         }
     }

@@ -191,7 +191,7 @@ struct EngineParts: ~Copyable {
         if let flight { recorder = FlightRecorder(flight) }
         return EngineLoop(
             engine: Engine(settings: settings, start: start, now: BootClock().now()),
-            gate: HeartbeatGate(codec: codec, own: settings.own, nonce: start.nonce),
+            verifier: HeartbeatVerifier(codec: codec, own: settings.own, nonce: start.nonce),
             authenticator: authenticator,
             clock: BootClock(),
             transport: transport,

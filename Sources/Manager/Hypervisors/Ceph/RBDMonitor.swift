@@ -10,7 +10,7 @@ import Synchronization
 /// No call blocks.
 final class RBDMonitor: Sendable {
     /// The check of one start.
-    private struct Gate {
+    private struct StartCheck {
         let request: String
         /// Nil lets the start pass.
         var obstacle: HypervisorError?
@@ -20,7 +20,7 @@ final class RBDMonitor: Sendable {
 
     let state = Mutex(RBDState())
     /// By UUID.
-    private let gates = Mutex<[String: Gate]>([:])
+    private let startChecks = Mutex<[String: StartCheck]>([:])
     /// The UUIDs of the VMs whose former clients are being blocklisted.
     private let releasing = Mutex<Set<String>>([])
     private let prober = Prober<RBDDisk, Never>(name: "hf-rbd", batchLimit: 32, slack: .seconds(5))
@@ -29,7 +29,7 @@ final class RBDMonitor: Sendable {
     private let changed: @Sendable () -> Void
 
     /// How long a start may rely on a check.
-    private static let gateLife = TimeSpan.seconds(5)
+    private static let startCheckLife = TimeSpan.seconds(5)
 
     init(monitor: LibvirtMonitor, changed: @escaping @Sendable () -> Void) throws(SystemError) {
         self.monitor = monitor
@@ -107,25 +107,27 @@ final class RBDMonitor: Sendable {
         guard !domain.volumes.isEmpty || !domain.rbdDisks(pool: { _ in nil }).isEmpty else { return }
         let (uuid, now) = (domain.uuid, BootClock().now())
         let asking = HypervisorError.preparing(name: domain.name, reason: "its storage has not answered yet")
-        let known = gates.withLock { $0[uuid] }.flatMap { $0.request == request ? $0 : nil }
-        let gate = known ?? Gate(request: request, obstacle: asking, checkedAt: .distantPast)
-        let age = now - (gate.checkedAt ?? now)
-        guard gate.obstacle != nil || age > RBDMonitor.gateLife else { return }
+        let known = startChecks.withLock { $0[uuid] }.flatMap { $0.request == request ? $0 : nil }
+        let startCheck = known ?? StartCheck(request: request, obstacle: asking, checkedAt: .distantPast)
+        let age = now - (startCheck.checkedAt ?? now)
+        guard startCheck.obstacle != nil || age > RBDMonitor.startCheckLife else { return }
         if age >= .seconds(1), let connection = monitor.connection {
-            gates.withLock { $0[uuid] = Gate(request: request, obstacle: gate.obstacle ?? asking) }
+            startChecks.withLock {
+                $0[uuid] = StartCheck(request: request, obstacle: startCheck.obstacle ?? asking)
+            }
             queue.add { [self] in
-                guard gates.withLock({ $0[uuid]?.request }) == request else { return }
+                guard startChecks.withLock({ $0[uuid]?.request }) == request else { return }
                 let found = obstacle(to: StartChecks(domain: domain, connection: connection), former)
-                let ended = Gate(
+                let ended = StartCheck(
                     request: request,
                     obstacle: isForced ? nil : found,
                     checkedAt: BootClock().now()
                 )
-                gates.withLock { if $0[uuid]?.request == request { $0[uuid] = ended } }
+                startChecks.withLock { if $0[uuid]?.request == request { $0[uuid] = ended } }
                 changed()
             }
         }
-        throw gate.obstacle ?? asking
+        throw startCheck.obstacle ?? asking
     }
 
     private func obstacle(to checks: StartChecks, _ former: FormerClients) -> HypervisorError? {

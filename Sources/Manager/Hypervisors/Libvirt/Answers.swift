@@ -12,7 +12,7 @@ final class Answers: Sendable {
         case migratedOut(LibvirtError?)
         case unpaused
         /// Whether the guest agent has answered.
-        case agent(Bool)
+        case guestAgent(Bool)
     }
     struct Letter: Sendable {
         let uuid: String

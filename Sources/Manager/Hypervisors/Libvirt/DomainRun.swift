@@ -105,7 +105,7 @@ final class DomainRun {
     var hasFailedIO = false
     /// This run of the manager made it and has never asked libvirt to resume it.
     var isNeverResumed = false
-    let gate = CreationGate()
+    let race = CreationRace()
     var progress: StartProgress
     /// Since when its start is being broken off by force, and the libvirtd that has it.
     var stuck: (since: MonotonicInstant, daemon: ProcessIdentity?)?
@@ -115,7 +115,7 @@ final class DomainRun {
     var watchedAt: MonotonicInstant?
     /// The first list without it came long after `watchedAt`.
     var hasEndedUnwatched: Bool?
-    var agent: (dueAt: MonotonicInstant, answeredAt: MonotonicInstant?, isSilent: Bool) = (
+    var guestAgent: (dueAt: MonotonicInstant, answeredAt: MonotonicInstant?, isSilent: Bool) = (
         .distantPast, nil, true
     )
     /// All of it was sent to another host.
@@ -186,7 +186,7 @@ final class DomainRun {
 }
 
 /// Settles the race between creating a domain and giving its start up: only the first to ask succeeds.
-final class CreationGate: Sendable {
+final class CreationRace: Sendable {
     private let isOpen = Mutex<Bool?>(nil)
 
     func pass() -> Bool { settle(true) }

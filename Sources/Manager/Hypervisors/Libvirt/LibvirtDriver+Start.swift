@@ -98,7 +98,7 @@ extension LibvirtDriver {
         run.isAwaited = true
         run.isNeverResumed = true
         runs[definition.uuid] = run
-        let (answers, monitor, gate, inspector) = (answers, monitor, run.gate, inspector)
+        let (answers, monitor, race, inspector) = (answers, monitor, run.race, inspector)
         let firmware = definition.firmwareFiles(order.firmware, ownStore: settings.directory)
         let (folders, media) = (address.folders, media)
         queue.add {
@@ -106,7 +106,7 @@ extension LibvirtDriver {
             let result = Result { () throws(HypervisorError) in
                 let knowledge = inspector.knowledge(connection)
                 let xml = try checks.prepare(order, firmware: firmware, knowledge: knowledge, media: media)
-                guard connection.isAlive, gate.pass() else {
+                guard connection.isAlive, race.pass() else {
                     let reason =
                         connection.isAlive
                         ? "the start was withdrawn while it waited for libvirt or its disks; check them and"
@@ -204,7 +204,7 @@ extension LibvirtDriver {
     func takeAnswers() {
         for letter in answers.takeAll() {
             guard let run = runs[letter.uuid], run.record.orderID == letter.orderID else { continue }
-            if case .agent(let hasAnswered) = letter.answer {
+            if case .guestAgent(let hasAnswered) = letter.answer {
                 agentAnswered(run, hasAnswered)
                 continue
             }
@@ -215,7 +215,7 @@ extension LibvirtDriver {
                 case .made(let result): try made(run, result)
                 case .released(let failure): try released(run, failure)
                 case .migratedOut(let failure): migratedOut(run, failure)
-                case .unpaused, .agent: break
+                case .unpaused, .guestAgent: break
                 }
             } catch {
                 if run.stuck == nil { run.step = .failing(error) }

@@ -28,7 +28,7 @@ extension LibvirtDriver {
             return
         }
         // Somebody else may have started a domain with this UUID.
-        guard isLate, !(run.isNeverResumed && run.gate.close()), address.runDirectory != nil,
+        guard isLate, !(run.isNeverResumed && run.race.close()), address.runDirectory != nil,
             monitor.snapshot?.domain(run.record.uuid)?.state != .running
         else { return }
         let stuck = run.stuck ?? (since: now, daemon: emulator.daemon)

@@ -4,7 +4,7 @@ package import PoolModel
 import StorageAccess
 
 extension LibvirtDriver: GuestTracker {
-    private static let agentInterval = TimeSpan.seconds(2)
+    private static let guestAgentInterval = TimeSpan.seconds(2)
 
     package func accept(_ definition: String, named name: String)
         throws(HypervisorError) -> String
@@ -129,30 +129,30 @@ extension LibvirtDriver: GuestTracker {
         sideQueue.add { try? connection.abortJob(uuid) }
     }
 
-    package func askAgent(_ uuid: String) -> MonotonicInstant? {
+    package func askGuestAgent(_ uuid: String) -> MonotonicInstant? {
         guard let run = runs[uuid] else { return nil }
         let now = clock.now()
-        if now >= run.agent.dueAt, let connection = monitor.connection {
-            run.agent.dueAt = .distantFuture
+        if now >= run.guestAgent.dueAt, let connection = monitor.connection {
+            run.guestAgent.dueAt = .distantFuture
             let (answers, orderID) = (answers, run.record.orderID)
             sideQueue.add {
                 answers.put(
                     Answers.Letter(
                         uuid: uuid,
                         orderID: orderID,
-                        answer: .agent(connection.agentAnswers(uuid))
+                        answer: .guestAgent(connection.agentAnswers(uuid))
                     )
                 )
             }
         }
         // A question that waits behind other guests' silent agents must not count against this one.
-        return run.agent.isSilent ? run.agent.answeredAt : now
+        return run.guestAgent.isSilent ? run.guestAgent.answeredAt : now
     }
 
     func agentAnswered(_ run: DomainRun, _ hasAnswered: Bool) {
-        run.agent.dueAt = clock.now() + LibvirtDriver.agentInterval
-        run.agent.isSilent = !hasAnswered
-        if hasAnswered { run.agent.answeredAt = clock.now() }
+        run.guestAgent.dueAt = clock.now() + LibvirtDriver.guestAgentInterval
+        run.guestAgent.isSilent = !hasAnswered
+        if hasAnswered { run.guestAgent.answeredAt = clock.now() }
     }
 
     /// Notes the definitions in `snapshot`, and tells the carrier which firmware files are in use.

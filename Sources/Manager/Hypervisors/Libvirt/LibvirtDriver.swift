@@ -176,10 +176,10 @@ package final class LibvirtDriver: HypervisorDriver {
 
     // MARK: Adopting
 
-    /// Recovers the domains of an earlier run from their files, and drops those of an earlier boot.
+    /// Finds the domains of an earlier run from their files, and drops those of an earlier boot.
     ///
     /// It waits briefly for libvirt. Without an answer, it uses libvirt's files to see what runs.
-    package func recoverGuests() throws(HypervisorError) -> [String] {
+    package func findGuests() throws(HypervisorError) -> [String] {
         try settings.prepare(
             "with systemd it is /sys/fs/cgroup/machine.slice, which is there when a first domain has run:"
                 + " 'systemctl start machine.slice' makes it"
@@ -187,7 +187,7 @@ package final class LibvirtDriver: HypervisorDriver {
         address.folders?.withdrawPasses()
         var sentences: [String] = []
         for name in try files.names() {
-            if let sentence = try recoverGuests(name) { sentences.append(sentence) }
+            if let sentence = try findGuests(name) { sentences.append(sentence) }
         }
         let deadline = clock.now() + .seconds(5)
         while monitor.snapshot == nil, clock.now() < deadline {
@@ -197,7 +197,7 @@ package final class LibvirtDriver: HypervisorDriver {
         return sentences
     }
 
-    private func recoverGuests(_ name: String) throws(HypervisorError) -> String? {
+    private func findGuests(_ name: String) throws(HypervisorError) -> String? {
         guard let record = files.read(name) else {
             throw .unusable(
                 "the file \(settings.directory)/\(name).domain is damaged, so it is unknown whether '\(name)' runs; "
@@ -236,7 +236,7 @@ package final class LibvirtDriver: HypervisorDriver {
     /// A start that was given up before libvirt got it opens no disk, so its order need not wait for libvirt.
     private func isAbandoned(_ run: DomainRun) -> Bool {
         run.isNeverResumed && (run.isCondemned || run.wasStopped) && (run.isAwaited || error != nil)
-            && run.gate.close()
+            && run.race.close()
     }
 
     /// The guests that are gone since the last call.

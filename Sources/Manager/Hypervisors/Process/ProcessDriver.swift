@@ -28,7 +28,7 @@ package final class ProcessDriver: HypervisorDriver {
     static let parkingScript =
         "{ echo 0 > /proc/self/oom_score_adj; } 2> /dev/null; cd / && kill -STOP $$ && exec \"$@\""
 
-    /// Creates the driver; call `recoverGuests` next.
+    /// Creates the driver; call `findGuests` next.
     package init(host: String, _ settings: DriverSettings) {
         self.host = host
         self.settings = settings
@@ -72,14 +72,14 @@ package final class ProcessDriver: HypervisorDriver {
     // MARK: Adopting
 
     /// Finds the guests of a former run; what is left of an earlier boot is killed.
-    package func recoverGuests() throws(HypervisorError) -> [String] {
+    package func findGuests() throws(HypervisorError) -> [String] {
         try settings.prepare("create it, or fix [fencing] guest-cgroup")
         var sentences: [String] = []
-        for name in try files.names() { sentences.append(try recoverGuests(name)) }
+        for name in try files.names() { sentences.append(try findGuests(name)) }
         return sentences
     }
 
-    private func recoverGuests(_ name: String) throws(HypervisorError) -> String {
+    private func findGuests(_ name: String) throws(HypervisorError) -> String {
         let cgroup = existingCgroup(name)
         guard let record = files.read(name) else {
             guard let cgroup else {

@@ -46,7 +46,7 @@ package struct LedgerEntry: Codable, Hashable, Sendable {
     package var proofs: [CertificateReport]
     package var text: String
     /// In a `running` line after the loss of a host: how long each phase took, if the master saw them all.
-    package var recovery: RecoveryTimes?
+    package var failover: FailoverTimes?
     /// The name of the event that every member raises for this line; nil if there is none.
     package var event: String?
 

@@ -41,7 +41,7 @@ package protocol GuestTracker: DefinitionStore {
     /// repeats the call until the migration is over. `address` is that of the destination's hypervisor.
     func cancelMigration(_ uuid: String, to address: String?)
     /// Asks the guest's agent, and returns when it last answered; nil for never.
-    func askAgent(_ uuid: String) -> MonotonicInstant?
+    func askGuestAgent(_ uuid: String) -> MonotonicInstant?
 }
 
 /// What the host that has a VM says, while that VM seems to migrate to this one.

@@ -30,7 +30,7 @@ package protocol HypervisorDriver: AnyObject {
     ///
     /// Call it once, before anything else. Guests of an earlier boot are never adopted; their remains are
     /// stopped. Returns log messages.
-    func recoverGuests() throws(HypervisorError) -> [String]
+    func findGuests() throws(HypervisorError) -> [String]
 
     /// Lists the guests that run, are starting or stopping, or may be running.
     ///

@@ -109,22 +109,22 @@ extension MetricsText {
         counter("vm_starts", "Starts of VMs that succeeded, by their cause.")
         for (cause, count) in starts.sorted(by: { $0.key < $1.key }) { add(["cause": cause], count) }
         histogram(
-            "recovery_duration_seconds",
+            "failover_duration_seconds",
             "From a host's last sign of life until one of its VMs ran again."
         )
-        add([:], histogram: totals.recoveries["total"] ?? LedgerTotals.noRecoveries)
-        histogram("recovery_phase_duration_seconds", "How long each phase of those recoveries took.")
-        for (phase, _) in RecoveryTimes().phases {
-            add(["phase": phase], histogram: totals.recoveries[phase] ?? LedgerTotals.noRecoveries)
+        add([:], histogram: totals.failovers["total"] ?? LedgerTotals.noFailovers)
+        histogram("failover_phase_duration_seconds", "How long each phase of those failovers took.")
+        for (phase, _) in FailoverTimes().phases {
+            add(["phase": phase], histogram: totals.failovers[phase] ?? LedgerTotals.noFailovers)
         }
-        gauge("recovery_last_phase_seconds", "How long each phase of the newest recovery took.")
-        for (phase, milliseconds) in totals.lastRecovery?.phases ?? [] {
+        gauge("failover_last_phase_seconds", "How long each phase of the newest failover took.")
+        for (phase, milliseconds) in totals.lastFailover?.phases ?? [] {
             add(["phase": phase], Double(milliseconds: milliseconds))
         }
         gauge(
-            "recovery_last_timestamp_seconds",
-            "When the newest recovery ended, since 1970.",
-            totals.lastRecoveryWallSeconds
+            "failover_last_timestamp_seconds",
+            "When the newest failover ended, since 1970.",
+            totals.lastFailoverWallSeconds
         )
     }
 

@@ -216,7 +216,7 @@ package struct PoolSettingsChange: Codable, Hashable, Sendable {
     /// The section that `alerts` was made from; the change is refused if the record has another by then.
     package var formerAlerts: String?
     /// The master only says whether it would accept the change.
-    package var isTrial = false
+    package var isDryRun = false
     /// New rules; each replaces the rule of its name.
     package var rules: [PlacementRule]?
     package var removedRules: [String]?

@@ -54,13 +54,13 @@ package struct Ledger: Codable, Hashable, Sendable {
         shorten(to: Ledger.limit)
     }
 
-    /// Counts the start that the newest line reports, and adds the times of its recovery to that line.
-    mutating func countStart(_ cause: StartCause, recovery: RecoveryTimes?) {
+    /// Counts the start that the newest line reports, and adds the times of its failover to that line.
+    mutating func countStart(_ cause: StartCause, failover: FailoverTimes?) {
         guard let line = entries.last, line.kind == .running else { return }
         var totals = totals ?? LedgerTotals()
         totals.starts[cause.rawValue, default: 0] &+= 1
-        if let recovery { totals.add(recovery, wallSeconds: line.wallSeconds) }
-        (self.totals, entries[entries.count - 1].recovery) = (totals, recovery)
+        if let failover { totals.add(failover, wallSeconds: line.wallSeconds) }
+        (self.totals, entries[entries.count - 1].failover) = (totals, failover)
     }
 
     /// Adds or replaces an outage, and returns those that had to go before their year was over.

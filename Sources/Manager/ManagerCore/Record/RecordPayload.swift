@@ -3,7 +3,7 @@ import ManagerAPI
 /// The content of a host's record area: its report, and the newest pool record that it wrote.
 package struct RecordPayload: Hashable, Sendable {
     /// The host's own report.
-    @Boxed package var report: AgentReport
+    @Boxed package var report: ManagerReport
     /// The newest record that the host has written or adopted; a reader may skip one that is out of date.
     @Boxed package var master: PoolRecord?
 
@@ -46,7 +46,7 @@ package struct RecordPayload: Hashable, Sendable {
         return true
     }
 
-    package init(report: AgentReport, master: PoolRecord?) {
+    package init(report: ManagerReport, master: PoolRecord?) {
         self.report = report
         self.master = master
     }

@@ -56,7 +56,7 @@ extension ReportBuilder {
         if let error = view.errors["hypervisor"] {
             found.append(Condition(.libvirtDown, own, ["error": error]))
         }
-        if let turnedAt = view.turnedAt, now - turnedAt > AgentReport.silence {
+        if let turnedAt = view.turnedAt, now - turnedAt > ManagerReport.silence {
             found.append(Condition(.managerSilent, own))
         }
         return found
@@ -128,7 +128,7 @@ extension ReportBuilder {
 
     /// Nil if a current report shows that the VM runs.
     private func outage(of vm: VMEntry, _ transaction: RecordTransaction) -> Condition? {
-        if view.core?.agent.mutation.outageNotShown == true { return nil }
+        if view.core?.orders.mutation.outageNotShown == true { return nil }
         if vm.spec.priority == .restart {
             if let error = transaction.evidence.guest(of: vm)?.error {
                 return vm.condition(.vmHalted, ["state": error])

@@ -36,7 +36,7 @@ extension ReportBuilder {
         guard let core = view.core else { return summary }
         let report = core.payloads[row]?.report
         let lastSign = core.lastSign(of: row)
-        let isSilent = lastSign.map { row != liveset.own && now - $0 > AgentReport.silence } ?? true
+        let isSilent = lastSign.map { row != liveset.own && now - $0 > ManagerReport.silence } ?? true
         summary.reportAgeMilliseconds = lastSign.map { (now - $0).nanoseconds / 1_000_000 }
         summary.facts = isSilent ? nil : report?.facts
         summary.state = state(of: row, summary.facts, isSilent: isSilent)

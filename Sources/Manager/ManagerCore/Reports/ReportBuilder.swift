@@ -8,7 +8,7 @@ package struct ReportBuilder {
     let view: ManagerView
     var liveset: LivesetSnapshot
     var record: PoolRecord?
-    var reports: [Int: AgentReport]
+    var reports: [Int: ManagerReport]
     private var evidence: Evidence { Evidence(liveset: liveset, reports: reports) }
 
     package init(_ view: ManagerView) {
@@ -111,7 +111,7 @@ package struct ReportBuilder {
         guard let record else { return nil }
         var input = transaction(record).input
         if let copy = view.copy {
-            var own = input.reports[copy.own] ?? AgentReport(host: copy.own, boot: copy.boot)
+            var own = input.reports[copy.own] ?? ManagerReport(host: copy.own, boot: copy.boot)
             let others = (own.hypervisor?.drifts ?? []).filter { $0.ownersBeat != nil }
             own.hypervisor = own.hypervisor ?? HypervisorReport()
             own.hypervisor?.drifts = copy.drifts + others
@@ -125,7 +125,7 @@ package struct ReportBuilder {
 
     /// The settings in the pool record; nil unless the record areas were read a moment ago.
     package func settings(now: MonotonicInstant) -> RecordSettings? {
-        guard let core = view.core, let readAt = view.readAt, now - readAt <= AgentReport.silence,
+        guard let core = view.core, let readAt = view.readAt, now - readAt <= ManagerReport.silence,
             view.errors["record-reading"] == nil
         else { return nil }
         // A pool that was never enabled has no record.
@@ -276,9 +276,9 @@ package struct ReportBuilder {
         report.warnings = warnings()
         guard let core = view.core else { return report }
         report.record = record?.version ?? .zero
-        report.seen = core.agent.seen
-        report.epoch = core.agent.epoch
-        report.waiting = core.agent.waiting
+        report.seen = core.orders.seen
+        report.epoch = core.orders.epoch
+        report.waiting = core.orders.waiting
         report.silent = core.silentHosts.sorted().map(name)
         report.role =
             switch core.role {

@@ -138,7 +138,7 @@ struct AlertDecider {
         return record.ledger.entries.compactMap { line in
             guard line.number > known, let vm = record.vm(line.vm) else { return nil }
             if line.kind == .running, vm.startOrders.first?.proofs.isEmpty == false {
-                let times = line.recovery.map { ", \($0.sentence)" } ?? ""
+                let times = line.failover.map { ", \($0.sentence)" } ?? ""
                 return IncidentNote(wallSeconds: line.wallSeconds, text: "\(line.vm) \(line.text)\(times)")
             }
             guard line.kind == .leftOff, vm.release?.cause == .hostLost else { return nil }

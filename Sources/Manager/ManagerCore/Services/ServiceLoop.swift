@@ -109,7 +109,7 @@ package final class ServiceLoop {
         }
         readView()
         // A lost host comes first, before the daemon is asked anything else.
-        isUrgent = recover()
+        isUrgent = fenceLostHosts()
         carryOutOrders()
         if seen.now >= nextLook { look() }
         tasks.step(seen, agents: agents, into: &orders)

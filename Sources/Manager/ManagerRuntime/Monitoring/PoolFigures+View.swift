@@ -11,7 +11,7 @@ extension PoolFigures {
         guard let core = view.core, let record = core.newestRecord, let liveset = view.liveset,
             liveset.isMember,
             [view.readAt, view.daemonAnsweredAt].allSatisfy({
-                $0.map { now - $0 <= AgentReport.silence } == true
+                $0.map { now - $0 <= ManagerReport.silence } == true
             })
         else { return nil }
         self.init()

@@ -30,7 +30,7 @@ extension SimulatedDaemonSocket: ServiceDaemonPort {
             throw DaemonFailure("no such host")
         }
         let request = OperatorRequest.confirmRemovedOff(HostIndex(row), removedIn: Epoch(proof.removedIn))
-        if world.recovery.heldProofs?.append((request, UInt8(host.place))) != nil { return }
+        if world.fencing.heldProofs?.append((request, UInt8(host.place))) != nil { return }
         guard world.request(request, of: host) == .accepted else { throw DaemonFailure("the daemon refuses") }
     }
 

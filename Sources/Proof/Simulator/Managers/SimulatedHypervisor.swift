@@ -68,7 +68,7 @@ final class SimulatedHypervisor: HypervisorDriver {
 
     func needs(of definition: String) -> GuestNeeds { SimulatedDefinition(definition).needs }
     func accept(_ definition: String, named name: String) -> String { name }
-    func recoverGuests() -> [String] { [] }
+    func findGuests() -> [String] { [] }
     func adopt(_ order: GuestSpec) {
         guard let index = index(of: order.name) else { return }
         (running[index].guest.orderID, running[index].guest.incarnation) = (order.orderID, order.incarnation)

@@ -135,7 +135,7 @@ final class SimulatedOperator: OperatorPort {
     }
 
     func publish(_ view: ManagerView) {
-        record = view.core?.agent.record
+        record = view.core?.orders.record
         servicePorts?.managerView = view
         host.hypervisor?.ordered = Set(
             record?.vms.filter { $0.startOrders.contains { $0.host == host.index.row } }.map(\.name) ?? []
@@ -181,7 +181,7 @@ final class SimulatedOperator: OperatorPort {
         }
         if !world.requests.hasRules { kinds += world.removals(from: record) }
         // A sequence ends the maintenance that it has begun.
-        for host in world.poolHosts where !world.recovery.verifying.contains(host) {
+        for host in world.poolHosts where !world.fencing.verifying.contains(host) {
             let isWanted = world.requests.maintenance.contains(host)
             guard isWanted != record.isInMaintenance(host.row) else { continue }
             kinds.append(MaintenanceRequest(host: host.row, isOn: isWanted))

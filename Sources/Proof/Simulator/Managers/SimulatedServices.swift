@@ -69,7 +69,7 @@ final class SimulatedServices: WorkPort, AlertPort, ServiceSharedPort {
     // MARK: Alerts
 
     func log(_ event: EventReport) {
-        world.recovery.alerts.append((event.name, event.fields["SUBJECT"] ?? ""))
+        world.fencing.alerts.append((event.name, event.fields["SUBJECT"] ?? ""))
         world.noteManager(of: host, event.sentence)
     }
 
@@ -114,6 +114,6 @@ extension World {
 
     /// The subjects of the alerts of one kind that any manager has sent.
     package func alerted(_ name: String) -> [String] {
-        recovery.alerts.filter { $0.name == name }.map(\.subject)
+        fencing.alerts.filter { $0.name == name }.map(\.subject)
     }
 }

@@ -22,7 +22,7 @@ package enum AgentManner: CaseIterable, Sendable {
 }
 
 /// The power switches and the NFS server of a world, and what the managers have said about them.
-struct RecoveryDevices {
+struct FencingDevices {
     /// By row; an agent without an entry is honest.
     var manners: [Int: AgentManner] = [:]
     /// Since when an agent keeps a host off, by row.
@@ -52,26 +52,26 @@ extension World {
             (1...2).map { level in
                 var agent = FenceAgent(host: name, program: "/switch\(level)")
                 (agent.level, agent.powersOn) = (level, settings.hosts.agentsPowerOn)
-                if level == 1, recovery.rewired.contains(HostIndex(row)) { agent.options = ["plug": "new"] }
+                if level == 1, fencing.rewired.contains(HostIndex(row)) { agent.options = ["plug": "new"] }
                 return agent
             }
         }
     }
 
-    package func setAgents(of host: Int, _ manner: AgentManner) { recovery.manners[host] = manner }
+    package func setAgents(of host: Int, _ manner: AgentManner) { fencing.manners[host] = manner }
 
     /// An operator gives the first level of a host new options, and every manager restarts.
     package func rewireAgent(of row: Int, _ manner: AgentManner) {
         guard settings.hosts.hasFenceAgents else { return }
-        recovery.rewired.insert(HostIndex(row))
+        fencing.rewired.insert(HostIndex(row))
         for host in hosts + clones where host.manager != nil { restartManager(host) }
         setAgents(of: row, manner)
     }
 
     /// Runs `holdfast fence verify` for the first level on `asker`; returns whether it passed.
     package func verifyAgent(of row: Int, on asker: Int) -> Bool {
-        recovery.verifying.insert(HostIndex(row))
-        defer { recovery.verifying.remove(HostIndex(row)) }
+        fencing.verifying.insert(HostIndex(row))
+        defer { fencing.verifying.remove(HostIndex(row)) }
         let token = "\(time)"
         requests.requests.append(
             SequenceRequest(
@@ -91,13 +91,13 @@ extension World {
     }
 
     /// The hosts that an agent was told to switch off, with that agent's level.
-    package var agentOffs: [(host: Int, level: Int)] { recovery.offs }
+    package var agentOffs: [(host: Int, level: Int)] { fencing.offs }
 
     /// Holds proofs back until `releaseProofs`, as if each manager stood still before it sent one.
-    package func holdProofs() { recovery.heldProofs = [] }
+    package func holdProofs() { fencing.heldProofs = [] }
 
     package func releaseProofs() {
-        for (proof, place) in recovery.heldProofs.take() ?? [] { _ = request(proof, of: machine(place)) }
+        for (proof, place) in fencing.heldProofs.take() ?? [] { _ = request(proof, of: machine(place)) }
     }
 
     /// Carries out a call, and returns its answer with the time that it takes.
@@ -105,17 +105,17 @@ extension World {
         guard let named = hostNames.firstIndex(of: call.agent.host) else {
             preconditionFailure("the world has agents only for its hosts")
         }
-        var manner = recovery.manners[named] ?? .honest
+        var manner = fencing.manners[named] ?? .honest
         if call.agent.level > 1, manner != .fails { manner = .honest }
         let target = manner == .wrongHost ? (named + 1) % hosts.count : named
         let switches = [.honest, .slow, .wrongHost].contains(manner)
         var answer = AgentAnswer.done
         switch call.action {
         case .off:
-            recovery.offs.append((named, call.agent.level))
+            fencing.offs.append((named, call.agent.level))
             mark(.fenceAgent)
             if manner == .cutsCables { at(now) { $0.setCables(of: named, areCut: true) } }
-            if !caller.view.removed.union(recovery.verifying).contains(HostIndex(named)) {
+            if !caller.view.removed.union(fencing.verifying).contains(HostIndex(named)) {
                 broken("DEAD-4", "\(caller.index) switches host \(named) off, which no view has removed")
             }
             // Not within this turn: the switch may be the caller's own.
@@ -123,9 +123,9 @@ extension World {
         case .on where manner == .cutsCables: at(now) { $0.setCables(of: named, areCut: false) }
         case .on: if switches { at(now) { $0.switchOn(target) } }
         case .status where manner == .cutsCables: answer = .power(isOn: hosts[named].cable == .healthy)
-        case .status where manner == .lies && recovery.verifying.contains(HostIndex(named)):
+        case .status where manner == .lies && fencing.verifying.contains(HostIndex(named)):
             // It has the outlet of a machine outside the pool.
-            answer = .power(isOn: !recovery.offs.contains { $0.host == named })
+            answer = .power(isOn: !fencing.offs.contains { $0.host == named })
         case .status: answer = .power(isOn: manner != .lies && (hasPower(target) || hasClone(target)))
         case .monitor, .metadata: break
         }
@@ -148,10 +148,10 @@ extension World {
         guard hosts[row].hasPower else { return }
         losePower(hosts[row])
         let since = time
-        recovery.switchedOff[row] = since
+        fencing.switchedOff[row] = since
         // A person switches on what the agents leave off.
         at(now + settings.timing.certainlyDead) {
-            if $0.recovery.switchedOff[row] == since, !$0.recovery.verifying.contains(HostIndex(row)) {
+            if $0.fencing.switchedOff[row] == since, !$0.fencing.verifying.contains(HostIndex(row)) {
                 $0.switchOn(row)
             }
         }
@@ -159,6 +159,6 @@ extension World {
 
     /// A switch does not help a host whose plug is pulled.
     private func switchOn(_ row: Int) {
-        if recovery.switchedOff.removeValue(forKey: row) != nil { givePower(hosts[row]) }
+        if fencing.switchedOff.removeValue(forKey: row) != nil { givePower(hosts[row]) }
     }
 }

@@ -19,7 +19,7 @@ struct OutageTimes {
 /// The oracle for `holdfast status`: no host says "Protected" during an outage that it could notice.
 extension World {
     /// A silent manager is noticed last, and an idle one of the world reads seldom.
-    private var noticeTime: Int64 { (AgentReport.silence + .seconds(15)).nanoseconds }
+    private var noticeTime: Int64 { (ManagerReport.silence + .seconds(15)).nanoseconds }
 
     func checkHeadline(on host: SimulatedHost) {
         if time - outages.checkedAt >= 1_000_000_000 { noteOutages() }

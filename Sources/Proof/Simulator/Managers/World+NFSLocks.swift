@@ -25,7 +25,7 @@ extension World {
         // A clone never boots again, so its locks could outlast the time that a repaired pool is given.
         guard settings.hosts.hasNFSLocks, host.place < hosts.count else { return }
         for domain in host.hypervisor?.running ?? [] where domain.guest.state != .incoming {
-            recovery.staleLocks[domain.vm] = (host.index.row, time + World.nfsLease.nanoseconds)
+            fencing.staleLocks[domain.vm] = (host.index.row, time + World.nfsLease.nanoseconds)
         }
     }
 
@@ -36,13 +36,13 @@ extension World {
 
     /// The server drops them when a client of that name mounts again.
     func dropStaleLocks(of row: Int) {
-        recovery.staleLocks = recovery.staleLocks.filter { $0.value.row != row }
+        fencing.staleLocks = fencing.staleLocks.filter { $0.value.row != row }
     }
 
-    func hasStaleLock(_ vm: Int) -> Bool { recovery.staleLocks[vm]?.until ?? 0 > time }
+    func hasStaleLock(_ vm: Int) -> Bool { fencing.staleLocks[vm]?.until ?? 0 > time }
 
     /// The last step of a take-over; returns what went wrong.
-    func takeOver(_ target: LockReleaseDecider.Target, by host: SimulatedHost, reports: [Int: AgentReport])
+    func takeOver(_ target: LockReleaseDecider.Target, by host: SimulatedHost, reports: [Int: ManagerReport])
         -> String?
     {
         guard !managerRandom.oneIn(5) else { return "the server is busy" }

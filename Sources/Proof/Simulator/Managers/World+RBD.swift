@@ -9,15 +9,15 @@ extension World {
 
     func connectToCeph(_ domain: inout SimulatedHypervisor.Domain, on host: SimulatedHost) {
         guard settings.hosts.hasRBDDisks else { return }
-        recovery.cephClientCount += 1
-        let client = "10.0.0.\(host.place):0/\(recovery.cephClientCount)"
+        fencing.cephClientCount += 1
+        let client = "10.0.0.\(host.place):0/\(fencing.cephClientCount)"
         domain.cephClient = client
         domain.guest.cephClients = [CephClients(account: CephAccount(), addresses: [client])]
     }
 
     func leaveWatcher(of domain: SimulatedHypervisor.Domain) {
         guard let client = domain.cephClient else { return }
-        recovery.staleWatchers.append((domain.vm, client, time + World.watchTimeout.nanoseconds))
+        fencing.staleWatchers.append((domain.vm, client, time + World.watchTimeout.nanoseconds))
     }
 
     /// What the libvirt driver does before it asks for a permit.
@@ -26,7 +26,7 @@ extension World {
         if !order.formerClients.ended.isEmpty, !managerRandom.oneIn(5) {
             blocklist(order.formerClients.ended, by: host)
         }
-        let watchers = recovery.staleWatchers.filter { vmNames[$0.vm] == order.name && $0.until > time }
+        let watchers = fencing.staleWatchers.filter { vmNames[$0.vm] == order.name && $0.until > time }
         guard let stranger = order.formerClients.strangers(among: watchers.map(\.client)).first else {
             return
         }
@@ -43,7 +43,7 @@ extension World {
                 )
             }
         }
-        if recovery.staleWatchers.contains(where: { clients.contains($0.client) }) { mark(.lockRelease) }
-        recovery.staleWatchers.removeAll { clients.contains($0.client) || $0.until <= time }
+        if fencing.staleWatchers.contains(where: { clients.contains($0.client) }) { mark(.lockRelease) }
+        fencing.staleWatchers.removeAll { clients.contains($0.client) || $0.until <= time }
     }
 }

@@ -17,14 +17,14 @@ from lab.guest import Guest
 from lab.libvirt import LibvirtPool
 from lab.nfs.client import Session, enter_network
 from lab.nfs.server import ganesha
-from lab.recovery import RecoveryPool
+from lab.fencing import FencingPool
 
 HERE = Path(__file__).resolve().parent
 DISKS = "/var/lib/libvirt/nfs"
 ALL_FRAMES = 3
 
 
-class NFSPool(RecoveryPool, LibvirtPool):
+class NFSPool(FencingPool, LibvirtPool):
     defaults = {**LibvirtPool.defaults, "profile": "default"}
     needs = ("ganesha.nfsd", "as", "objcopy")
     storage, server, ticks = "NFSv4.2 on nfs-ganesha", ADDRESS, 2

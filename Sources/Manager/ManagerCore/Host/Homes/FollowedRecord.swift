@@ -21,7 +21,7 @@ struct FollowedRecord {
     let pending: [UInt64]
     let newestNumber: UInt64
 
-    init(_ base: PoolRecord, liveset: LivesetSnapshot, reports: [Int: AgentReport], own: Int) {
+    init(_ base: PoolRecord, liveset: LivesetSnapshot, reports: [Int: ManagerReport], own: Int) {
         pending = reports.flatMap { host, report in
             (report.homes?.changes ?? []).filter { !base.hasTaken($0, of: host) }.map(\.number)
         }.sorted()

@@ -14,7 +14,7 @@ struct HomeDecider {
         var domains: [String: KnownDomain]
         var guests: [RunningGuest]
         /// Those of the hosts whose managers work.
-        var reports: [Int: AgentReport]
+        var reports: [Int: ManagerReport]
         /// High availability is off, so no master follows what happens.
         var isOff: Bool
         var now: MonotonicInstant

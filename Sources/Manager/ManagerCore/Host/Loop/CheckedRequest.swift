@@ -13,7 +13,7 @@ extension Registration: CheckedRequest {
         definition = portable?.text ?? definition
         try read(at: intake)
         // The definition names a device of the host on which the operator works.
-        if needs?.migrationBlocker != nil, host == nil { host = intake.core?.agent.host }
+        if needs?.migrationBlocker != nil, host == nil { host = intake.core?.orders.host }
         try intake.consult(about: definition, of: name)
         intake.remarks[id] = portable?.changes
     }
@@ -51,8 +51,8 @@ extension MaintenanceRequest: CheckedRequest {
             if rebootsFrom == nil { throw .failed(name: intake.name(host), reason: "it does not run") }
         }
         guard endingBoot != nil else { return }
-        if host == intake.core?.agent.host { intake.shared.shutdownAnnouncedAt = intake.host.now() }
-        endingBoot = host == intake.core?.agent.host ? intake.settings.boot : intake.view.runningBoots[host]
+        if host == intake.core?.orders.host { intake.shared.shutdownAnnouncedAt = intake.host.now() }
+        endingBoot = host == intake.core?.orders.host ? intake.settings.boot : intake.view.runningBoots[host]
         if endingBoot == nil { throw .failed(name: intake.name(host), reason: "it does not run") }
     }
 }

@@ -31,7 +31,7 @@ final class DefinitionFollower: LoopPart {
         hypervisor.isDown = errors["hypervisor"] != nil
         // Guests change while the statefile is away, too.
         guard let record = view.claimed ?? newestKnownRecord,
-            let own = core?.agent.host ?? view.copy?.own
+            let own = core?.orders.host ?? view.copy?.own
         else { return }
         if digest.version != record.version { take(record, host: own) }
         hypervisor.hasRecalled = true
@@ -118,7 +118,7 @@ final class DefinitionFollower: LoopPart {
 
     /// Watches the hypervisors of this host's wards, and returns the reports that their managers owe.
     private func standIn(_ definitions: any DefinitionStore) -> [HypervisorReport.Drift] {
-        guard let core, let record = core.agent.record, let liveset = view.liveset else { return [] }
+        guard let core, let record = core.orders.record, let liveset = view.liveset else { return [] }
         let late = core.lateHosts
         var addresses: [Int: String] = [:]
         for row in liveset.wards(among: digest.busyHosts, late: late) {
@@ -150,7 +150,7 @@ final class DefinitionFollower: LoopPart {
         processorsNews = core.newsCount
         var processors: [String: String] = [:]
         for (row, payload) in core.payloads.sorted(by: { $0.key < $1.key })
-        where row != core.agent.host && view.liveset?.members[row] != nil {
+        where row != core.orders.host && view.liveset?.members[row] != nil {
             for (text, uuids) in payload.report.hypervisor?.inspection.processors ?? [:] {
                 for uuid in uuids { processors[uuid] = text }
             }
@@ -183,7 +183,7 @@ final class DefinitionFollower: LoopPart {
     }
 
     /// Continues from the previous run's last report, which can be newer than its local copy.
-    func recall(_ report: AgentReport) {
+    func recall(_ report: ManagerReport) {
         if view.copy == nil { hypervisor.drifts = report.hypervisor?.drifts ?? [] }
         // On a full disk, the copy lacks the guest's last changes, and so does the stored definition.
         for drift in report.hypervisor?.drifts ?? [] where drift.ownersBeat == nil {
@@ -257,8 +257,8 @@ final class DefinitionFollower: LoopPart {
     func keepCopy() {
         guard let copies, var copy = view.copy ?? firstCopy else { return }
         settle("local-copy", copies.error)
-        if let agent = core?.agent, let record = newestKnownRecord {
-            copy.own = agent.host
+        if let orders = core?.orders, let record = newestKnownRecord {
+            copy.own = orders.host
             copy.record = record
         }
         copy.boot = settings.boot
@@ -278,8 +278,8 @@ final class DefinitionFollower: LoopPart {
     }
 
     private var firstCopy: LocalCopy? {
-        guard let agent = core?.agent, let record = agent.record ?? homes.blankRecord else { return nil }
-        return LocalCopy(boot: settings.boot, hosts: view.hosts, own: agent.host, record: record)
+        guard let orders = core?.orders, let record = orders.record ?? homes.blankRecord else { return nil }
+        return LocalCopy(boot: settings.boot, hosts: view.hosts, own: orders.host, record: record)
     }
 
     /// Notes that nobody watches this host's guests from now on; call it when the manager is stopped.

@@ -7,7 +7,7 @@ import PoolModel
 final class GuestController: LoopPart {
     let shared: LoopState
     private let homes: HomeController
-    private let gate: StartGate
+    private let startGuard: StartGuard
     private let follower: DefinitionFollower
     private let reporter: GuestReporter
     private var supervisor = GuestSupervisor()
@@ -23,13 +23,13 @@ final class GuestController: LoopPart {
     init(
         _ shared: LoopState,
         homes: HomeController,
-        gate: StartGate,
+        startGuard: StartGuard,
         follower: DefinitionFollower,
         reporter: GuestReporter
     ) {
         self.shared = shared
         self.homes = homes
-        self.gate = gate
+        self.startGuard = startGuard
         self.follower = follower
         self.reporter = reporter
     }
@@ -41,7 +41,7 @@ final class GuestController: LoopPart {
         let orderIDs = Set(digest.own.map(\.order.orderID))
         supervisor.keep(orderIDs)
         starts.keep(orderIDs)
-        gate.keep(orderIDs)
+        startGuard.keep(orderIDs)
     }
 
     func takeEnds() {
@@ -77,7 +77,9 @@ final class GuestController: LoopPart {
 
     /// Which guests may be in the guests' cgroup, or appear there; an unknown one counts as the pool's.
     var presence: GuestReporter.Presence {
-        guard gate.handStarts.isEmpty, homes.report.claims == nil, !view.hasStandIn else { return .pool }
+        guard startGuard.handStarts.isEmpty, homes.report.claims == nil, !view.hasStandIn else {
+            return .pool
+        }
         let guests = driver.guests()
         guard !guests.isEmpty else { return .none }
         guard let followed = homes.followed, !hypervisor.isDown else { return .pool }
@@ -103,17 +105,17 @@ final class GuestController: LoopPart {
     }
 
     /// The name to log for a guest that the driver knows by this id.
-    private func label(_ id: String) -> String { core?.agent.record?.vm(uuid: id)?.name ?? id }
+    private func label(_ id: String) -> String { core?.orders.record?.vm(uuid: id)?.name ?? id }
 
     func dealWithGuests() {
-        if core?.agent.record?.maintenance == nil { shared.errors["power-off"] = nil }
+        if core?.orders.record?.maintenance == nil { shared.errors["power-off"] = nil }
         let guests = driver.guests()
         for case let orderID? in guests.filter(\.isWatched).map({ $0.orderID.flatMap { StartOrderID($0) } }) {
             starts.queue(orderID, now: host.now())
         }
         let running = listed(guests)
         let begun = Set(running.compactMap(\.guest.orderID))
-        let limit = core?.agent.record?.settings.parallelStarts ?? 1
+        let limit = core?.orders.record?.settings.parallelStarts ?? 1
         var starting = running.count { $0.guest.state == .starting }
         let actions = core?.actions(running) ?? earlyActions(running)
         hadActions = !actions.isEmpty
@@ -147,9 +149,9 @@ final class GuestController: LoopPart {
     }
 
     /// Before the record is open nothing starts, but a host that fences or has a new life stops its guests.
-    private func earlyActions(_ running: [ListedGuest]) -> [AgentAction] {
+    private func earlyActions(_ running: [ListedGuest]) -> [GuestAction] {
         guard let liveset = view.liveset else { return [] }
-        var agent = HostAgent(host: liveset.own, boot: settings.boot, previous: nil)
+        var agent = OrderFollower(host: liveset.own, boot: settings.boot, previous: nil)
         agent.learn(liveset)
         return agent.actions(running)
     }
@@ -180,7 +182,7 @@ final class GuestController: LoopPart {
         case .wait: return wait(spec, order, "")
         case .giveUp(let seconds):
             let text =
-                "it did not start within \(seconds) s: \(view.core?.agent.waiting[spec.name] ?? "no reason is known")"
+                "it did not start within \(seconds) s: \(view.core?.orders.waiting[spec.name] ?? "no reason is known")"
             log.error("'\(spec.name)': \(text)", metadata: ["vm": spec.name])
             // The order ends only when no guest is listed for it any more.
             core?.failed(spec.name, order.orderID, text)
@@ -198,7 +200,7 @@ final class GuestController: LoopPart {
         }
         spec.formerClients.deadHostIP = order.unrecordedClientIP(of: spec.id) { core?.payloads[$0]?.report }
         carryOut(spec, order, "is started here") { () throws(HypervisorError) in
-            if !hasBegun, let obstacle = gate.obstacle(to: order, spec) { throw obstacle }
+            if !hasBegun, let obstacle = startGuard.obstacle(to: order, spec) { throw obstacle }
             try driver.start(spec) { () throws(StartRefusal) in try permit(order) }
         }
     }
@@ -244,7 +246,7 @@ final class GuestController: LoopPart {
     /// Reports why an order waits; a disk lock outranks any other reason.
     private func wait(_ spec: GuestSpec, _ order: StartOrder, _ reason: String) {
         let reason = starts.lock(of: order.orderID) ?? reason
-        if view.core?.agent.waiting[spec.name] != reason { log.info("'\(spec.name)' waits: \(reason)") }
+        if view.core?.orders.waiting[spec.name] != reason { log.info("'\(spec.name)' waits: \(reason)") }
         core?.refused(spec.name, reason)
     }
 
@@ -252,7 +254,7 @@ final class GuestController: LoopPart {
 
     private func prepareIncoming(_ spec: GuestSpec, _ order: StartOrder) {
         carryOut(spec, order, "is expected here from another host") { () throws(HypervisorError) in
-            if let obstacle = gate.obstacle(to: order, spec) { throw obstacle }
+            if let obstacle = startGuard.obstacle(to: order, spec) { throw obstacle }
             try driver.prepareIncoming(spec)
         }
     }
@@ -371,7 +373,7 @@ final class GuestController: LoopPart {
         seen.wallSeconds = host.wallSeconds
         seen.isHypervisorDown = hypervisor.isDown
         seen.job = hypervisor.inspection.jobs?[vm.id]
-        if guest.migration != nil, let core, let liveset = view.liveset, let record = core.agent.record {
+        if guest.migration != nil, let core, let liveset = view.liveset, let record = core.orders.record {
             let evidence = Evidence(liveset: liveset, reports: core.payloads.mapValues(\.report))
             seen.hasPartner = !evidence.migrationPartners(of: vm, besides: order.host, in: record).isEmpty
         }
@@ -382,10 +384,12 @@ final class GuestController: LoopPart {
             seen.isReady =
                 guest.state == .running
                 && (check == .agent
-                    ? tracker?.askAgent(vm.id) != nil
+                    ? tracker?.askGuestAgent(vm.id) != nil
                     : host.isReady(check, vm: vm.name, orderID: order.orderID))
         }
-        if (vm.spec.policy?.heartbeatSeconds ?? 0) > 0 { seen.agentAnsweredAt = tracker?.askAgent(vm.id) }
+        if (vm.spec.policy?.heartbeatSeconds ?? 0) > 0 {
+            seen.guestAgentAnsweredAt = tracker?.askGuestAgent(vm.id)
+        }
         // A path that has only vanished may still be open and working.
         let lost = guest.pause == .diskError ? missing.all : missing.failing
         // Boot files are read only at the start.
@@ -398,14 +402,14 @@ final class GuestController: LoopPart {
         seen.lostDisk = guest.lostDisk ?? seen.lostDisk
         if let disk = seen.lostDisk {
             seen.hasRefuge = hasRefuge(vm, disk, needsLogin: guest.lostDisk != nil)
-            seen.storageLossSeconds = core?.agent.record?.settings.storageLossSeconds
+            seen.storageLossSeconds = core?.orders.record?.settings.storageLossSeconds
         }
         return seen
     }
 
     /// Whether the master would restart the VM on a host that has `disk`.
     private func hasRefuge(_ vm: VMEntry, _ disk: String, needsLogin: Bool) -> Bool {
-        guard var liveset = view.liveset, let core, let record = core.agent.record, vm.holds.isEmpty
+        guard var liveset = view.liveset, let core, let record = core.orders.record, vm.holds.isEmpty
         else { return false }
         var reports = core.payloads.mapValues(\.report)
         if !liveset.storageLive.contains(liveset.own) {

@@ -44,7 +44,7 @@ final class GuestReporter: LoopPart {
 
     private func examineGate() {
         examined = (digest.version, host.now())
-        guard digest.version != nil, let record = core?.agent.record else { return passage = nil }
+        guard digest.version != nil, let record = core?.orders.record else { return passage = nil }
         let guests = driver.guests()
         let unordered = guests.filter { $0.orderID == nil }.compactMap(\.uuid)
         arrivals = arrivals.filter { examined.at - $1.at < StartHook.limit }

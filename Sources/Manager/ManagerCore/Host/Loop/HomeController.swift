@@ -103,13 +103,13 @@ final class HomeController: LoopPart {
         guard definitions != nil, let core, let liveset = view.liveset, view.readAt != nil,
             let base = newestKnownRecord ?? blankRecord
         else { return }
-        let own = core.agent.host
+        let own = core.orders.host
         decider.store.changes.removeAll { base.hasTaken($0, of: own) }
         self.report.changes = decider.store.changes
         let basis = (base.version, core.newsCount, self.report.changes.map(\.number))
         guard self.basis.map({ $0 != basis }) ?? true else { return }
         var reports = core.payloads.mapValues(\.report)
-        var report = reports[own] ?? AgentReport(host: own, boot: settings.boot)
+        var report = reports[own] ?? ManagerReport(host: own, boot: settings.boot)
         report.hypervisor = report.hypervisor ?? HypervisorReport()
         report.hypervisor?.homes = self.report
         reports[own] = report
@@ -154,7 +154,7 @@ final class HomeController: LoopPart {
         followRecord()
         let moves = Swift.exchange(&self.moves, with: [:])
         defer { reportClaims() }
-        guard let followed = self.followed, let own = core?.agent.host else { return false }
+        guard let followed = self.followed, let own = core?.orders.host else { return false }
         let leaving = self.decider.store.tokens.filter {
             followed.vms[$0.key] == nil && $0.value != HomeStore.orphaned
         }
@@ -205,7 +205,7 @@ final class HomeController: LoopPart {
     /// Asks for a new list when another host has lost a definition; returns `HomeReport.sought` ([OWN-4]).
     private func seekLostDefinitions(_ definitions: any DefinitionStore, _ now: MonotonicInstant) -> [String]
     {
-        let others = (core?.payloads ?? [:]).filter { $0.key != core?.agent.host }
+        let others = (core?.payloads ?? [:]).filter { $0.key != core?.orders.host }
         let lost = others.values.flatMap { $0.report.homes?.missing ?? [] }
         soughtSince = Dictionary(lost.map { ($0, soughtSince[$0] ?? now) }) { first, _ in first }
         return soughtSince.filter { definitions.hasListed(since: $0.value) }.keys.sorted()
@@ -214,7 +214,7 @@ final class HomeController: LoopPart {
     /// The other hosts that have not said since `instant` which domains they have.
     func unlistedHosts(since instant: MonotonicInstant) -> [Int] {
         (view.liveset?.rows ?? []).filter { row in
-            guard row != core?.agent.host else { return false }
+            guard row != core?.orders.host else { return false }
             guard let report = core?.payloads[row]?.report, report.homes?.others != nil else { return true }
             return report.hypervisor?.isDown == true || core?.lastSign(of: row) ?? .distantPast < instant
         }
@@ -237,7 +237,7 @@ final class HomeController: LoopPart {
 
     /// Whether this host's stored definition of the VM is the current one.
     func isSettled(_ vm: VMEntry) -> Bool {
-        guard let own = core?.agent.host ?? view.copy?.own else { return false }
+        guard let own = core?.orders.host ?? view.copy?.own else { return false }
         let guest = vm.home?.host == own ? nil : driver.guests().first { $0.uuid == vm.id }
         return decider.isSettled(vm, on: own, guest: guest.map { RunningGuest($0) })
     }
@@ -245,7 +245,7 @@ final class HomeController: LoopPart {
     /// Whether every later master will count a change of this host that no master has taken yet.
     private func isRecorded(_ change: HomeChange) -> Bool {
         guard let core, isOff else { return false }
-        return core.payloads[core.agent.host]?.report.homes?.changes.contains { $0.number == change.number }
+        return core.payloads[core.orders.host]?.report.homes?.changes.contains { $0.number == change.number }
             == true
     }
 
@@ -279,7 +279,7 @@ final class HomeController: LoopPart {
         case .defined(let uuid):
             decider.undefined.remove(uuid)
             // Somebody wants this copy, so it is no longer one that the VM has left behind.
-            if let vm = followed?.vms[uuid], let own = core?.agent.host, vm.home?.host != own,
+            if let vm = followed?.vms[uuid], let own = core?.orders.host, vm.home?.host != own,
                 vm.hasMovedOn(from: own) || !vm.startOrders.contains(where: { $0.host == own })
             {
                 decider.store.tokens[uuid] = nil
@@ -319,7 +319,7 @@ final class HomeController: LoopPart {
             claim.id = "\(host.now().nanoseconds)"
             var move = formerMoves[uuid] ?? PendingClaim(claim)
             let isAdmitted = ownership(of: vm).map {
-                $0.refusal(of: .arrival, on: core.agent.host, isRecorded: move.isRecorded(core)) == nil
+                $0.refusal(of: .arrival, on: core.orders.host, isRecorded: move.isRecorded(core)) == nil
             }
             if isAdmitted != true || !arrive(vm, keepsCopy: keepsCopy, followed) { moves[uuid] = move }
         case .release(let uuid):
@@ -375,7 +375,7 @@ final class HomeController: LoopPart {
     private func followUnprotected(_ followed: FollowedRecord, _ domains: [String: KnownDomain]) {
         let now = host.now()
         decider.store.unprotected = unprotected.note(domains, vms: followed.vms, now: now)
-        guard let own = core?.agent.host, let liveset = view.liveset, liveset.isMember else { return }
+        guard let own = core?.orders.host, let liveset = view.liveset, liveset.isMember else { return }
         func elsewhere() -> Set<String>? {
             guard unlistedHosts(since: now - AreaMonitor.lateness).allSatisfy({ liveset.members[$0] == nil })
             else {
@@ -450,7 +450,7 @@ final class HomeController: LoopPart {
         guard let core, definitions != nil, view.readAt != nil, !core.payloads.isEmpty, core.damaged.isEmpty,
             !core.isRecovering
         else { return nil }
-        return PoolRecord(version: .zero, master: core.agent.host, masterNumber: 0)
+        return PoolRecord(version: .zero, master: core.orders.host, masterNumber: 0)
     }
 
     // MARK: Claims ([OWN-1], [OWN-3])
@@ -508,7 +508,7 @@ final class HomeController: LoopPart {
     }
 
     /// Continues from the previous run's last report, which can be newer than its local copy.
-    func recall(_ report: AgentReport) {
+    func recall(_ report: ManagerReport) {
         guard definitions != nil else { return }
         let newest = decider.store.changes.last?.number ?? 0
         decider.store.changes += (report.homes?.changes ?? []).filter { $0.number > newest }
@@ -613,7 +613,7 @@ final class HomeController: LoopPart {
 
     /// Takes a VM that runs here although the pool thinks otherwise, such as after `vm allow-start`.
     private func findUnclaimed(_ guest: RunningGuest, _ claim: Claim, _ now: MonotonicInstant) {
-        guard guest.hasBegun, let own = core?.agent.host, let vm = followed?.vms[guest.id],
+        guard guest.hasBegun, let own = core?.orders.host, let vm = followed?.vms[guest.id],
             let home = vm.home,
             vm.hasLeft && !vm.mayRunTwice
                 || home.host != own && (guest.orderID == nil || vm.hasMovedOn(from: own) || isOff),
@@ -680,7 +680,7 @@ final class HomeController: LoopPart {
             definition = NewDefinition(live, of: vm, recorded: recorded, former: nil) ?? definition
         }
         definition.basedOn = followed.claimed.vm(uuid: vm.id)?.definitionHash
-        let own = core.agent.host
+        let own = core.orders.host
         let sources = core.payloads.mapValues(\.report).filter { row, report in
             row == home.host || report.guest(of: vm) != nil || vm.startOrders.contains { $0.host == row }
         }

@@ -87,17 +87,17 @@ extension LoopPart {
     }
 
     /// The reports of the other hosts whose managers are not silent.
-    var workingReports: [Int: AgentReport] {
+    var workingReports: [Int: ManagerReport] {
         guard let core else { return [:] }
         let silent = core.silentHosts
         var reports = core.payloads.mapValues(\.report)
-        for row in silent.union([core.agent.host]) { reports[row] = nil }
+        for row in silent.union([core.orders.host]) { reports[row] = nil }
         return reports
     }
 
     /// The adopted record, or this host's copy if that is newer, as it is on a restored statefile.
     var newestKnownRecord: PoolRecord? {
-        [core?.agent.record, view.copy?.record].compactMap(\.self).max { $0.version < $1.version }
+        [core?.orders.record, view.copy?.record].compactMap(\.self).max { $0.version < $1.version }
     }
 
     /// Records and logs the beginning or end of a problem.

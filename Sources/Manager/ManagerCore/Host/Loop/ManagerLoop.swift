@@ -27,7 +27,7 @@ package final class ManagerLoop: LoopPart {
     private let reporter: GuestReporter
     private let homes: HomeController
     private let protector: Protector
-    private let gate: StartGate
+    private let startGuard: StartGuard
     private let follower: DefinitionFollower
     private let controller: GuestController
     private let trials: TrialDirector
@@ -72,11 +72,17 @@ package final class ManagerLoop: LoopPart {
         reporter = GuestReporter(shared, reader: reader)
         homes = HomeController(shared, reader: reader)
         protector = Protector(shared, homes: homes, reporter: reporter)
-        gate = StartGate(shared, homes: homes, reporter: reporter)
+        startGuard = StartGuard(shared, homes: homes, reporter: reporter)
         follower = DefinitionFollower(shared, homes: homes, copies: copies)
-        controller = GuestController(shared, homes: homes, gate: gate, follower: follower, reporter: reporter)
-        trials = TrialDirector(shared, gate: gate, follower: follower, reporter: reporter)
-        intake = RequestIntake(shared, gate: gate)
+        controller = GuestController(
+            shared,
+            homes: homes,
+            startGuard: startGuard,
+            follower: follower,
+            reporter: reporter
+        )
+        trials = TrialDirector(shared, startGuard: startGuard, follower: follower, reporter: reporter)
+        intake = RequestIntake(shared, startGuard: startGuard)
         shared.errors["record-opening"] =
             "the daemon has not begun to join the pool; 'holdfast status' says why"
         follower.recall()
@@ -86,7 +92,7 @@ package final class ManagerLoop: LoopPart {
     ///
     /// Call it once, before the first turn.
     package func begin() throws(HypervisorError) {
-        for sentence in try driver.recoverGuests() { log.notice("\(sentence)") }
+        for sentence in try driver.findGuests() { log.notice("\(sentence)") }
         log.info("\(driver.summary)")
     }
 
@@ -110,7 +116,7 @@ package final class ManagerLoop: LoopPart {
         protector.work(now)
         follower.followHypervisor(now)
         controller.forgetEndedOrders()
-        gate.answerHandStarts(now)
+        startGuard.answerHandStarts(now)
         trials.runTrials(now)
         follower.keepCopy()
         let missing = digest.needs.missing(places: tracker?.volumes ?? [:], probe: host.missingStorages)
@@ -131,14 +137,14 @@ package final class ManagerLoop: LoopPart {
             errors: errors
         )
         let isSettled =
-            digest.isSettled && !controller.hadActions && gate.handStarts.isEmpty && homes.isIdle
+            digest.isSettled && !controller.hadActions && startGuard.handStarts.isEmpty && homes.isIdle
             && protector.isIdle && trials.isIdle
             && core?.hasDecided == true
             && core?.requests.isEmpty == true
         view.isIdle = rest.isIdle(
             inputs,
             isSettled: isSettled,
-            isWoken: core?.agent.record != nil,
+            isWoken: core?.orders.record != nil,
             now: now
         )
         if !rest.hasWork {
@@ -154,7 +160,7 @@ package final class ManagerLoop: LoopPart {
         exchange(now)
         publish()
         guard core != nil, reader.current == nil, !isMoving else { return reader.nextPoll }
-        return min(reader.nextPoll, reader.nextReading(isAwaited: gate.awaitsReading))
+        return min(reader.nextPoll, reader.nextReading(isAwaited: startGuard.awaitsReading))
     }
 
     /// This host's facts, including what it lacks for the pool's VMs.
@@ -173,7 +179,7 @@ package final class ManagerLoop: LoopPart {
         guard let liveset = view.liveset, let master = liveset.master, let silent = core?.silentHosts,
             silent.contains(master),
             liveset.poolState == .active, liveset.phase == "member", let writtenAt = view.writtenAt,
-            now - writtenAt < AgentReport.silence,
+            now - writtenAt < ManagerReport.silence,
             liveset.members.keys.filter({ !silent.contains($0) && liveset.canReport($0) }).min()
                 == liveset.own
         else { return masterSilentSince = nil }
@@ -308,7 +314,7 @@ package final class ManagerLoop: LoopPart {
         if ownsRecordArea, now - writeFailedAt >= ManagerLoop.pollInterval, let write = core?.nextWrite() {
             store.write(write.payload)
         }
-        reader.beginReading(isAwaited: gate.awaitsReading, now)
+        reader.beginReading(isAwaited: startGuard.awaitsReading, now)
     }
 
     // MARK: Daemon
@@ -343,7 +349,7 @@ package final class ManagerLoop: LoopPart {
     }
 
     private func checkName(_ liveset: LivesetSnapshot) {
-        let isSame = core == nil || liveset.own == core?.agent.host
+        let isSame = core == nil || liveset.own == core?.orders.host
         settle(
             "host-table",
             isSame

@@ -115,7 +115,7 @@ final class Protector: LoopPart {
     private func protect(_ uuids: [String], _ spec: VMSpec, isChosen: Bool, by: String) -> (
         changed: [(uuid: String, name: String)], refusals: [String]
     ) {
-        guard let followed = homes.followed, let own = core?.agent.host else { return ([], []) }
+        guard let followed = homes.followed, let own = core?.orders.host else { return ([], []) }
         var transaction = view.transaction(followed.record, budget: core?.budget)
         var (changed, refusals) = ([(uuid: String, name: String)](), [String]())
         for uuid in uuids where followed.vms[uuid] == nil {
@@ -173,7 +173,7 @@ final class Protector: LoopPart {
     ) {
         var (changed, refusals) = ([(uuid: String, name: String)](), [String]())
         for vm in uuids.compactMap({ homes.followed?.vms[$0] }) {
-            guard homes.isSettled(vm), vm.home?.host == core?.agent.host,
+            guard homes.isSettled(vm), vm.home?.host == core?.orders.host,
                 isOff || vm.startOrders.allSatisfy(\.isRunning),
                 vm.home.flatMap({ homes.ownership(of: vm)?.isUnused(besides: $0.host) }) == true
             else {

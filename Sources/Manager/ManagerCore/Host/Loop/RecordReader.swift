@@ -72,7 +72,7 @@ final class RecordReader: LoopPart {
     /// Nil if a rule needs a reading of all areas, or if the slots cannot tell.
     private func changedRows(_ now: MonotonicInstant) -> Set<Int>? {
         guard let core, let liveset = view.liveset, let announced = self.announced,
-            liveset.canReport(liveset.own), core.agent.record != nil,
+            liveset.canReport(liveset.own), core.orders.record != nil,
             core.lastReading >= core.readingAfterDeath
         else { return nil }
         if case .surveying = core.role { return nil }

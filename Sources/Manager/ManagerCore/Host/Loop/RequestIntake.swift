@@ -5,16 +5,16 @@ import PoolModel
 /// Follows operators' requests from their arrival on this host to their addressees' answers.
 final class RequestIntake: LoopPart {
     let shared: LoopState
-    private let gate: StartGate
+    private let startGuard: StartGuard
     /// By request: what this host has changed in its definition, for the answer.
     var remarks: [String: [String]] = [:]
 
     /// How long a request waits for a master while high availability is off, when no host acts as one.
     private static let disabledTimeout = TimeSpan.seconds(5)
 
-    init(_ shared: LoopState, gate: StartGate) {
+    init(_ shared: LoopState, startGuard: StartGuard) {
         self.shared = shared
-        self.gate = gate
+        self.startGuard = startGuard
     }
 
     /// Takes new requests, and returns the answers that have come for earlier ones.
@@ -23,7 +23,7 @@ final class RequestIntake: LoopPart {
         var answers: [HostAnswer] = []
         for request in operators.takeInbox(most: ManagerState.requestLimit - waiting) {
             if let attempt = request.kind as? StartAttempt {
-                gate.add(
+                startGuard.add(
                     HandStart(request: request, attempt: attempt, needs: driver.needs(of: attempt.definition))
                 )
             } else if let refusal = ask(request) {

@@ -5,7 +5,7 @@ import PoolModel
 /// Starts stand-ins for `vm test-failover`, and for the trials that the pool makes by itself.
 final class TrialDirector: LoopPart {
     let shared: LoopState
-    private let gate: StartGate
+    private let startGuard: StartGuard
     private let follower: DefinitionFollower
     private let reporter: GuestReporter
     /// The requests to this host, by id.
@@ -15,9 +15,9 @@ final class TrialDirector: LoopPart {
     /// When this host next looks for a trial that is due.
     private var nextAt = MonotonicInstant.distantPast
 
-    init(_ shared: LoopState, gate: StartGate, follower: DefinitionFollower, reporter: GuestReporter) {
+    init(_ shared: LoopState, startGuard: StartGuard, follower: DefinitionFollower, reporter: GuestReporter) {
         self.shared = shared
-        self.gate = gate
+        self.startGuard = startGuard
         self.follower = follower
         self.reporter = reporter
     }
@@ -61,7 +61,7 @@ final class TrialDirector: LoopPart {
                 return
             }
         }
-        guard now >= nextAt, let delay = core?.agent.record?.settings.trialDelay else { return }
+        guard now >= nextAt, let delay = core?.orders.record?.settings.trialDelay else { return }
         nextAt = now + TrialDirector.trialPause
         guard view.liveset?.poolState == .active, !digest.hasPendingStarts, tracker?.hasInspectedAll == true,
             let uuid = tester.dueTrial(after: .seconds(Double(delay)))
@@ -74,11 +74,11 @@ final class TrialDirector: LoopPart {
         guard let liveset = view.liveset else { return "gets no answer from its daemon" }
         // A start on any host may wait for `checking`.
         let isBusy =
-            follower.checking != nil || !gate.handStarts.isEmpty
+            follower.checking != nil || !startGuard.handStarts.isEmpty
             || !isOff && digest.own.contains { !$0.order.isRunning }
             || driver.guests().contains { $0.state != .running && $0.state != .paused }
         if isBusy { return "is starting, stopping or migrating VMs" }
-        if core?.agent.record?.maintenance(of: liveset.own) != nil { return "is in maintenance" }
+        if core?.orders.record?.maintenance(of: liveset.own) != nil { return "is in maintenance" }
         return isOff || liveset.isMember && !liveset.isFencing ? nil : "is not a member of the liveset"
     }
 

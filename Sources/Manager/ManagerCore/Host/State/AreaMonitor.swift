@@ -34,8 +34,8 @@ struct AreaMonitor: Sendable {
     mutating func learn(_ areas: [AreaContent], now: MonotonicInstant) {
         damaged = [:]
         // While this host could not read, the others may have been unable to write.
-        if now - readAt > AgentReport.silence / 2 {
-            let silent = hosts(silentFor: AgentReport.silence)
+        if now - readAt > ManagerReport.silence / 2 {
+            let silent = hosts(silentFor: ManagerReport.silence)
             for row in areas.indices where !silent.contains(row) { watchedSince[row] = now }
         }
         readAt = now

@@ -10,7 +10,7 @@ struct GuestSupervisor {
         var guest: Guest
         var isReady = true
         /// When its guest agent last answered.
-        var agentAnsweredAt: MonotonicInstant?
+        var guestAgentAnsweredAt: MonotonicInstant?
         var isHypervisorDown = false
         var hasStatefile = true
         /// A disk of it that this host has lost.
@@ -34,7 +34,7 @@ struct GuestSupervisor {
     struct State {
         let firstSeen: MonotonicInstant
         var awaitsReadiness: Bool
-        /// Silence of the agent counts only after this.
+        /// Silence of the guest agent counts only after this.
         var excusedAt: MonotonicInstant
         var strandedSince: MonotonicInstant?
         /// Since when its I/O fails, although this host reads its disks.
@@ -178,7 +178,7 @@ struct GuestSupervisor {
             )
         }
         guard let limit = seen.vm.spec.policy?.heartbeatSeconds, limit > 0,
-            let answeredAt = seen.agentAnsweredAt,
+            let answeredAt = seen.guestAgentAnsweredAt,
             now - max(answeredAt, state.excusedAt) > .milliseconds(limit * 1000)
         else { return nil }
         return ("its guest agent was silent for \(limit) s", "has a silent guest agent, and is left running")

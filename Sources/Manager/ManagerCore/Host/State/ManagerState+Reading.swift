@@ -14,14 +14,14 @@ extension ManagerState {
 
     /// Hosts that have given no sign of life for long, although this host has kept reading.
     package var silentHosts: Set<Int> {
-        areaMonitor.hosts(silentFor: AgentReport.silence).subtracting([agent.host])
+        areaMonitor.hosts(silentFor: ManagerReport.silence).subtracting([orders.host])
     }
 
     /// Hosts that have missed one sign of life.
-    var lateHosts: Set<Int> { areaMonitor.hosts(silentFor: AreaMonitor.lateness).subtracting([agent.host]) }
+    var lateHosts: Set<Int> { areaMonitor.hosts(silentFor: AreaMonitor.lateness).subtracting([orders.host]) }
 
     /// When this host's slot last showed a new beat.
-    var beatShownAt: MonotonicInstant { areaMonitor.beats[agent.host]?.since ?? .distantPast }
+    var beatShownAt: MonotonicInstant { areaMonitor.beats[orders.host]?.since ?? .distantPast }
 
     /// The newest record in any area, as far as it was read.
     package var newestRecord: PoolRecord? {
@@ -41,7 +41,7 @@ extension ManagerState {
     var awaitedCopies: [Int] {
         guard isRecovering, let liveset else { return [] }
         return liveset.members.keys.sorted().filter {
-            $0 != agent.host && payloads[$0]?.report.epoch != liveset.epoch
+            $0 != orders.host && payloads[$0]?.report.epoch != liveset.epoch
         }
     }
 }

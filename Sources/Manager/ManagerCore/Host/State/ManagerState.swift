@@ -39,7 +39,7 @@ package struct AreaWrite: Hashable, Sendable {
 ///   its own copy of the newest record is acknowledged.
 package struct ManagerState: Sendable {
     /// The part that every host has.
-    @Boxed package private(set) var agent: HostAgent
+    @Boxed package private(set) var orders: OrderFollower
     /// What this host does about the record.
     package private(set) var role = MasterRole.none
     /// The newest liveset that the daemon reported; nil before its first answer.
@@ -74,7 +74,7 @@ package struct ManagerState: Sendable {
     private let distrustsOwnArea: Bool
     private var hasRead = false
     private var takenOver = RecordVersion.zero
-    @Boxed private var report: AgentReport
+    @Boxed private var report: ManagerReport
     private var beat: UInt64
     private var beatAt = MonotonicInstant.distantPast
     private var beatWallSeconds: Int64?
@@ -84,7 +84,7 @@ package struct ManagerState: Sendable {
     /// The last sign of life of the manager's previous run.
     private var formerBeatWallSeconds: Int64?
     /// Its end is nil if it is that beat.
-    private let formerLife: AgentReport.FormerLife?
+    private let formerLife: ManagerReport.FormerLife?
 
     /// How often a report is written although nothing changed, unless the slot carries the beats.
     package static let beatInterval = TimeSpan.seconds(5)
@@ -108,15 +108,15 @@ package struct ManagerState: Sendable {
         case .damaged: isDamaged = true
         }
         distrustsOwnArea = isDamaged
-        agent = HostAgent(
+        orders = OrderFollower(
             host: host,
             boot: boot,
             previous: mutation.ownReportForgotten ? nil : previous?.report,
             hasForgotten: isDamaged
         )
-        agent.mutation = mutation
+        orders.mutation = mutation
         // Nobody waits for the requests of an earlier run.
-        report = agent.report([], totalMiB: 0, requests: [], beat: 0)
+        report = orders.report([], totalMiB: 0, requests: [], beat: 0)
         beat = previous?.report.beat ?? 0
         formerBeatWallSeconds = previous?.report.beatWallSeconds
         formerLife = previous.flatMap {
@@ -132,7 +132,7 @@ package struct ManagerState: Sendable {
     package mutating func learn(_ snapshot: LivesetSnapshot) {
         if let liveset, liveset.certificates != snapshot.certificates { readingAfterDeath = readings + 1 }
         liveset = snapshot
-        agent.learn(snapshot)
+        orders.learn(snapshot)
         // The area gets it in the same write as the first report of this epoch ([REC-2]).
         if snapshot.isMember, let kept = kept.take(), kept.version.epoch <= snapshot.epoch,
             kept.version > part?.version ?? .zero
@@ -152,7 +152,7 @@ package struct ManagerState: Sendable {
     mutating func learn(_ beats: [ManagerBeat?], now: MonotonicInstant) {
         areaMonitor.learn(beats, now: now)
         // At rest, the previous run has left its last beats only in the slot.
-        guard let own = areaMonitor.beats[agent.host]?.beat, own.count > beat else { return }
+        guard let own = areaMonitor.beats[orders.host]?.beat, own.count > beat else { return }
         beat = own.count
         formerBeatWallSeconds = own.wallSeconds
     }
@@ -170,11 +170,11 @@ package struct ManagerState: Sendable {
             lastReading = reading.number
         }
         areaMonitor.learn(reading.areas, now: now)
-        if reading.areas.dropFirst(agent.host).first?.sequence ?? 0 < writtenSequence { acknowledged = nil }
-        if let newest = newestRecord, newest.version != agent.record?.version || !agent.results.isEmpty {
-            agent.learn(newest)
+        if reading.areas.dropFirst(orders.host).first?.sequence ?? 0 < writtenSequence { acknowledged = nil }
+        if let newest = newestRecord, newest.version != orders.record?.version || !orders.results.isEmpty {
+            orders.learn(newest)
         }
-        agent.learn(payloads.mapValues(\.report))
+        orders.learn(payloads.mapValues(\.report))
         if case .surveying(let epoch, let needed) = role, lastReading >= needed { takeOver(epoch, now) }
     }
 
@@ -206,15 +206,15 @@ package struct ManagerState: Sendable {
     // MARK: Own guests
 
     /// What to do about this host's guests now.
-    package mutating func actions(_ running: [ListedGuest]) -> [AgentAction] { agent.actions(running) }
+    package mutating func actions(_ running: [ListedGuest]) -> [GuestAction] { orders.actions(running) }
 
     /// A start failed for good.
     package mutating func failed(_ vm: String, _ orderID: StartOrderID, _ text: String) {
-        agent.failed(vm, orderID, text)
+        orders.failed(vm, orderID, text)
     }
 
     /// The daemon did not permit a start now.
-    package mutating func refused(_ vm: String, _ text: String) { agent.refused(vm, text) }
+    package mutating func refused(_ vm: String, _ text: String) { orders.refused(vm, text) }
 
     /// A guest ended or was stopped.
     package mutating func ended(
@@ -223,15 +223,15 @@ package struct ManagerState: Sendable {
         _ outcome: StartOrderResult.Outcome,
         ranSeconds: Int64,
         _ text: String
-    ) { agent.ended(vm, orderID, outcome, ranSeconds: ranSeconds, text) }
+    ) { orders.ended(vm, orderID, outcome, ranSeconds: ranSeconds, text) }
 
     mutating func mark(_ orderID: StartOrderID, as mark: StartOrderResult.Mark, hold: Hold? = nil) {
-        agent.mark(orderID, as: mark, hold: hold)
+        orders.mark(orderID, as: mark, hold: hold)
     }
 
     /// A guest has ended; `since` is set if this run of the manager has not seen it from then on.
     mutating func date(_ orderID: StartOrderID, at wallSeconds: Int64, unwatchedSince since: Int64?) {
-        agent.date(
+        orders.date(
             orderID,
             at: wallSeconds,
             unwatchedSince: since.map { max($0, formerBeatWallSeconds ?? $0) }
@@ -240,7 +240,7 @@ package struct ManagerState: Sendable {
 
     /// A migration failed; the guest keeps running here.
     package mutating func notMigrated(_ vm: String, _ text: String) {
-        agent.notMigrated(vm, text)
+        orders.notMigrated(vm, text)
     }
 
     // MARK: Deciding and writing
@@ -254,23 +254,23 @@ package struct ManagerState: Sendable {
     ) {
         keepBeating(now: now, wallSeconds: wallSeconds)
         hasDecided = role == .none
-        report = agent.report(running, totalMiB: totalMiB, requests: changes, beat: beat)
+        report = orders.report(running, totalMiB: totalMiB, requests: changes, beat: beat)
         report.beatWallSeconds = beatWallSeconds
         report.formerLife = formerLife.map {
             .init(number: $0.number, endedAt: $0.endedAt ?? formerBeatWallSeconds)
         }
         report.facts = facts
         report.hypervisor = hypervisor
-        let others = tasks.filter { $0.addressee != .host(liveset?.name(agent.host) ?? "") }
+        let others = tasks.filter { $0.addressee != .host(liveset?.name(orders.host) ?? "") }
         report.tasks = others.isEmpty ? nil : others
         report.answers = answers.isEmpty ? nil : answers
         guard case .acting(let epoch) = role, let liveset, liveset.epoch == epoch, let part else { return }
         // Decide only after the previous change is acknowledged.
         guard inFlight == nil, acknowledged?.master?.version == part.version, lastReading >= readingAfterDeath
         else { return }
-        var reports: [Int: AgentReport] = [:]
+        var reports: [Int: ManagerReport] = [:]
         for (row, payload) in payloads { reports[row] = payload.report }
-        reports[agent.host] = report
+        reports[orders.host] = report
         var input = DecisionInput(
             liveset: liveset,
             record: part,
@@ -281,7 +281,7 @@ package struct ManagerState: Sendable {
         input.silent = silentHosts
         input.doubtedBefore = isRecordComplete ? nil : takenOver
         input.budget = budget
-        input.mutation = agent.mutation
+        input.mutation = orders.mutation
         let decision = decider.decide(input)
         hasDecided =
             decision.changes.isEmpty && !decider.failback.isWaiting && !decider.defersRequests
@@ -333,14 +333,14 @@ package struct ManagerState: Sendable {
     /// Every host stores the record that it acts on next to its report. One damaged area therefore loses
     /// nothing, and every record that a host acted on is also in its own area.
     private var newestKnown: PoolRecord? {
-        guard let adopted = agent.record else { return part }
+        guard let adopted = orders.record else { return part }
         guard let part, part.version >= adopted.version else { return adopted }
         return part
     }
 
     /// Ends the write in flight; a failed write may have landed, so its content stays binding.
     package mutating func writeEnded(succeeded: Bool, sequence: UInt64 = 0) {
-        guard let written = inFlight, succeeded || !agent.mutation.failedWriteNotRepeated else { return }
+        guard let written = inFlight, succeeded || !orders.mutation.failedWriteNotRepeated else { return }
         inFlight = nil
         guard succeeded else {
             acknowledged = nil
@@ -360,13 +360,13 @@ package struct ManagerState: Sendable {
 
     private mutating func takeOver(_ epoch: UInt64, _ now: MonotonicInstant) {
         guard let liveset, liveset.epoch == epoch else { return }
-        guard awaitedCopies.isEmpty || agent.mutation.copiesNotAwaited else { return }
+        guard awaitedCopies.isEmpty || orders.mutation.copiesNotAwaited else { return }
         isRecordComplete = damaged.isEmpty && !distrustsOwnArea && !isRecovering
         // Include a record that this run composed, even if its write is unconfirmed.
         let known = [newestRecord, newestKnown].compactMap { $0 }.max { $0.version < $1.version }
         var taken =
-            (agent.mutation.takeoverFromOwnCopy ? part : known)
-            ?? PoolRecord(version: .zero, master: agent.host, masterNumber: liveset.masterNumber)
+            (orders.mutation.takeoverFromOwnCopy ? part : known)
+            ?? PoolRecord(version: .zero, master: orders.host, masterNumber: liveset.masterNumber)
         taken.version =
             taken.version.epoch == epoch ? taken.version.next : RecordVersion(epoch: epoch, sequence: 1)
         if distrustsOwnArea {
@@ -374,8 +374,8 @@ package struct ManagerState: Sendable {
             // longer than a boot, so the boot clock is ahead of any count.
             taken.version.sequence = max(taken.version.sequence, UInt64(max(now.nanoseconds, 0) / 1000))
         }
-        decider = taken.master == agent.host ? decider.inNextView : RestartDecider()
-        taken.master = agent.host
+        decider = taken.master == orders.host ? decider.inNextView : RestartDecider()
+        taken.master = orders.host
         taken.masterNumber = liveset.masterNumber
         taken.recoveries = liveset.recoveries > 0 ? liveset.recoveries : nil
         takenOver = taken.version

@@ -8,7 +8,7 @@ extension ManagerView {
     package var tasks: [HostRequest] {
         guard let core else { return [] }
         let others = core.payloads.compactMapValues { $0.report.tasks }.filter {
-            $0.key != core.agent.host && !core.silentHosts.contains($0.key)
+            $0.key != core.orders.host && !core.silentHosts.contains($0.key)
         }
         var all = core.tasks + others.values.joined()
         if let sequence = core.newestRecord?.sequence, sequence.begunAt != nil, let step = sequence.step,

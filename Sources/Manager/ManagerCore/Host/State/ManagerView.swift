@@ -49,13 +49,13 @@ extension ManagerView {
 
     /// The daemon's liveset, or one without members until the daemon has answered.
     var knownLiveset: LivesetSnapshot {
-        var known = liveset ?? LivesetSnapshot(hosts: hosts, own: core?.agent.host ?? 0, boot: "")
+        var known = liveset ?? LivesetSnapshot(hosts: hosts, own: core?.orders.host ?? 0, boot: "")
         if known.hosts.isEmpty { known.hosts = hosts }
         return known
     }
 
     /// The last report of each host, by row.
-    package var reports: [Int: AgentReport] { core?.payloads.mapValues(\.report) ?? [:] }
+    package var reports: [Int: ManagerReport] { core?.payloads.mapValues(\.report) ?? [:] }
 
     /// Lets this host ask the master's rules about `record`.
     func transaction(_ record: PoolRecord, budget: RecordBudget?) -> RecordTransaction {

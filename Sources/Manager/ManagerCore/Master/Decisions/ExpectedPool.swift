@@ -7,7 +7,7 @@ extension SavedPool {
     package init(
         expecting record: PoolRecord,
         liveset: LivesetSnapshot,
-        reports: [Int: AgentReport],
+        reports: [Int: ManagerReport],
         silent: Set<Int> = []
     ) {
         self.init(record.withMovesDone, liveset: liveset, reports: reports, silent: silent)

@@ -21,7 +21,7 @@ struct HostFitness {
 
     /// Uses the newest reports, including those of dead hosts, so what only a dead host had counts as
     /// missing.
-    init(_ reports: [Int: AgentReport], hosts: [String], record: PoolRecord) {
+    init(_ reports: [Int: ManagerReport], hosts: [String], record: PoolRecord) {
         let hostCount = hosts.count
         self.hosts = hosts
         facts = (0..<hostCount).map { reports[$0]?.facts }

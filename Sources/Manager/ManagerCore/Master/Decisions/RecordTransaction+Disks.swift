@@ -132,7 +132,7 @@ struct DiskUsers {
 }
 
 extension PoolDisks {
-    init(_ record: PoolRecord, reports: some Sequence<AgentReport>) {
+    init(_ record: PoolRecord, reports: some Sequence<ManagerReport>) {
         self.init()
         for vm in record.vms {
             guard let uuid = vm.uuid else { continue }

@@ -45,7 +45,7 @@ extension StartOrder {
     /// The IP address of the VM's last host, if that died before it had recorded the VM's clients.
     ///
     /// It is nil once the host has reported again, because clients at that address may then be alive.
-    package func unrecordedClientIP(of id: String, report: (Int) -> AgentReport?) -> String? {
+    package func unrecordedClientIP(of id: String, report: (Int) -> ManagerReport?) -> String? {
         guard let proof = proofs.first, let last = report(proof.index), last.number == proof.number,
             last.running.first(where: { $0.id == id })?.clientAddresses == nil
         else { return nil }

@@ -149,7 +149,7 @@ extension RecordTransaction {
     init(
         asking record: PoolRecord,
         liveset: LivesetSnapshot,
-        reports: [Int: AgentReport],
+        reports: [Int: ManagerReport],
         silent: Set<Int>? = nil,
         budget: RecordBudget? = nil
     ) {

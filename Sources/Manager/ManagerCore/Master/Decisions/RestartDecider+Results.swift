@@ -49,8 +49,8 @@ extension RestartDecider {
         case .running(let guest):
             guard !startOrder.isRunning, guest.isExecuting, guest.state != .stopping else { return }
             transaction.add(.running(vm: vm.name, startOrder.orderID, detail: guest.detail))
-            let times = recovery(of: vm, by: startOrder, transaction.input)
-            transaction.record.ledger.countStart(startOrder.cause, recovery: times)
+            let times = failover(of: vm, by: startOrder, transaction.input)
+            transaction.record.ledger.countStart(startOrder.cause, failover: times)
             let delay = TimeSpan.milliseconds(vm.spec.startDelaySeconds * 1000)
             pacing.running(vm.name, delay: delay, now: transaction.input.now)
             pacing.startedAt[startOrder.host] = transaction.input.now

@@ -8,7 +8,7 @@ package struct DecisionInput: Sendable {
     /// The record in force: written by this master and acknowledged ([ACT-2]).
     package var record: PoolRecord
     /// The newest report of each host, all read after this host became acting master.
-    package var reports: [Int: AgentReport]
+    package var reports: [Int: ManagerReport]
     /// Hosts whose manager has shown no sign of life for long.
     package var silent: Set<Int> = []
     /// The first trustworthy record version after a takeover that found a damaged area.
@@ -28,7 +28,7 @@ package struct DecisionInput: Sendable {
     package init(
         liveset: LivesetSnapshot,
         record: PoolRecord,
-        reports: [Int: AgentReport],
+        reports: [Int: ManagerReport],
         now: MonotonicInstant,
         wallSeconds: Int64
     ) {

@@ -7,7 +7,7 @@ extension SavedPool {
     package init(
         _ record: PoolRecord,
         liveset: LivesetSnapshot,
-        reports: [Int: AgentReport],
+        reports: [Int: ManagerReport],
         silent: Set<Int> = []
     ) {
         var input = DecisionInput(

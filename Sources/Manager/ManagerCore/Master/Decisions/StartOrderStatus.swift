@@ -36,7 +36,7 @@ final class GuestIndex {
     private var places: [Int: [String: [Int]]] = [:]
     private var paused: [(host: Int, guest: RunningGuest)]?
 
-    func guest(of vm: VMEntry, in report: AgentReport) -> RunningGuest? {
+    func guest(of vm: VMEntry, in report: ManagerReport) -> RunningGuest? {
         if places[report.host] == nil {
             var found: [String: [Int]] = [:]
             for (place, guest) in report.running.enumerated() {
@@ -52,7 +52,7 @@ final class GuestIndex {
     }
 
     /// There are few, so a VM that is off need not be looked for on every host.
-    func pausedGuests(in reports: [Int: AgentReport]) -> [(host: Int, guest: RunningGuest)] {
+    func pausedGuests(in reports: [Int: ManagerReport]) -> [(host: Int, guest: RunningGuest)] {
         paused =
             paused
             ?? reports.sorted { $0.key < $1.key }.flatMap { host, report in
@@ -66,12 +66,12 @@ final class GuestIndex {
 struct Evidence {
     let liveset: LivesetSnapshot
     /// The newest report of each host, read after this host became acting master.
-    let reports: [Int: AgentReport]
+    let reports: [Int: ManagerReport]
     var mutation = Mutation()
     let index = GuestIndex()
 
     /// The report of the host's present, admitted life; nil when there is none.
-    func report(of host: Int) -> AgentReport? {
+    func report(of host: Int) -> ManagerReport? {
         guard let report = reports[host], let number = liveset.members[host], report.number == number else {
             return nil
         }
@@ -81,7 +81,7 @@ struct Evidence {
     }
 
     /// The host's present life has reported under the adopted view.
-    func hasShownEpoch(_ host: Int) -> AgentReport? {
+    func hasShownEpoch(_ host: Int) -> ManagerReport? {
         guard let report = report(of: host), report.epoch == liveset.epoch else { return nil }
         return report
     }

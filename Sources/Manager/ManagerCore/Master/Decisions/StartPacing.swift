@@ -124,7 +124,7 @@ struct StartPacing: Sendable {
     mutating func mayWaitForReport(on orderID: StartOrderID, now: MonotonicInstant) -> Bool {
         let since = awaitedSince[orderID] ?? now
         awaitedSince[orderID] = since
-        return now - since < AgentReport.silence
+        return now - since < ManagerReport.silence
     }
 
     /// Drops the state of all other VMs.

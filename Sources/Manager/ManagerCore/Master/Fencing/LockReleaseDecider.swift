@@ -15,7 +15,11 @@ package struct LockReleaseDecider: Sendable {
         let twin: String?
 
         /// Whether the take-over is still allowed; a worker asks this just before its last step.
-        package func isDue(_ lives: IncarnationsReport, _ reports: [Int: AgentReport], now: MonotonicInstant)
+        package func isDue(
+            _ lives: IncarnationsReport,
+            _ reports: [Int: ManagerReport],
+            now: MonotonicInstant
+        )
             -> Bool
         {
             LockReleaseDecider.targets(lives, reports, now: now).contains(self)
@@ -39,7 +43,7 @@ package struct LockReleaseDecider: Sendable {
     /// Every client that may be taken over at this moment; `reports` are the hosts' last ones, by row.
     package static func targets(
         _ lives: IncarnationsReport,
-        _ reports: [Int: AgentReport],
+        _ reports: [Int: ManagerReport],
         now: MonotonicInstant
     )
         -> Set<Target>
@@ -64,7 +68,7 @@ package struct LockReleaseDecider: Sendable {
     /// The take-overs to begin now; the caller reports each with `ended`.
     package mutating func due(
         _ lives: IncarnationsReport,
-        _ reports: [Int: AgentReport],
+        _ reports: [Int: ManagerReport],
         now: MonotonicInstant,
         into notices: inout [PoolAlert]
     ) -> [Target] {
@@ -105,7 +109,7 @@ package struct LockReleaseDecider: Sendable {
     }
 }
 
-extension AgentReport {
+extension ManagerReport {
     var diskClients: [DiskClient] { DiskClient.all(facts, running) }
 }
 

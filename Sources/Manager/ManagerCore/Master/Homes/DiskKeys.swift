@@ -2,7 +2,7 @@ import ManagerAPI
 
 /// Makes the `DiskKey` for a name in a definition, from what the hosts report about their local disks.
 struct DiskKeys {
-    let reports: [Int: AgentReport]
+    let reports: [Int: ManagerReport]
 
     func key(_ name: String, on host: Int?) -> DiskKey {
         DiskKey(name, on: host, file: host.flatMap { reports[$0]?.hypervisor?.inspection.localDisks?[name] })

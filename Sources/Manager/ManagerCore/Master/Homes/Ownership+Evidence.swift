@@ -90,7 +90,7 @@ extension Evidence {
     ///
     /// A view says nothing of a report from a later one, and a host that has just booted has no view.
     /// A certificate ends only what a watchdog has guarded, so it says nothing of a host that was no member.
-    func counts(_ report: AgentReport, in record: PoolRecord) -> Bool {
+    func counts(_ report: ManagerReport, in record: PoolRecord) -> Bool {
         if liveset.liveset.contains(report.host) || report.epoch > liveset.epoch { return true }
         guard let mode = report.homes?.mode else { return false }
         // A pool becomes active only with every host that runs something ([JOIN-3]).

@@ -23,7 +23,7 @@ extension RecordTransaction {
     }
 
     /// The report that shows the VM running; it may be old.
-    fileprivate func runner(of vm: VMEntry) -> AgentReport? {
+    fileprivate func runner(of vm: VMEntry) -> ManagerReport? {
         input.liveset.rows.compactMap { input.reports[$0] }.first {
             $0.guest(of: vm)?.isExecuting == true && !vm.outdates($0) && evidence.counts($0, in: record)
         }

@@ -71,7 +71,7 @@ package enum RequestRules {
 extension PoolRecord {
     /// Applies a request that was accepted, and notes it in the ledger.
     mutating func carryOut(_ request: HostRequest, _ wallSeconds: Int64) {
-        guard let change = request.change, (change as? PoolSettingsChange)?.isTrial != true else { return }
+        guard let change = request.change, (change as? PoolSettingsChange)?.isDryRun != true else { return }
         change.apply(to: &self, by: request.by, wallSeconds: wallSeconds)
         let text = "\(request.by) asked: \(change.words)"
         ledger.add(.request, vm: request.vm, host: nil, text: text, wallSeconds: wallSeconds)

@@ -346,7 +346,7 @@ extension VMEntry {
     }
 
     /// Whether the report of its home does not show yet that the host has the definition of that version.
-    func awaitsHome(_ report: AgentReport, _ version: RecordVersion) -> Bool {
+    func awaitsHome(_ report: ManagerReport, _ version: RecordVersion) -> Bool {
         report.seen < version || report.homes?.unsettled.contains(id) == true
     }
 

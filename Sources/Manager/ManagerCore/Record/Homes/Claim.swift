@@ -73,7 +73,7 @@ package struct Claim: Codable, Hashable, Sendable {
 package struct Handovers: Codable, Hashable, Sendable {
     /// The `HomeChange.number` of its newest arrival.
     var number: UInt64 = 0
-    /// By the row of each host that it has moved on from: that host's last `AgentReport.beat` before.
+    /// By the row of each host that it has moved on from: that host's last `ManagerReport.beat` before.
     var beats: [Int: UInt64] = [:]
     /// The hosts that have failed with it, and have not run it since; each may still report a departure.
     var lostOn: [Int]?
@@ -97,7 +97,7 @@ extension VMEntry {
     func hasMovedOn(from host: Int) -> Bool { handovers?.beats[host] != nil }
 
     /// Whether the report was written before the VM was known to have left that host.
-    func outdates(_ report: AgentReport) -> Bool {
+    func outdates(_ report: ManagerReport) -> Bool {
         handovers?.beats[report.host].map { report.beat <= $0 } ?? false
     }
 

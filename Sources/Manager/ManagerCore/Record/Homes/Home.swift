@@ -146,7 +146,7 @@ extension HomeStore {
     }
 }
 
-extension AgentReport {
+extension ManagerReport {
     var homes: HomeReport? { hypervisor?.homes }
 
     /// Whether it has admitted a migration of the VM by hand, and has not seen the outcome.

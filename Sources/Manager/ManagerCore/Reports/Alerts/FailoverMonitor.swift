@@ -69,7 +69,7 @@ struct FailoverMonitor: Sendable {
     private static func knowsWorkingHost(_ view: ManagerView) -> Bool {
         guard let core = view.core else { return false }
         return core.payloads.contains { row, payload in
-            row != core.agent.host && !core.silentHosts.contains(row)
+            row != core.orders.host && !core.silentHosts.contains(row)
                 && payload.report.facts?.phase == PhaseWord.member.rawValue
         }
     }

@@ -9,7 +9,7 @@ import Testing
 @Suite("The disk locks of a dead host")
 struct LockReleaseTests {
     private var bench = AgentBench([])
-    private var reports: [Int: AgentReport] = [:]
+    private var reports: [Int: ManagerReport] = [:]
     private var decider = LockReleaseDecider()
     private var notices: [PoolAlert] = []
 
@@ -26,7 +26,7 @@ struct LockReleaseTests {
     /// lab2 is certified dead, and all hosts mount two exports of one server.
     init() {
         for row in 0..<3 {
-            var report = AgentReport(host: row, boot: "b")
+            var report = ManagerReport(host: row, boot: "b")
             (report.number, report.facts) = (4, HostFacts(daemonError: ""))
             report.facts?.nfsMounts = LockReleaseTests.mounts("lab\(row + 1)")
             reports[row] = report

@@ -1,8 +1,8 @@
 public import ByteFormat
 public import PoolModel
 
-/// The gate's verdict on one datagram.
-public enum GateVerdict: BitwiseCopyable, Hashable, Sendable {
+/// The verifier's verdict on one datagram.
+public enum HeartbeatVerdict: BitwiseCopyable, Hashable, Sendable {
     /// A new heartbeat of a peer, to be passed to the engine.
     case accepted
     /// A valid heartbeat of the given host that already arrived over another network.
@@ -15,9 +15,9 @@ public enum GateVerdict: BitwiseCopyable, Hashable, Sendable {
 ///
 /// Cheap checks come first, so that a flood of garbage costs little: length, magic, version, generation and
 /// sender. The message code is next. Incarnation, run and sequence come last, so only authentic datagrams can
-/// change them. Each daemon has one gate, used by the engine's thread. It never blocks or allocates, and no
+/// change them. Each daemon has one verifier, used by the engine's thread. It never blocks or allocates, and no
 /// input makes it trap.
-public struct HeartbeatGate: ~Copyable, Sendable {
+public struct HeartbeatVerifier: ~Copyable, Sendable {
     /// The format.
     public let codec: HeartbeatCodec
     /// Counts of all datagrams so far, by verdict.
@@ -26,7 +26,7 @@ public struct HeartbeatGate: ~Copyable, Sendable {
     private let nonce: RunNonce
     private var peers = PerHost(repeating: PeerRuns())
 
-    /// The gate of the daemon run `nonce` of host `own`.
+    /// The verifier of the daemon run `nonce` of host `own`.
     public init(codec: HeartbeatCodec, own: HostIndex, nonce: RunNonce) {
         precondition(own.row < codec.hostCount, "a host is in its own host table")
         self.codec = codec
@@ -42,7 +42,7 @@ public struct HeartbeatGate: ~Copyable, Sendable {
         from addressOwner: HostIndex?,
         into heartbeat: inout Heartbeat,
         authenticator: inout Authenticator
-    ) -> GateVerdict {
+    ) -> HeartbeatVerdict {
         var sender: UInt8 = 0
         if let cause = codec.rejectionBeforeCode(datagram, sender: &sender) { return reject(cause) }
         if sender == own.rawValue { return reject(.ownSender) }
@@ -77,7 +77,7 @@ public struct HeartbeatGate: ~Copyable, Sendable {
         peers[host].forget(above: number)
     }
 
-    private mutating func reject(_ cause: RejectionCause) -> GateVerdict {
+    private mutating func reject(_ cause: RejectionCause) -> HeartbeatVerdict {
         counters.count(cause)
         return .rejected(cause)
     }

@@ -11,7 +11,7 @@ struct PendingClaim {
 
     /// Whether the claim is written, and a reading of all areas has followed.
     mutating func isRecorded(_ core: ManagerState) -> Bool {
-        if reading == nil, core.payloads[core.agent.host]?.report.homes?.claims?.contains(claim) == true {
+        if reading == nil, core.payloads[core.orders.host]?.report.homes?.claims?.contains(claim) == true {
             reading = core.readings + 1
         }
         // An area that is damaged, or still blank after `pool recover`, may lack a claim.
@@ -34,7 +34,7 @@ struct HandStart {
 }
 
 /// Every emulator on a disk of the pool begins with `Ownership.refusal` ([OWN-2]).
-final class StartGate: LoopPart {
+final class StartGuard: LoopPart {
     let shared: LoopState
     private let homes: HomeController
     private let reporter: GuestReporter
@@ -120,7 +120,7 @@ final class StartGate: LoopPart {
         let vm = followed.vms[uuid]
         if vm == nil, !start.attempt.isIncoming, homes.hasDefinition(of: uuid),
             let release = followed.record.released?.first(where: {
-                $0.uuid == uuid && $0.host != core?.agent.host
+                $0.uuid == uuid && $0.host != core?.orders.host
             })
         {
             return .refuse(
@@ -205,7 +205,7 @@ final class StartGate: LoopPart {
             guard var ownership = homes.ownership(of: vm) else { return .wait("the daemon does not answer") }
             // A forced start needs no claim, so this host's last report may lack it.
             if entry.isOtherDomain, driver.guests().contains(where: { $0.uuid == vm.id }) {
-                ownership.uses.append(Ownership.Use(.guest, on: core.agent.host))
+                ownership.uses.append(Ownership.Use(.guest, on: core.orders.host))
             }
             if entry == .arrival {
                 let source = sourceVerdict(of: vm, ownership, request: start.request.id)
@@ -220,10 +220,10 @@ final class StartGate: LoopPart {
                 ownership.hasOutdatedDisk = false
                 ownership.hasLeft = false
                 ownership.isHeld = !vm.holds.isEmpty
-                ownership.owner = entry == .start ? core.agent.host : ownership.owner
+                ownership.owner = entry == .start ? core.orders.host : ownership.owner
                 ownership.uses.removeAll { core.silentHosts.contains($0.host) }
             }
-            guard let refusal = ownership.refusal(of: entry, on: core.agent.host, isRecorded: isRecorded)
+            guard let refusal = ownership.refusal(of: entry, on: core.orders.host, isRecorded: isRecorded)
             else { continue }
             let clash = shared[vm.id].map {
                 "'\(claim.name)' uses the disk \($0) of '\(vm.name)', and two users would destroy it; "
@@ -236,7 +236,7 @@ final class StartGate: LoopPart {
 
     /// Asks the VM's home whether the guest that arrives is its own; nil if there is nobody to ask.
     private func sourceVerdict(of vm: VMEntry, _ owner: Ownership, request: String) -> SourceVerdict? {
-        guard let core, let home = owner.owner, home != core.agent.host,
+        guard let core, let home = owner.owner, home != core.orders.host,
             owner.uses.contains(where: { $0.host == home }),
             let address = core.payloads[home]?.report.facts?.migrationURI
         else { return nil }
@@ -249,7 +249,7 @@ final class StartGate: LoopPart {
         guard let core, let liveset = view.liveset else {
             return isAllowed ? nil : .wait("the daemon does not answer")
         }
-        let own = core.agent.host
+        let own = core.orders.host
         let transaction = view.transaction(followed.record, budget: core.budget)
         // A disk that is plugged into a running domain has no claim.
         let users = DiskUsers(transaction, vms: [], besides: isAllowed ? core.silentHosts : [])
@@ -313,7 +313,7 @@ final class StartGate: LoopPart {
         }
 
         let entry: Ownership.Entry = order.arrival == nil ? .order : .arrival
-        switch ownership.refusal(of: entry, on: core.agent.host, isRecorded: isRecorded) {
+        switch ownership.refusal(of: entry, on: core.orders.host, isRecorded: isRecorded) {
         case nil: return nil
         case .inUse(let use) where use.kind != .guest && use.kind != .order:
             return .preparing(name: vm.name, reason: "it \(use.words(name))")

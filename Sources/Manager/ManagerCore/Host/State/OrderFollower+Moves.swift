@@ -2,9 +2,9 @@ import DaemonAPI
 import ManagerAPI
 import PoolModel
 
-extension HostAgent {
+extension OrderFollower {
     /// What to do about an incoming guest, or one that another host has prepared for.
-    func migration(_ guest: RunningGuest, _ record: PoolRecord, _ liveset: LivesetSnapshot) -> AgentAction? {
+    func migration(_ guest: RunningGuest, _ record: PoolRecord, _ liveset: LivesetSnapshot) -> GuestAction? {
         let vm = record.vm(of: guest)
         let startOrder = vm?.startOrders.first {
             $0.host == host && $0.number == number && $0.orderID == guest.orderID
@@ -33,7 +33,7 @@ extension HostAgent {
     }
 
     /// Begins the migration when the destination is ready; it is tried once per order.
-    private func successor(of startOrder: StartOrder, _ vm: VMEntry) -> AgentAction? {
+    private func successor(of startOrder: StartOrder, _ vm: VMEntry) -> GuestAction? {
         guard let next = vm.startOrders.first(where: { $0.arrival?.of == startOrder.orderID }),
             next.arrival?.stage == .preparing, next.arrival?.cancellation == nil,
             !results.contains(where: { $0.orderID == next.orderID }),
@@ -49,7 +49,7 @@ extension HostAgent {
         _ running: [ListedGuest],
         _ record: PoolRecord,
         _ liveset: LivesetSnapshot
-    ) -> AgentAction? {
+    ) -> GuestAction? {
         // A VM was sent here just as this host asked to leave. It could neither run nor let the host go.
         if liveset.phase == "leaving", !record.isInMaintenance(host),
             running.contains(where: { $0.guest.orderID != nil })

@@ -2,7 +2,7 @@ import ManagerAPI
 import PoolModel
 
 /// Unmanaged guests, for which the master creates a start order afterwards.
-extension HostAgent {
+extension OrderFollower {
     /// What the record says of a VM on this host in its present life.
     func startOrder(on vm: VMEntry) -> StartOrder? {
         vm.startOrders.first { ($0.host == host || mutation.orderOfAnotherHost) && $0.number == number }
@@ -16,7 +16,7 @@ extension HostAgent {
     /// Gives a guest that somebody else started the order that the master made for it.
     ///
     /// From then on it is like any other: its end is reported, and it can move.
-    func takeover(_ guest: RunningGuest, _ record: PoolRecord) -> AgentAction? {
+    func takeover(_ guest: RunningGuest, _ record: PoolRecord) -> GuestAction? {
         guard guest.orderID == nil, let vm = record.vm(of: guest), let startOrder = startOrder(on: vm),
             startOrder.arrival == nil, !hasEnded(startOrder)
         else { return nil }
@@ -25,7 +25,7 @@ extension HostAgent {
 
     /// Reports guests that were found running here and have vanished.
     ///
-    /// No order asked to start them, so the agent does not restart them. The master decides.
+    /// No order asked to start them, so the follower does not restart them. The master decides.
     mutating func reportMissingUnmanaged(_ running: [ListedGuest], _ record: PoolRecord) {
         let found = ordered.filter { $0.isWantedOn && startOrder(on: $0)?.cause == .found }
         let names = found.isEmpty ? [] : Set(running.compactMap { record.vm(of: $0.guest)?.name })

@@ -4,9 +4,9 @@ import LabWorld
 import PoolModel
 
 // Trials of what a host reports after it was fenced and has rebooted.
-extension VMTrials {
-    static func reportedAfterwards(_ drill: VMDrill) -> VMTrial {
-        VMTrial(
+extension VMCases {
+    static func reportedAfterwards(_ drill: VMDrill) -> VMCase {
+        VMCase(
             name: "told-afterwards",
             expected: "after a fence every host reports the reason and time, and the flight recording replays"
         ) { drill throws(LabError) in
@@ -14,7 +14,7 @@ extension VMTrials {
             let since = LabClock.now
             try drill.fence(host)
             guard let end = try drill.waitForEnd(of: host, since: since, seconds: 90) else {
-                return VMTrial.Outcome(seen: "not reset within 90 s", seconds: 90, isAsExpected: false)
+                return VMCase.Outcome(seen: "not reset within 90 s", seconds: 90, isAsExpected: false)
             }
             var wrong: [String] = []
             if let obstacle = try drill.obstacleAfterWaiting(seconds: 300) { wrong.append(obstacle) }
@@ -29,7 +29,7 @@ extension VMTrials {
                 wrong.append("\(host.name) did not log the fence")
             }
             if let error = try recordingError(drill, host) { wrong.append(error) }
-            return VMTrial.Outcome(
+            return VMCase.Outcome(
                 seen: wrong.isEmpty
                     ? "reported by all, replayed with the same decisions" : wrong.joined(separator: "; "),
                 seconds: Double(LabClock.now - since) / 1e9,
@@ -59,9 +59,9 @@ extension VMTrials {
             ? nil : "the recording ends before the fence: \(output.suffix(300))"
     }
 
-    static func watchdogTest(_ drill: VMDrill) -> VMTrial {
+    static func watchdogTest(_ drill: VMDrill) -> VMCase {
         let bound = watchdogBound(drill)
-        return VMTrial(
+        return VMCase(
             name: "watchdog-test",
             expected:
                 "'holdfast watchdog test' on a host that left: reset within \(words(bound)), reported by 'info'"
@@ -72,7 +72,7 @@ extension VMTrials {
                 "holdfast watchdog test --yes --config \(VMPlan.configuration)"
             )
             guard let refused, refused.status != 0 else {
-                return VMTrial.Outcome(seen: "a member was tested", seconds: 0, isAsExpected: false)
+                return VMCase.Outcome(seen: "a member was tested", seconds: 0, isAsExpected: false)
             }
             let moved = drill.vms.filter { drill.writer(of: $0)?.contains(host.name) == true }
             try drill.leave(host, stopping: moved)

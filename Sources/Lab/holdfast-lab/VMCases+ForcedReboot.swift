@@ -3,14 +3,14 @@ import LabPlatform
 import LabWorld
 import PoolModel
 
-extension VMTrials {
-    static func forcedReboots(_ drill: VMDrill) -> [VMTrial] {
+extension VMCases {
+    static func forcedReboots(_ drill: VMDrill) -> [VMCase] {
         FileTree.exists(VMPlan.systemdShutdown) ? [forcedReboot(drill)] : []
     }
 
     /// `systemctl reboot --force` makes PID 1 run this program at once.
-    private static func forcedReboot(_ drill: VMDrill) -> VMTrial {
-        VMTrial(name: "forced-reboot", expected: "a tombstone, no sysrq: \(soonerThanSilence(drill))") {
+    private static func forcedReboot(_ drill: VMDrill) -> VMCase {
+        VMCase(name: "forced-reboot", expected: "a tombstone, no sysrq: \(soonerThanSilence(drill))") {
             drill throws(LabError) in
             let host = drill.host(victim)
             // A host without guests would simply leave, and the permit of a recent start prevents the proof.
@@ -44,14 +44,14 @@ extension VMTrials {
         since: Int64,
         because cause: String,
         begun: () -> Int64
-    ) throws(LabError) -> VMTrial.Outcome {
+    ) throws(LabError) -> VMCase.Outcome {
         let peer = drill.host(1)
         guard try drill.wait(seconds: 90, until: { peer.line(with: " adopted (", since: since) != nil }),
             let adopted = peer.line(with: " adopted (", since: since)
-        else { return VMTrial.Outcome(seen: "not removed within 90 s", seconds: 90, isAsExpected: false) }
+        else { return VMCase.Outcome(seen: "not removed within 90 s", seconds: 90, isAsExpected: false) }
         let seconds = Double(adopted - begun()) / 1e9
         let isReported = peer.line(with: cause, since: since) != nil
-        return VMTrial.Outcome(
+        return VMCase.Outcome(
             seen: "removed; \(peer.name) \(isReported ? "logged" : "did not log") '\(cause)'",
             seconds: seconds,
             isAsExpected: isReported && seconds < leastSilence(drill)

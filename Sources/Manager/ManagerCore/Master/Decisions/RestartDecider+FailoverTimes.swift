@@ -3,10 +3,10 @@ import ManagerAPI
 import PoolModel
 
 extension RestartDecider {
-    /// The times of the recovery that `order` completes now.
+    /// The times of the failover that `order` completes now.
     ///
-    /// It is nil if the start is not a recovery, or if this host's daemon did not see the loss.
-    mutating func recovery(of vm: VMEntry, by order: StartOrder, _ input: DecisionInput) -> RecoveryTimes? {
+    /// It is nil if the start is not a failover, or if this host's daemon did not see the loss.
+    mutating func failover(of vm: VMEntry, by order: StartOrder, _ input: DecisionInput) -> FailoverTimes? {
         guard let proof = order.proofs.first,
             let loss = input.liveset.losses.first(where: {
                 $0.index == proof.index && $0.number == proof.number
@@ -24,7 +24,7 @@ extension RestartDecider {
             defer { reached = max(reached, end) }
             return Int(max(end - reached, 0) / 1_000_000)
         }
-        var times = RecoveryTimes()
+        var times = FailoverTimes()
         times.detectMilliseconds = phase(until: loss.noticedAtNanoseconds)
         times.agreeMilliseconds = phase(until: loss.removedAtNanoseconds)
         times.certifyMilliseconds = phase(until: loss.certifiedAtNanoseconds)

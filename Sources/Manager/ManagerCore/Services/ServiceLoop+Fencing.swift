@@ -5,7 +5,7 @@ import PoolModel
 // What the service loop does about lost hosts: it switches them off, and frees their disk locks.
 extension ServiceLoop {
     /// Steps both deciders with one answer of the daemon, and returns whether to ask again soon.
-    func recover() -> Bool {
+    func fenceLostHosts() -> Bool {
         let reports = seen.view.reports
         let isAnyOut = reports.contains { row, report in
             seen.view.liveset?.members[row] == nil && !report.diskClients.isEmpty

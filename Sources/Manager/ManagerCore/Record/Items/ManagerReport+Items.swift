@@ -1,9 +1,9 @@
 import ManagerAPI
 
 /// A report as items; each part that grows with the pool has its own.
-extension AgentReport {
+extension ManagerReport {
     /// What turns `old` into this report.
-    package func changes(since old: AgentReport?, _ coding: any ItemCoding) throws(RecordError) -> [String:
+    package func changes(since old: ManagerReport?, _ coding: any ItemCoding) throws(RecordError) -> [String:
         String]
     {
         var changes = ItemChanges(coding: coding)
@@ -19,7 +19,7 @@ extension AgentReport {
     }
 
     /// `old` after `changes`; its guests are in the order of their ids.
-    package init(_ old: AgentReport?, after changes: ItemChanges) throws(RecordError) {
+    package init(_ old: ManagerReport?, after changes: ItemChanges) throws(RecordError) {
         guard let rest = try changes.value("report", was: old) else { throw .malformed("it has no report") }
         self = rest
         let former = old?.hypervisor?.inspection
@@ -34,7 +34,7 @@ extension AgentReport {
         running = guests.keys.sorted().compactMap { guests[$0] }
     }
 
-    private var rest: AgentReport {
+    private var rest: ManagerReport {
         var rest = self
         rest.running = []
         rest.requests = []

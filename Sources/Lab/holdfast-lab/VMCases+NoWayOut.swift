@@ -4,10 +4,10 @@ import LabWorld
 import PoolModel
 
 // Trials with a watchdog that cannot be stopped once it is armed (decision 0061).
-extension VMTrials {
+extension VMCases {
     /// Each step lasts longer than the watchdog timeout, so a missed feed causes a reset.
-    static func noWayOut(_ drill: VMDrill) -> VMTrial {
-        VMTrial(
+    static func noWayOut(_ drill: VMDrill) -> VMCase {
+        VMCase(
             name: "nowayout",
             expected:
                 "leave, kill the daemon, leave again, stop and start it: the watchdog is fed and no host is reset"
@@ -32,7 +32,7 @@ extension VMTrials {
                     seen.append("nothing was left behind to feed it")
                 }
             }
-            return VMTrial.Outcome(
+            return VMCase.Outcome(
                 seen: seen.isEmpty ? "no host was reset" : seen.joined(separator: ", "),
                 seconds: Double(LabClock.now - since) / 1e9,
                 isAsExpected: seen.isEmpty

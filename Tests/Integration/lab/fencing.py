@@ -11,7 +11,7 @@ from lab import Failed, Pool, run, within
 from lab.boards import SECRET, toml
 
 
-class RecoveryPool(Pool):
+class FencingPool(Pool):
     def after_boot(self):
         self.work.chmod(0o700)
         self.write_secret("secret", SECRET)

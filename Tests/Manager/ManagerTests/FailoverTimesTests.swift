@@ -5,8 +5,8 @@ import Testing
 
 @testable import ManagerCore
 
-@Suite("The times of a recovery")
-struct RecoveryTimesTests {
+@Suite("The times of a failover")
+struct FailoverTimesTests {
     private var pool = PoolFixture()
     private var decider = RestartDecider()
 
@@ -32,7 +32,7 @@ struct RecoveryTimesTests {
         pool.decide(&decider)
     }
 
-    private var phases: [Int]? { pool.record.ledger.entries.last?.recovery?.phases.map(\.milliseconds) }
+    private var phases: [Int]? { pool.record.ledger.entries.last?.failover?.phases.map(\.milliseconds) }
 
     @Test("the line that reports the VM running holds all five phases, and the totals count them")
     mutating func allPhases() {
@@ -41,7 +41,7 @@ struct RecoveryTimesTests {
         #expect(phases == [5000, 2000, 23_000, 1000, 2500])
         let totals = pool.record.ledger.totals
         #expect(totals?.starts == ["requested": 1, "host-lost": 1])
-        #expect(totals?.recoveries["total"]?.sumMicroseconds == 33_500_000)
+        #expect(totals?.failovers["total"]?.sumMicroseconds == 33_500_000)
     }
 
     @Test("a manager that restarts during the start is at most a second off, and the total is exact")
@@ -59,12 +59,12 @@ struct RecoveryTimesTests {
         #expect(phases == nil && pool.record.ledger.totals?.starts["host-lost"] == 1)
     }
 
-    @Test("an operator's later start of an unprotected VM is not a recovery")
+    @Test("an operator's later start of an unprotected VM is not a failover")
     mutating func laterStart() {
         lose(.unprotected)
         pool.seconds += 3600
         pool.ask(.start(name: "db", host: nil, overrides: nil), with: &decider)
         finishStart(after: 1)
-        #expect(pool.startOrder("db")?.isRunning == true && pool.record.ledger.totals?.lastRecovery == nil)
+        #expect(pool.startOrder("db")?.isRunning == true && pool.record.ledger.totals?.lastFailover == nil)
     }
 }

@@ -53,7 +53,7 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
 }
 
 /// What one host's manager says of its host: the evidence on which the master decides ([ACT-1], [ACT-3]).
-package struct AgentReport: Codable, Hashable, Sendable {
+package struct ManagerReport: Codable, Hashable, Sendable {
     /// The host's row.
     package var host: Int
     /// The boot in which it was written.

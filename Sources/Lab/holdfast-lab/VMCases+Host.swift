@@ -4,10 +4,10 @@ import LabWorld
 import PoolModel
 
 // Trials in which a daemon or its whole host fails.
-extension VMTrials {
-    static func killed(_ drill: VMDrill) -> VMTrial {
+extension VMCases {
+    static func killed(_ drill: VMDrill) -> VMCase {
         let watched = (drill.timing.watchdog * 2).inSeconds
-        return VMTrial(
+        return VMCase(
             name: "daemon-killed",
             expected: "SIGKILL: the same view after \(words(watched)), no host is reset"
         ) {
@@ -29,9 +29,9 @@ extension VMTrials {
         }
     }
 
-    static func stopped(_ drill: VMDrill) -> VMTrial {
+    static func stopped(_ drill: VMDrill) -> VMCase {
         let bound = watchdogBound(drill)
-        return VMTrial(
+        return VMCase(
             name: "daemon-stopped",
             expected: "SIGSTOP: reset by the watchdog within \(words(bound))"
         ) {
@@ -43,10 +43,10 @@ extension VMTrials {
         }
     }
 
-    static func starved(_ drill: VMDrill) -> VMTrial {
+    static func starved(_ drill: VMDrill) -> VMCase {
         let timing = drill.timing
         let bound = (timing.grace + timing.feedPeriod).inSeconds + 1 + slack
-        return VMTrial(
+        return VMCase(
             name: "cpu-starved",
             expected: "SCHED_RR 99 hogs on every CPU: reset within \(words(bound))"
         ) {
@@ -82,9 +82,9 @@ extension VMTrials {
         }
     }
 
-    static func panic(_ drill: VMDrill) -> VMTrial {
+    static func panic(_ drill: VMDrill) -> VMCase {
         let bound = watchdogBound(drill)
-        return VMTrial(name: "kernel-panic", expected: "reset by the watchdog within \(words(bound))") {
+        return VMCase(name: "kernel-panic", expected: "reset by the watchdog within \(words(bound))") {
             drill throws(LabError) in
             let since = LabClock.now
             let host = drill.host(victim)
@@ -94,9 +94,9 @@ extension VMTrials {
     }
 
     /// softdog was seen to stop when the kernel panics, so the kernel must reset the host itself.
-    static func panicWithTimeout(_ drill: VMDrill) -> VMTrial {
+    static func panicWithTimeout(_ drill: VMDrill) -> VMCase {
         let bound = 2 + slack
-        return VMTrial(
+        return VMCase(
             name: "kernel-panic",
             expected: "kernel.panic = 2: reset by the kernel within \(words(bound))"
         ) {
@@ -109,10 +109,9 @@ extension VMTrials {
     }
 
     /// An emulated processor takes a minute or two to fill the memory.
-    static func memory(_ drill: VMDrill) -> VMTrial {
+    static func memory(_ drill: VMDrill) -> VMCase {
         let watched = drill.timing.grace.inSeconds * 2
-        return VMTrial(name: "memory-exhausted", expected: "the kernel kills a memory hog: no host is reset")
-        {
+        return VMCase(name: "memory-exhausted", expected: "the kernel kills a memory hog: no host is reset") {
             drill throws(LabError) in
             let host = drill.host(victim)
             let since = LabClock.now
@@ -123,7 +122,7 @@ extension VMTrials {
             }
             guard isOver else {
                 let seen = "the kernel never ran out of memory"
-                return VMTrial.Outcome(seen: seen, seconds: 240, isAsExpected: false)
+                return VMCase.Outcome(seen: seen, seconds: 240, isAsExpected: false)
             }
             let ended = try drill.watch(seconds: watched, since: since)
             var outcome = unharmed(ended, since: since)

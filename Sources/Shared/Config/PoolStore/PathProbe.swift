@@ -7,7 +7,7 @@ import Synchronization
 /// Tests heartbeat paths with probes, in both directions, before anything relies on them.
 ///
 /// It also answers the probes of others, so hosts can test addresses on which no daemon listens yet.
-package final class PathTrial: Sendable {
+package final class PathProbe: Sendable {
     private struct Ears: ~Copyable {
         var sockets: UDPTransport
         var authenticator: HMACAuthenticator

@@ -4,7 +4,7 @@ package import ManagerAPI
 import PoolModel
 
 /// One thing that a host's manager has to do with its own guests.
-package enum AgentAction: Hashable, Sendable {
+package enum GuestAction: Hashable, Sendable {
     /// Start a VM by this order, if the daemon permits it at that moment.
     case start(GuestSpec, StartOrder)
     /// Adopt an unmanaged guest under this order.
@@ -46,7 +46,7 @@ package struct ListedGuest: Hashable, Sendable {
 /// This is a decider. The thread that owns it also calls the driver, so starts and reports never overlap
 /// ([ACT-1]: "under one lock"). Its reports stay binding after a manager restart, because it continues from
 /// the host's newest report.
-package struct HostAgent: Sendable {
+package struct OrderFollower: Sendable {
     /// The host's row.
     package let host: Int
     package let boot: String
@@ -65,21 +65,21 @@ package struct HostAgent: Sendable {
     /// Why orders wait here.
     package private(set) var waiting: [String: String] = [:]
     /// The newest report of each host, which carries the confirmations of migrations.
-    var reports: [Int: AgentReport] = [:]
+    var reports: [Int: ManagerReport] = [:]
     private var liveset: LivesetSnapshot?
     private var hasForgotten: Bool
-    /// As in `AgentReport`.
+    /// As in `ManagerReport`.
     private var interruptedSequence: String?
     /// This run asked the daemon to leave for maintenance.
     var hasAskedToLeave = false
     var mutation = Mutation()
 
-    /// Creates the agent of `host`, continuing from the newest report in its area.
+    /// Creates the follower of `host`, continuing from the newest report in its area.
     ///
     /// `hasForgotten` means that this report is lost. Earlier orders may already have run and ended, and the
-    /// master may know that. The agent therefore reports each of its orders in the first record as failed,
+    /// master may know that. The follower therefore reports each of its orders in the first record as failed,
     /// and carries out none of them.
-    package init(host: Int, boot: String, previous: AgentReport?, hasForgotten: Bool = false) {
+    package init(host: Int, boot: String, previous: ManagerReport?, hasForgotten: Bool = false) {
         self.host = host
         self.boot = boot
         self.hasForgotten = hasForgotten
@@ -138,10 +138,10 @@ package struct HostAgent: Sendable {
     // MARK: What to do
 
     /// Records the other hosts' reports.
-    package mutating func learn(_ reports: [Int: AgentReport]) { self.reports = reports }
+    package mutating func learn(_ reports: [Int: ManagerReport]) { self.reports = reports }
 
     /// What to do now, given what runs; stops before starts.
-    package mutating func actions(_ running: [ListedGuest]) -> [AgentAction] {
+    package mutating func actions(_ running: [ListedGuest]) -> [GuestAction] {
         guard let liveset else { return [] }
         if liveset.isFencing {
             return running.map { .kill(vm: $0.guest.id, why: "this host fences itself") }
@@ -168,7 +168,7 @@ package struct HostAgent: Sendable {
     }
 
     /// Guests of an earlier life of this host: that life is certified dead, and somebody else may run them.
-    private func leftovers(_ running: [ListedGuest], _ liveset: LivesetSnapshot) -> [AgentAction] {
+    private func leftovers(_ running: [ListedGuest], _ liveset: LivesetSnapshot) -> [GuestAction] {
         let life = max(number, liveset.ownNumber)
         return running.compactMap { listed in
             guard let started = listed.number, started < life else { return nil }
@@ -179,7 +179,7 @@ package struct HostAgent: Sendable {
         }
     }
 
-    private func stops(_ running: [ListedGuest], _ record: PoolRecord) -> [AgentAction] {
+    private func stops(_ running: [ListedGuest], _ record: PoolRecord) -> [GuestAction] {
         running.compactMap { listed in
             // Leave a guest alone until the master knows of it; somebody may have started it manually.
             guard let vm = record.vm(of: listed.guest), let order = startOrder(on: vm),
@@ -199,7 +199,7 @@ package struct HostAgent: Sendable {
         _ vm: VMEntry,
         _ record: PoolRecord,
         _ liveset: LivesetSnapshot
-    ) -> AgentAction? {
+    ) -> GuestAction? {
         guard let startOrder = startOrder(on: vm) else { return nil }
         guard !results.contains(where: { $0.orderID == startOrder.orderID }) || mutation.finishedOrderRepeated
         else { return nil }
@@ -296,9 +296,9 @@ package struct HostAgent: Sendable {
 
     /// What this host reports about itself, with everything that runs at this moment.
     package func report(_ running: [ListedGuest], totalMiB: Int, requests: [HostRequest], beat: UInt64)
-        -> AgentReport
+        -> ManagerReport
     {
-        var report = AgentReport(host: host, boot: boot)
+        var report = ManagerReport(host: host, boot: boot)
         report.number = number
         report.epoch = epoch
         report.seen = seen

@@ -3,7 +3,7 @@ import LabWorld
 import PoolModel
 
 /// One test on a pool of emulated hosts, with its expected outcome.
-struct VMTrial {
+struct VMCase {
     struct Outcome {
         var seen: String
         /// The time from the fault to the observed outcome.
@@ -19,9 +19,9 @@ struct VMTrial {
 }
 
 /// The trials, and how they are judged.
-enum VMTrials {
+enum VMCases {
     /// The trials that this pool supports.
-    static func all(_ drill: VMDrill) -> [VMTrial] {
+    static func all(_ drill: VMDrill) -> [VMCase] {
         let isSoftdog = drill.pool.plan.kernel == .cloud
         // The second trial shows that this watchdog still resets a host that stops feeding it.
         if drill.pool.plan.hasNoWayOut { return [noWayOut(drill), stopped(drill), sysrq(drill)] }
@@ -73,11 +73,11 @@ enum VMTrials {
         by ways: Set<VMHappening.End>,
         from start: Start,
         bound: Double
-    ) throws(LabError) -> VMTrial.Outcome {
+    ) throws(LabError) -> VMCase.Outcome {
         guard let end = try drill.waitForEnd(of: host, since: since, seconds: 90) else {
-            return VMTrial.Outcome(seen: "not reset within 90 s", seconds: 90, isAsExpected: false)
+            return VMCase.Outcome(seen: "not reset within 90 s", seconds: 90, isAsExpected: false)
         }
-        var outcome = VMTrial.Outcome(
+        var outcome = VMCase.Outcome(
             seen: "reset by \(end.how.rawValue)",
             seconds: Double(end.at - since) / 1e9,
             isAsExpected: ways.contains(end.how)
@@ -106,8 +106,8 @@ enum VMTrials {
     private static let fenceWords = "this host stops itself"
 
     /// The outcome of a trial in which no host may be reset.
-    static func unharmed(_ ended: [String], since: Int64) -> VMTrial.Outcome {
-        VMTrial.Outcome(
+    static func unharmed(_ ended: [String], since: Int64) -> VMCase.Outcome {
+        VMCase.Outcome(
             seen: ended.isEmpty ? "no host was reset" : "reset: \(ended.joined(separator: ", "))",
             seconds: Double(LabClock.now - since) / 1e9,
             isAsExpected: ended.isEmpty

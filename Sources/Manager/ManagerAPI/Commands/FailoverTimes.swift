@@ -1,7 +1,7 @@
 package import DaemonAPI
 
 /// How long each phase took from the failure of a host until one of its VMs ran again, on the master's clock.
-package struct RecoveryTimes: Codable, Hashable, Sendable {
+package struct FailoverTimes: Codable, Hashable, Sendable {
     /// From the host's last sign of life until the master noticed the silence.
     package var detectMilliseconds = 0
     /// From then until the master adopted a view without the host.
@@ -39,16 +39,16 @@ package struct RecoveryTimes: Codable, Hashable, Sendable {
 package struct LedgerTotals: Codable, Hashable, Sendable {
     /// How many starts succeeded, by their cause: `requested`, `host-lost`, `crashed`.
     package var starts: [String: UInt64] = [:]
-    /// The times of all recoveries, by the name of the phase; `total` holds their sums.
-    package var recoveries: [String: HistogramReport] = [:]
-    package var lastRecovery: RecoveryTimes?
+    /// The times of all failovers, by the name of the phase; `total` holds their sums.
+    package var failovers: [String: HistogramReport] = [:]
+    package var lastFailover: FailoverTimes?
     /// When it was complete, in seconds since 1970.
-    package var lastRecoveryWallSeconds: Int64?
+    package var lastFailoverWallSeconds: Int64?
 
-    /// A histogram without recoveries.
+    /// A histogram without failovers.
     ///
     /// Its bounds go from 0.25 s to 10 min.
-    package static let noRecoveries = HistogramReport(
+    package static let noFailovers = HistogramReport(
         boundsMicroseconds: [
             250, 1000, 2500, 5000, 10_000, 20_000, 30_000, 45_000, 60_000, 120_000, 300_000, 600_000,
         ]
@@ -57,11 +57,11 @@ package struct LedgerTotals: Codable, Hashable, Sendable {
 
     package init() {}
 
-    package mutating func add(_ recovery: RecoveryTimes, wallSeconds: Int64) {
-        for (name, milliseconds) in recovery.phases + [("total", recovery.totalMilliseconds)] {
-            recoveries[name, default: LedgerTotals.noRecoveries].add(microseconds: Int64(milliseconds) * 1000)
+    package mutating func add(_ failover: FailoverTimes, wallSeconds: Int64) {
+        for (name, milliseconds) in failover.phases + [("total", failover.totalMilliseconds)] {
+            failovers[name, default: LedgerTotals.noFailovers].add(microseconds: Int64(milliseconds) * 1000)
         }
-        lastRecovery = recovery
-        lastRecoveryWallSeconds = wallSeconds
+        lastFailover = failover
+        lastFailoverWallSeconds = wallSeconds
     }
 }

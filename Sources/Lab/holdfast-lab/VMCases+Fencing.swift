@@ -4,10 +4,10 @@ import LabWorld
 import PoolModel
 
 // Trials of self-fencing by the daemon.
-extension VMTrials {
-    static func sysrq(_ drill: VMDrill) -> VMTrial {
+extension VMCases {
+    static func sysrq(_ drill: VMDrill) -> VMCase {
         let bound = fenceSequence(drill)
-        return VMTrial(name: "sysrq", expected: "reset by sysrq within \(words(bound)) of lease expiry") {
+        return VMCase(name: "sysrq", expected: "reset by sysrq within \(words(bound)) of lease expiry") {
             drill throws(LabError) in
             let host = drill.host(victim)
             let hadGuests = drill.status(of: host)?.hasGuests ?? true
@@ -20,9 +20,9 @@ extension VMTrials {
         }
     }
 
-    static func watchdogOnly(_ drill: VMDrill) -> VMTrial {
+    static func watchdogOnly(_ drill: VMDrill) -> VMCase {
         let bound = watchdogBound(drill)
-        return VMTrial(
+        return VMCase(
             name: "watchdog-only",
             expected: "sysrq and reboot(2) do nothing: watchdog within \(words(bound))"
         ) { drill throws(LabError) in
@@ -34,9 +34,9 @@ extension VMTrials {
         }
     }
 
-    static func storageOfOne(_ drill: VMDrill) -> VMTrial {
+    static func storageOfOne(_ drill: VMDrill) -> VMCase {
         let bound = drill.timing.grace.inSeconds + fenceSequence(drill)
-        return VMTrial(
+        return VMCase(
             name: "storage-of-one",
             expected: "one host's statefile hangs: reset by sysrq within \(words(bound))"
         ) {
@@ -48,9 +48,9 @@ extension VMTrials {
         }
     }
 
-    static func storageOfAll(_ drill: VMDrill) -> VMTrial {
+    static func storageOfAll(_ drill: VMDrill) -> VMCase {
         let hanging = drill.timing.grace.inSeconds * 2
-        return VMTrial(
+        return VMCase(
             name: "storage-of-all",
             expected: "every statefile hangs for \(words(hanging)): no host is reset"
         ) {
@@ -63,10 +63,10 @@ extension VMTrials {
         }
     }
 
-    static func hungFileSystem(_ drill: VMDrill) -> VMTrial {
+    static func hungFileSystem(_ drill: VMDrill) -> VMCase {
         let bound = fenceSequence(drill)
         let quiet = drill.timing.grace.inSeconds * 2
-        return VMTrial(
+        return VMCase(
             name: "file-system-hung",
             expected:
                 "the daemon's files hang: no reset for \(words(quiet)); when fenced, sysrq within \(words(bound))"
@@ -81,7 +81,7 @@ extension VMTrials {
                 status.lease.leftMilliseconds ?? 0 > 0
             else {
                 let seen = "its daemon hangs or is no longer a member"
-                return VMTrial.Outcome(seen: seen, seconds: quiet, isAsExpected: false)
+                return VMCase.Outcome(seen: seen, seconds: quiet, isAsExpected: false)
             }
             try drill.fence(host)
             var outcome = try judge(drill, host, since: since, by: [.sysrq], from: .fence, bound: bound)
@@ -90,10 +90,10 @@ extension VMTrials {
         }
     }
 
-    static func crashLimit(_ drill: VMDrill) -> VMTrial {
+    static func crashLimit(_ drill: VMDrill) -> VMCase {
         let limit = VMPlan.crashLimit
         let bound = fenceSequence(drill)
-        return VMTrial(
+        return VMCase(
             name: "crash-limit",
             expected: "\(limit) crashes in a row: a fence with that reason, by sysrq within \(words(bound))"
         ) { drill throws(LabError) in

@@ -4,24 +4,24 @@ import MessageAuthentication
 import PoolModel
 import Testing
 
-@Suite("The gate before the engine")
-struct HeartbeatGateTests {
+@Suite("The verifier before the engine")
+struct HeartbeatVerifierTests {
     @Test("the copies of a heartbeat over other networks are duplicates, not replays")
     func duplicates() throws {
-        var bench = try GateBench()
+        var bench = try VerifierBench()
         for sequence in UInt64(1)...100 {
             let datagram = bench.datagram(sequence: sequence)
             #expect(bench.admit(datagram) == .accepted)
             for _ in 0..<3 { #expect(bench.admit(datagram) == .duplicate(HostIndex(1))) }
         }
-        #expect(bench.gate.counters.accepted == 100)
-        #expect(bench.gate.counters.duplicates == 300)
-        for cause in RejectionCause.allCases { #expect(bench.gate.counters[cause] == 0) }
+        #expect(bench.verifier.counters.accepted == 100)
+        #expect(bench.verifier.counters.duplicates == 300)
+        for cause in RejectionCause.allCases { #expect(bench.verifier.counters[cause] == 0) }
     }
 
     @Test("a network that lags brings duplicates up to 64 heartbeats back, and replays beyond")
     func window() throws {
-        var bench = try GateBench()
+        var bench = try VerifierBench()
         for sequence in UInt64(1)...100 { _ = bench.admit(bench.datagram(sequence: sequence)) }
         #expect(bench.admit(bench.datagram(sequence: 37)) == .duplicate(HostIndex(1)))
         #expect(bench.admit(bench.datagram(sequence: 36)) == .rejected(.replayed))
@@ -35,7 +35,7 @@ struct HeartbeatGateTests {
 
     @Test("each cause before the message code is reported exactly, and costs no code")
     func cheapCauses() throws {
-        var bench = try GateBench()
+        var bench = try VerifierBench()
         let good = bench.datagram(sequence: 1)
         func changed(_ offset: Int, _ value: UInt8) -> [UInt8] {
             var copy = good
@@ -55,7 +55,7 @@ struct HeartbeatGateTests {
         #expect(bench.admit(good, from: HostIndex(2)) == .rejected(.otherAddress))
         #expect(bench.admit(changed(24, 2), from: HostIndex(2)) == .rejected(.wrongCode))
         #expect(bench.admit(good, from: HostIndex(1)) == .accepted)
-        let counters = bench.gate.counters
+        let counters = bench.verifier.counters
         #expect(counters[.tooShort] == 2)
         #expect(counters[.newerFormat] == 2)
         #expect(counters[.unknownSender] == 2)
@@ -64,7 +64,7 @@ struct HeartbeatGateTests {
 
     @Test("authentic nonsense is refused and changes nothing")
     func wrongContent() throws {
-        var bench = try GateBench()
+        var bench = try VerifierBench()
         let good = bench.datagram(sequence: 9)
         // phase, host count, sign of D, spare bits of the echo kinds
         for (offset, value) in [(25, 99), (27, 4), (87, 0x80), (88, 0x40)] as [(Int, UInt8)] {
@@ -80,7 +80,7 @@ struct HeartbeatGateTests {
 
     @Test("a newer sender's additional fields are passed over")
     func newerSender() throws {
-        var bench = try GateBench()
+        var bench = try VerifierBench()
         var datagram = bench.datagram(sequence: 9)
         datagram.insert(contentsOf: [UInt8](repeating: 7, count: 500), at: datagram.count - 32)
         datagram[4] = 2
@@ -90,7 +90,7 @@ struct HeartbeatGateTests {
 
     @Test("a lower incarnation number is dropped from the first heartbeat of a higher one on")
     func incarnations() throws {
-        var bench = try GateBench()
+        var bench = try VerifierBench()
         #expect(bench.admit(bench.datagram(number: 4, run: 1, sequence: 50, echo: 7)) == .accepted)
         #expect(bench.admit(bench.datagram(number: 5, run: 2, sequence: 1)) == .accepted)
         #expect(
@@ -98,12 +98,12 @@ struct HeartbeatGateTests {
                 == .rejected(.lowerIncarnation)
         )
         #expect(bench.admit(bench.datagram(number: 5, run: 2, sequence: 2)) == .accepted)
-        #expect(bench.gate.counters[.lowerIncarnation] == 1)
+        #expect(bench.verifier.counters[.lowerIncarnation] == 1)
     }
 
     @Test("a restarted daemon is let in with its first echo, and its former run is refused from then on")
     func restart() throws {
-        var bench = try GateBench()
+        var bench = try VerifierBench()
         #expect(bench.admit(bench.datagram(run: 1, sequence: 1, echo: 10)) == .accepted)
         #expect(bench.admit(bench.datagram(run: 2, sequence: 1)) == .rejected(.unconfirmedRun))
         #expect(bench.admit(bench.datagram(run: 1, sequence: 2, echo: 11)) == .accepted)
@@ -114,7 +114,7 @@ struct HeartbeatGateTests {
 
     @Test("a run forgotten after many restarts stays refused: its echoes are too old")
     func forgottenRuns() throws {
-        var bench = try GateBench()
+        var bench = try VerifierBench()
         var replays: [[UInt8]] = []
         for run in UInt64(1)...10 {
             replays.append(bench.datagram(run: run, sequence: 9, echo: run * 10))
@@ -129,7 +129,7 @@ struct HeartbeatGateTests {
         "replays from before this daemon's start cannot keep the living run out, not for longer than one echo"
     )
     func replaysAfterOwnRestart() throws {
-        var bench = try GateBench()
+        var bench = try VerifierBench()
         let formerNonce = RunNonce(0xDEAD)
         for run in UInt64(1)...6 {
             #expect(
@@ -151,7 +151,7 @@ struct HeartbeatGateTests {
 
     @Test("two daemons that restart at once find each other")
     func bothRestart() throws {
-        var bench = try GateBench()
+        var bench = try VerifierBench()
         #expect(bench.admit(bench.datagram(run: 1, sequence: 1)) == .accepted)
         #expect(bench.admit(bench.datagram(run: 1, sequence: 2, echo: 1)) == .accepted)
         #expect(bench.admit(bench.datagram(run: 1, sequence: 3)) == .accepted)
@@ -159,20 +159,26 @@ struct HeartbeatGateTests {
 
     @Test("both keys are taken while one is rotated, and the old one's use is counted")
     func rotation() throws {
-        var bench = try GateBench()
-        bench.verifier = HMACAuthenticator(current: try GateBench.key(2), previous: try GateBench.key(1))
+        var bench = try VerifierBench()
+        bench.authenticator = HMACAuthenticator(
+            current: try VerifierBench.key(2),
+            previous: try VerifierBench.key(1)
+        )
         #expect(bench.admit(bench.datagram(sequence: 1)) == .accepted)
-        #expect(bench.gate.counters.underPreviousKey == 1)
-        bench.signer = HMACAuthenticator(current: try GateBench.key(2), previous: try GateBench.key(1))
+        #expect(bench.verifier.counters.underPreviousKey == 1)
+        bench.signer = HMACAuthenticator(
+            current: try VerifierBench.key(2),
+            previous: try VerifierBench.key(1)
+        )
         #expect(bench.admit(bench.datagram(sequence: 2)) == .accepted)
-        #expect(bench.gate.counters.underPreviousKey == 1)
-        bench.verifier = HMACAuthenticator(current: try GateBench.key(3))
+        #expect(bench.verifier.counters.underPreviousKey == 1)
+        bench.authenticator = HMACAuthenticator(current: try VerifierBench.key(3))
         #expect(bench.admit(bench.datagram(sequence: 3)) == .rejected(.wrongCode))
     }
 
     @Test("peers are judged apart")
     func peers() throws {
-        var bench = try GateBench()
+        var bench = try VerifierBench()
         for row in 1...2 {
             var heartbeat = Heartbeat(
                 sender: HostIndex(row),
