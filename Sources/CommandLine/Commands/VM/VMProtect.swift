@@ -221,7 +221,7 @@ struct VMProtect: RequestCommand {
             try submit(change).requireAnswer()
             outcome.notes.append("UEFI variables and TPM state are kept in \(folder) (guest-state-directory)")
         } catch {
-            let reason = (error as? CommandFailure)?.message ?? error.localizedDescription
+            let reason = (error as? CommandFailure)?.message ?? FileWords.of(error)
             outcome.obstacles.append("\(folder) is not the guest-state-directory: \(reason)")
             return false
         }
