@@ -146,6 +146,27 @@ void hf_thread_set_name(const char *name) {
     pthread_setname_np(pthread_self(), text);
 }
 
+static _Atomic int is_memory_locked;
+
+/* mlockall fills each new stack to its end. An ordinary thread gives back the part that it has not reached, and each page
+ * is locked again when it is first used. Such a page is never read from a disk. */
+static void lock_stack_on_use(void) {
+    pthread_attr_t attributes;
+    if (pthread_getattr_np(pthread_self(), &attributes)) return;
+    void *lowest;
+    size_t size;
+    int error = pthread_attr_getstack(&attributes, &lowest, &size);
+    pthread_attr_destroy(&attributes);
+    if (error) return;
+    size_t page = (size_t)sysconf(_SC_PAGESIZE), margin = 64 << 10;
+    size_t below = (uintptr_t)__builtin_frame_address(0) - (uintptr_t)lowest;
+    if (below <= margin) return;
+    size_t unused = (below - margin) / page * page;
+    if (munlock(lowest, unused) < 0) return;
+    madvise(lowest, unused, MADV_DONTNEED);
+    if (mlock2(lowest, unused, MLOCK_ONFAULT) < 0) mlock(lowest, unused);
+}
+
 static void *trampoline(void *argument) {
     struct start *start = argument;
     hf_thread_set_name(start->name);
@@ -155,6 +176,7 @@ static void *trampoline(void *argument) {
     size_t stack_size = start->priority > 0 ? start->stack_size : 0;
     sem_post(&start->started);
     touch_stack(stack_size);
+    if (stack_size == 0 && is_memory_locked) lock_stack_on_use();
     body(context);
     return NULL;
 }
@@ -194,4 +216,8 @@ int hf_thread_start(hf_thread_body body, void *context, const char *name, int pr
 
 int hf_thread_join(uint64_t handle) { return -pthread_join((pthread_t)handle, NULL); }
 
-int hf_lock_all_memory(void) { return mlockall(MCL_CURRENT | MCL_FUTURE) < 0 ? -errno : 0; }
+int hf_lock_all_memory(void) {
+    if (mlockall(MCL_CURRENT | MCL_FUTURE) < 0) return -errno;
+    is_memory_locked = 1;
+    return 0;
+}
