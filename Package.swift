@@ -434,7 +434,7 @@ let package = Package(
             [
                 "ClusterStack", "EngineTests", "Explorer", "FailoverPlanner", "FlightFormat", "LabPlatform",
                 "LabWorld", "LivesetEngine", "ManagerAPI", "NodeRuntime", "PoolChange", "PoolModel",
-                "ProofTests", "SharedTests", "RuntimeFakes", "Simulator", "SimulatorProof",
+                "ProofTests", "ManagerTests", "SharedTests", "RuntimeFakes", "Simulator", "SimulatorProof",
                 "SimulatorScenarios",
                 "SlowSuites", "holdfast-sim",
             ]

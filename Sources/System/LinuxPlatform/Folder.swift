@@ -12,11 +12,11 @@ package enum Folder {
     }
 
     /// Creates a folder and the missing folders above it.
-    package static func make(_ path: String) throws(SystemError) {
+    package static func make(_ path: String, permissions: UInt32 = 0o755) throws(SystemError) {
         var made = path.hasPrefix("/") ? "" : "."
         for name in path.split(separator: "/") {
             made += "/" + name
-            let result = unsafe hf_make_directory(made, 0o755)
+            let result = unsafe hf_make_directory(made, permissions)
             guard result == 0 || (try? FileStatus.of(made))?.kind == .directory else {
                 throw SystemError("mkdir", made, result: result)
             }

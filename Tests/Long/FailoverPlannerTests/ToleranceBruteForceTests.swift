@@ -5,6 +5,7 @@ import SlowSuites
 import Testing
 
 @testable import FailoverPlanner
+@testable import ManagerTests
 
 /// The game of failures played out in full, without any cleverness: what the production search is held
 /// against.
@@ -70,54 +71,12 @@ private struct BruteForce {
 
 @Suite("How many failures a pool can take, against brute force", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct ToleranceBruteForceTests {
-    /// A small random pool: up to 5 hosts and 6 VMs, half of them with rules, and everything is tight.
-    static func pool(_ random: inout SeededGenerator) -> PoolLoad {
-        let hosts = 1 + random.below(5)
-        let alive = HostSet(first: hosts)
-        let free = (0..<hosts).map { _ in random.below(12) - (random.below(8) == 0 ? 3 : 0) }
-        let isRestricted = random.below(3) == 0
-        let vms = (0..<random.below(7)).map { number in
-            LoadedVM(
-                name: "vm\(number)",
-                size: 1 + random.below(6),
-                home: random.below(6) == 0 ? nil : HostIndex(random.below(hosts)),
-                allowed: isRestricted ? HostSet(bits: UInt64(random.below(1 << hosts))) : alive
-            )
-        }
-        guard vms.count > 1, random.below(2) == 0 else { return PoolLoad(alive: alive, free: free, vms: vms) }
-        let names = (0..<hosts).map { "h\($0)" }
-        let rules = (0...random.below(3)).map { number in
-            // The last name stands for a VM that is not protected.
-            let members = Set((0..<2 + random.below(2)).map { _ in "vm\(random.below(vms.count + 1))" })
-            var rule = PlacementRule(
-                "r\(number)",
-                PlacementRule.Kind.allCases[random.below(3)],
-                vms: members.sorted(),
-                isRequired: random.below(6) > 0
-            )
-            // Some share a counted thing, such as huge pages.
-            if rule.kind == .apart, rule.isRequired, random.below(2) == 0 {
-                rule.amounts = Dictionary(uniqueKeysWithValues: rule.vms.map { ($0, 1 + random.below(3)) })
-                rule.capacities = Dictionary(uniqueKeysWithValues: names.map { ($0, random.below(7)) })
-            }
-            return rule
-        }
-        let book = PlacementRules(rules, hosts: names, racks: names.map { _ in "rack\(random.below(3))" })
-        let anchor = HostIndex(random.below(hosts))
-        return PoolLoad(
-            alive: alive,
-            free: free.map { $0 * 2 },
-            vms: vms,
-            bonds: book.bonds(among: vms) { _ in [anchor] }
-        )
-    }
-
     @Test("20,000 random pools: never a wrong yes, never a wrong no, and each witness checks out")
     func randomPools() {
         var random = SeededGenerator(seed: 20_261_125)
         var (held, broken) = (0, 0)
         for number in 0..<20_000 {
-            let load = Self.pool(&random)
+            let load = tightPool(&random)
             let question = ToleranceQuestion(load)
             let force = BruteForce(load)
             for failures in 0...3 where failures <= load.alive.count + 1 {
@@ -203,7 +162,7 @@ struct ToleranceBruteForceTests {
     func answers() {
         var random = SeededGenerator(seed: 7)
         for number in 0..<2000 {
-            let load = Self.pool(&random)
+            let load = tightPool(&random)
             let question = ToleranceQuestion(load)
             let answer = question.answer()
             #expect(answer.holdsNow == question.holds(0))
@@ -223,7 +182,7 @@ struct ToleranceBruteForceTests {
         var random = SeededGenerator(seed: 3)
         var unproven = 0
         for _ in 0..<3000 {
-            let load = Self.pool(&random)
+            let load = tightPool(&random)
             guard load.alive.count > 1 else { continue }
             let hurried = ToleranceQuestion(load, budget: 12)
             for failures in 0...2 {

@@ -234,7 +234,7 @@ struct RestartAssignmentTests {
     func random() {
         var random = SeededGenerator(seed: 9)
         for _ in 0..<3000 {
-            let pool = changing(ToleranceBruteForceTests.pool(&random)) { $1.order = random.below(3) }
+            let pool = changing(tightPool(&random)) { $1.order = random.below(3) }
             let plan = RestartAssignment(pool, failures: 1)
             let homeless = pool.homeless.map { pool.vms[$0].name }
             #expect(Set(homeless) == Set(plan.hosts.keys).union(plan.unplaced))

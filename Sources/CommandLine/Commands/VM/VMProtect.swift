@@ -212,16 +212,12 @@ struct VMProtect: RequestCommand {
             return false
         }
         do {
-            try FileManager.default.createDirectory(
-                atPath: folder,
-                withIntermediateDirectories: true,
-                attributes: [.posixPermissions: 0o700]
-            )
+            try Folder.make(folder, permissions: 0o700)
             let change = PoolSettingsChange(["guest-state-directory": folder])
             try submit(change).requireAnswer()
             outcome.notes.append("UEFI variables and TPM state are kept in \(folder) (guest-state-directory)")
         } catch {
-            let reason = (error as? CommandFailure)?.message ?? FileWords.of(error)
+            let reason = (error as? CommandFailure)?.message ?? "\(error)"
             outcome.obstacles.append("\(folder) is not the guest-state-directory: \(reason)")
             return false
         }

@@ -108,13 +108,14 @@ package struct ManagerState: Sendable {
         case .damaged: isDamaged = true
         }
         distrustsOwnArea = isDamaged
-        orders = OrderFollower(
+        var orders = OrderFollower(
             host: host,
             boot: boot,
             previous: mutation.ownReportForgotten ? nil : previous?.report,
             hasForgotten: isDamaged
         )
         orders.mutation = mutation
+        self.orders = orders
         // Nobody waits for the requests of an earlier run.
         report = orders.report([], totalMiB: 0, requests: [], beat: 0)
         beat = previous?.report.beat ?? 0
