@@ -9,12 +9,10 @@ struct CompileGate: BuildToolPlugin {
         let header = target.directoryURL.appending(path: "../CBPF/include/gate_state.h")
         let output = context.pluginWorkDirectoryURL.appending(path: "GateObject.swift")
         // BTF needs -g, but the object holds no path of this build.
-        // The bytes stand in a string, because an array literal of this size takes 15 s to compile.
         let script = """
             "$0" -target bpf -O2 -g -Wall -Werror -idirafter "/usr/include/$(uname -m)-linux-gnu" \
                 -ffile-prefix-map="$(dirname "$1")"=. -fdebug-compilation-dir=. -c "$1" -o "$2.o" &&
-            printf 'let gateObject = "%s".split(separator: " ").compactMap { UInt8($0) }' \
-                "$(od -An -v -tu1 "$2.o" | tr -s ' \\n' ' ')" >"$2"
+            { echo 'let gateObject: [UInt8] = ['; od -An -v -tu1 "$2.o" | sed 's/[0-9]\\+/&,/g'; echo ']'; } >"$2"
             """
         return [
             .buildCommand(
