@@ -142,7 +142,7 @@ public struct HeartbeatCodec: BitwiseCopyable, Sendable {
 
     /// Decodes an authentic datagram into `heartbeat`; false if a value is invalid.
     ///
-    /// This does not check the message code. Datagrams from the network must go through a `HeartbeatVerifier`.
+    /// This does not check the message code. Datagrams from the network must pass a `HeartbeatVerifier`.
     public func decodeAuthentic(_ datagram: Span<UInt8>, into heartbeat: inout Heartbeat) -> Bool {
         guard datagram.count >= smallestBytes else { return false }
         var reader = ByteReader(4..<datagram.count - MessageCode.byteCount)

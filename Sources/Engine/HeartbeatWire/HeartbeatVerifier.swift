@@ -15,8 +15,8 @@ public enum HeartbeatVerdict: BitwiseCopyable, Hashable, Sendable {
 ///
 /// Cheap checks come first, so that a flood of garbage costs little: length, magic, version, generation and
 /// sender. The message code is next. Incarnation, run and sequence come last, so only authentic datagrams can
-/// change them. Each daemon has one verifier, used by the engine's thread. It never blocks or allocates, and no
-/// input makes it trap.
+/// change them. Each daemon has one verifier, used by the engine's thread. It never blocks or allocates, and
+/// no input makes it trap.
 public struct HeartbeatVerifier: ~Copyable, Sendable {
     /// The format.
     public let codec: HeartbeatCodec

@@ -148,8 +148,8 @@ void hf_thread_set_name(const char *name) {
 
 static _Atomic int is_memory_locked;
 
-/* mlockall fills each new stack to its end. An ordinary thread gives back the part that it has not reached, and each page
- * is locked again when it is first used. Such a page is never read from a disk. */
+/* mlockall fills each new stack to its end. An ordinary thread gives back the part that it has not reached,
+ * and each page is locked again when it is first used. Such a page is never read from a disk. */
 static void lock_stack_on_use(void) {
     pthread_attr_t attributes;
     if (pthread_getattr_np(pthread_self(), &attributes)) return;

@@ -63,9 +63,8 @@ package enum WakeUp {
 
     /// RFC 1071, of an even number of bytes.
     private static func checksum(_ data: [UInt8]) -> [UInt8] {
-        var sum = stride(from: 0, to: data.count, by: 2).reduce(0) {
-            $0 + Int(data[$1]) * 256 + Int(data[$1 + 1])
-        }
+        var sum = 0
+        for (index, byte) in data.enumerated() { sum += index.isMultiple(of: 2) ? Int(byte) << 8 : Int(byte) }
         while sum > 0xFFFF { sum = sum >> 16 + sum & 0xFFFF }
         return bytes(~UInt16(sum))
     }

@@ -1,4 +1,4 @@
-import ManagerCore
+import DaemonAPI
 import Testing
 
 @Suite("Large values behind a reference")

@@ -112,7 +112,8 @@ private func echoRouter() -> AdminRouter {
     @Test func garbageDoesNotEndTheConnection() async throws {
         let server = try await RunningServer(router: echoRouter())
         let stream = try UnixStream.connect(to: server.path)
-        let lines = Array("garbage\n{\"id\":9,\"command\":\"guests\",\"running\":true}\n".utf8)
+        let request = #"{"id":9,"command":"guests","running":true,"hasOnlyOthers":false,"hasWritten":false}"#
+        let lines = Array("garbage\n\(request)\n".utf8)
         #expect(try stream.write(lines) == lines.count)
         var text = ""
         while text.split(separator: "\n").count < 2 {

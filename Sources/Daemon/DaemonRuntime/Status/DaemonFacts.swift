@@ -36,23 +36,6 @@ struct DaemonWatchdogState: Sendable {
     var wasInherited = false
 }
 
-/// Keeps a large value on the heap, so that a copy of its owner needs little of a thread's stack.
-@propertyWrapper
-enum Boxed<Value: Sendable>: Sendable {
-    indirect case box(Value)
-
-    init(wrappedValue: Value) { self = .box(wrappedValue) }
-
-    var wrappedValue: Value {
-        get {
-            switch self {
-            case .box(let value): value
-            }
-        }
-        set { self = .box(newValue) }
-    }
-}
-
 /// A snapshot of what the daemon's threads published, from which all reports are built.
 struct DaemonFacts: Sendable {
     @Boxed var settings: DaemonSettings

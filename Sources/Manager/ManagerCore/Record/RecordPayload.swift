@@ -1,3 +1,4 @@
+package import DaemonAPI
 import ManagerAPI
 
 /// The content of a host's record area: its report, and the newest pool record that it wrote.

@@ -18,7 +18,7 @@ extension SimulatedHypervisor {
     }
 
     /// Sends libvirt's event to each manager that watches this host and can reach it.
-    func tellWatchers(of name: String, hasLeft: Bool) {
+    func notifyWatchers(of name: String, hasLeft: Bool) {
         guard host.gate?.isClosed != true else { return }
         for other in world.hosts
         where other.gate?.isClosed != true && !world.fabric.isCut(0, from: host.index, to: other.index) {

@@ -217,7 +217,7 @@ final class SimulatedHypervisor: HypervisorDriver {
         let definition = SimulatedDefinition(spec.definition)
         host.libvirt.migrations[spec.name] = nil
         unloggedMigrations.remove(spec.name)
-        tellWatchers(of: spec.name, hasLeft: false)
+        notifyWatchers(of: spec.name, hasLeft: false)
         guard let vm = world.vmNames.firstIndex(of: definition.original) else {
             preconditionFailure("only the simulated operator registers VMs")
         }
@@ -255,7 +255,7 @@ final class SimulatedHypervisor: HypervisorDriver {
         let end = GuestEnd(name: guest.name, orderID: guest.orderID, cause: cause, ran: ran, text: "ended")
         if !hung.holds(end, of: domain, host.settings.mutation) { ends.append(end) }
         if cause == .saved || cause == .migratedOut {
-            tellWatchers(of: guest.name, hasLeft: true)
+            notifyWatchers(of: guest.name, hasLeft: true)
             if host.localCopy.isFull {
                 unloggedMigrations.insert(guest.name)
             } else {

@@ -1,3 +1,4 @@
+package import DaemonAPI
 package import Health
 package import ManagerAPI
 import PoolModel

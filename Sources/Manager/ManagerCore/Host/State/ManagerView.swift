@@ -1,3 +1,4 @@
+package import DaemonAPI
 package import ManagerAPI
 package import PoolModel
 

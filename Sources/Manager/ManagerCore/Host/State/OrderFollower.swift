@@ -1,4 +1,4 @@
-import DaemonAPI
+package import DaemonAPI
 import FailoverPlanner
 package import ManagerAPI
 import PoolModel

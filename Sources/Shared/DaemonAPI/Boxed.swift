@@ -1,19 +1,21 @@
 /// Keeps a large value behind a reference, and copies it only when a shared one is changed.
 ///
 /// The compiler writes out the copy of a struct field by field, for each struct that contains it. Those
-/// routines were a third of this module's machine code.
+/// routines were a third of the machine code of `ManagerCore`. A copy also needs less of a thread's stack.
 @propertyWrapper
+@usableFromInline
 package struct Boxed<Value> {
-    private final class Storage {
-        var value: Value
-        init(_ value: Value) { self.value = value }
+    @usableFromInline
+    final class Storage {
+        @usableFromInline var value: Value
+        @inlinable init(_ value: Value) { self.value = value }
     }
 
-    private var storage: Storage
+    @usableFromInline var storage: Storage
 
-    package init(wrappedValue: Value) { storage = Storage(wrappedValue) }
+    @inlinable package init(wrappedValue: Value) { storage = Storage(wrappedValue) }
 
-    package var wrappedValue: Value {
+    @inlinable package var wrappedValue: Value {
         get { storage.value }
         _modify {
             if !isKnownUniquelyReferenced(&storage) { storage = Storage(storage.value) }
@@ -26,9 +28,11 @@ package struct Boxed<Value> {
 extension Boxed: @unchecked Sendable where Value: Sendable {}
 
 extension Boxed: Equatable where Value: Equatable {
-    package static func == (left: Boxed, right: Boxed) -> Bool { left.wrappedValue == right.wrappedValue }
+    @inlinable package static func == (left: Boxed, right: Boxed) -> Bool {
+        left.wrappedValue == right.wrappedValue
+    }
 }
 
 extension Boxed: Hashable where Value: Hashable {
-    package func hash(into hasher: inout Hasher) { hasher.combine(wrappedValue) }
+    @inlinable package func hash(into hasher: inout Hasher) { hasher.combine(wrappedValue) }
 }
