@@ -174,8 +174,8 @@ PLAYED = {
 }
 # These make a pool, so they begin with bare hosts.
 MAKING = ["pool: Make a pool", "storage: Create it", "pool: Make a pool again"]
-# test_systemd.py plays this one, because a reboot needs systemd.
-ELSEWHERE = ["maintenance: Patch day"]
+# test_systemd.py plays the first, because a reboot needs systemd. test_releases.py plays the second.
+ELSEWHERE = ["maintenance: Patch day", "upgrade: From 2.0.0"]
 
 
 @pytest.mark.ci
