@@ -86,6 +86,23 @@ def test_a_killed_move_is_run_again(pool, step):
     assert pool.guests() == before
 
 
+def test_a_host_loses_power_while_the_hosts_abandon_the_statefile(pool):
+    """The command ends with it. `status` then names the remedy, which works once the host is back."""
+    target = pool.other()
+    command = pool.spawn(*pool.move_command(target))
+    memories = [pool.root / host / "state/pool/statefile.json" for host in pool.hosts]
+    within(40, "all have abandoned it", lambda: all(target.rsplit("/", 1)[1] in file.read_text() for file in memories), every=0.001)
+    command.kill()
+    pool.power_off("lab3")
+    for host in "lab1", "lab2":
+        within(30, f"{host} says what to do", lambda: "run it again" in " ".join(pool.holdfast("status", on=host, check=False).stdout.split()))
+        assert "Reboot" not in pool.holdfast("status", on=host, check=False).stdout
+    pool.power_on("lab3")
+    within(60, "lab3 waits too", lambda: pool.status("lab3").get("awaitedStatefile") == target)
+    pool.move_to(target, 60)
+    pool.wait_for_vms()
+
+
 def test_a_host_loses_power_once_the_new_statefile_is_declared(pool):
     target = pool.other()
     command = pool.move_until(target, "the hosts follow")

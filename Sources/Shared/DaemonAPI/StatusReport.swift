@@ -58,6 +58,8 @@ package struct StatusReport: Codable, Sendable, Equatable {
     package var outageLimits: OutageLimits?
     /// The armed hosts with a statefile that have answered this daemon while it had none; nil if it has one.
     package var workingHosts: [String]?
+    /// The address of the next statefile, while a command has made this host abandon its present one.
+    package var awaitedStatefile: String?
     /// `pool recover` has made a new statefile, and the pool has not been active since.
     package var isRecovering: Bool?
 

@@ -24,6 +24,7 @@ extension Condition {
         case mixedVersions = "mixed-versions"
         case unknown
         // The other hosts.
+        case statefileAbandoned = "statefile-abandoned"
         case hostUnguarded = "host-unguarded"
         case heartbeatsLost = "heartbeats-lost"
         case hostUnheard = "host-unheard"
@@ -313,6 +314,13 @@ extension Condition.Kind {
     ]
 
     private static let hosts: [Self] = [
+        Self(
+            .statefileAbandoned,
+            .critical,
+            "{host} has given up its statefile, and waits for the new one at {path}",
+            consequence: "The VMs keep running, but none is restarted when its host fails.",
+            remedy: "If 'holdfast statefile move' or 'holdfast pool recover' was interrupted, run it again."
+        ),
         Self(
             .hostUnguarded,
             .critical,

@@ -9,7 +9,10 @@ extension StatusReport {
         if hasLeft, managers.contains(where: { $0.code == .hostInMaintenance && $0.subject == .host(host) }) {
             return ([Condition(.ownMaintenance, .host(host))] + own).ranked
         }
-        // All else that such a host knows follows from this, or is old.
+        // All else that such hosts know follows from this, or is old.
+        if let path = awaitedStatefile {
+            return [Condition(.statefileAbandoned, .host(host), ["path": path])]
+        }
         if let length = gate?.isolatedMilliseconds {
             let details = ["seconds": "\(length / 1000)", "cause": isolationCause]
             return [Condition(gate?.isOpen == true ? .isolatedEmpty : .isolated, .host(host), details)]

@@ -193,8 +193,9 @@ import Testing
         for _ in 0..<20 {
             let next = bench.loop.turn()
             if let rebootedAt = bench.hardware.rebootedAt {
-                #expect(rebootedAt - firedAt >= .seconds(2 + 0.5 + 1), "W + q + reset after the first fire")
-                #expect(rebootedAt - firedAt <= .seconds(2 + 0.5 + 1 + 1), "and no more than a turn later")
+                let wait: Double = 2 + 0.5 + 1
+                #expect(rebootedAt - firedAt >= .seconds(wait), "W + q + reset after the first fire")
+                #expect(rebootedAt - firedAt <= .seconds(wait + 1), "and no more than a turn later")
                 #expect(bench.hardware.hasReset, "a watchdog that works has reset the host long before")
                 return
             }

@@ -87,6 +87,8 @@ final class RecoveryService: Sendable {
             answer.attempt = pending.attempt
             answer.done = act(on: pending, status)
             answer.hasAbandoned = true
+            // A host that only follows its peers needs no command.
+            shared.note(awaitedStatefile: pending.attempt == 0 ? nil : pending.address)
         }
         if let order, order.step == .survey {
             answer.attempt = order.attempt

@@ -53,6 +53,8 @@ struct DaemonFacts: Sendable {
     var quarantine: String?
     /// The peers that have said that they are armed and have the statefile.
     var workingHosts: [String]?
+    /// As in `StatusReport`.
+    var awaitedStatefile: String?
     /// What is known of the statefile's device; nil before it was opened.
     var device: DeviceFacts?
     var paths: [PathFigures] = []

@@ -35,6 +35,7 @@ extension StatusReport {
         warnings = facts.warnings
         if facts.settings.xapi != nil { isUnderXAPI = true }
         if facts.settings.pool?.recovery?.isOpen == true { isRecovering = true }
+        awaitedStatefile = facts.awaitedStatefile
         guard let engine = facts.engine else {
             phase = .joining
             workingHosts = facts.workingHosts

@@ -58,6 +58,7 @@ final class DaemonSharedState: Sendable {
         var parts: RunningParts?
         var statefileError: String?
         var workingHosts: [String]?
+        var awaitedStatefile: String?
         var carriers: [[String: Bool]]
         var pingTargetAnswers: [Bool?]
         var warnings: [WarningReport]
@@ -136,6 +137,8 @@ final class DaemonSharedState: Sendable {
 
     /// The peers that have said that they are armed and have the statefile.
     func note(workingHosts: [String]) { state.withLock { $0.workingHosts = workingHosts } }
+
+    func note(awaitedStatefile: String?) { state.withLock { $0.awaitedStatefile = awaitedStatefile } }
 
     /// What keeps the header from being read; nil when nothing does.
     func note(statefileError: String?) { state.withLock { $0.statefileError = statefileError } }
@@ -216,6 +219,7 @@ final class DaemonSharedState: Sendable {
         var facts = DaemonFacts(settings: copy.settings, now: now, startedAt: startedAt)
         facts.statefileError = copy.statefileError
         facts.workingHosts = copy.workingHosts
+        facts.awaitedStatefile = copy.awaitedStatefile
         facts.gateObstacle = copy.settings.xapi == nil ? copy.gateObstacle : GateObstacle(.xapi)
         facts.hasGuests = copy.guests.mayRun
         facts.warnings = copy.allWarnings

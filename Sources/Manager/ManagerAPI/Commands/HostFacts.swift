@@ -55,6 +55,10 @@ package struct HostFacts: Codable, Hashable, Sendable {
             watchdogError = status.fencing.error
             obstacles = watchdogObstacles
         }
+        if let path = status.awaitedStatefile {
+            obstacles.append("it waits for the new statefile at \(path); see 'holdfast status' there")
+            return
+        }
         guard status.statefile.isLive else {
             let error = status.statefile.error ?? "no round succeeded lately"
             obstacles.append("it cannot use the statefile \(status.statefile.path): \(error)")
