@@ -178,10 +178,14 @@ extension Template {
             "new-disk-beside-old-copy",
             "one host has old copies of VMs, and another gets them with new disks as its manager hangs"
         ) { world in
-            for action in [HandAction.migrateOffline, .replaceDisk] {
-                world.work(action, on: 0)
-                world.run(for: .seconds(20))
-            }
+            world.work(.migrateOffline, on: 0)
+            world.run(for: .seconds(10))
+            // After its pause, this manager reads the loss together with the third host's last sign of life.
+            world.strike(.stopManager, on: 1)
+            world.work(.replaceDisk, on: 0)
+            world.run(for: .seconds(8))
+            world.strike(.continueManager, on: 1)
+            world.run(for: .seconds(40))
         },
         withVMs("old-disk-put-back", "disks are moved, and a tool defines the old text again") { world in
             for action in [HandAction.copyDisk, .defineOld, .destroy] {
