@@ -50,7 +50,7 @@ endif
 test: deps  ## Run the unit tests, a short swarm and one storm in the lab
 	@scripts/test.sh
 
-test-all: test  ## Run what CI runs: also searches, mutants, the required cases and today's share (root)
+test-all: test  ## Run what CI runs: also searches, mutants and more cases (root)
 	@scripts/test-more.sh
 
 integration: tools  ## Run the integration cases (root); choose some with M=MARKER or K=NAME

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs and fetches what cases of the integration suite need, beyond `make deps`.
 #
-# usage: scripts/prepare-cases.sh [MARKER]      (root; a marker of Tests/Integration/pytest.ini, or "share"; default: all cases)
+# usage: scripts/prepare-cases.sh [MARKER]      (root; a marker of Tests/Integration/pytest.ini; default: all cases)
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -13,7 +13,6 @@ case ${1:-} in
     ceph) groups=(servers ceph) kernels=() ;;
     xapi) groups=(servers xapi) kernels=(--xen) ;;
     ci) groups=(docs servers xapi) kernels=() ;;
-    share) groups=(servers ceph xapi recovery monitoring page tools) kernels=(--short) ;;
     *) groups=(servers ceph xapi recovery monitoring page packages package-tests gluster tools) kernels=("" --xen) ;;
 esac
 for group in "${groups[@]}"; do scripts/install-deps.sh "--$group"; done
@@ -21,7 +20,7 @@ for group in "${groups[@]}"; do scripts/install-deps.sh "--$group"; done
 for kind in "${kernels[@]}"; do scripts/install-vm-deps.sh $kind || true; done
 # Debian does not have the emulator of a Redfish board.
 sushy=${SCRATCH:-.build}/sushy
-if [[ " ${groups[*]} " = *" recovery "* && ${1:-} != share && ! -x $sushy/bin/sushy-emulator ]]; then
+if [[ " ${groups[*]} " = *" recovery "* && ! -x $sushy/bin/sushy-emulator ]]; then
     python3 -m venv "$sushy"
     "$sushy/bin/pip" install --quiet sushy-tools==2.2.0
 fi

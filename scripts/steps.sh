@@ -80,7 +80,7 @@ steps_run() {
         { steps_say "FAILED: $name"; steps_excerpt "$log"; } >&2
     fi >>"$steps_logs/summary"
     # What pytest has skipped or left out, and its totals.
-    grep -aE '^(SKIPPED \[|SHARE |=+ .* in [0-9.]+s)' "$log" | cut -c1-300 | sed 's/^/           /' >>"$steps_logs/summary"
+    grep -aE '^(SKIPPED \[|LISTED: |=+ .* in [0-9.]+s)' "$log" | cut -c1-300 | sed 's/^/           /' >>"$steps_logs/summary"
 }
 
 steps_run_lane() {

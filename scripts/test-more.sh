@@ -4,7 +4,6 @@
 #
 # usage: scripts/test-more.sh      (after make test; scripts/steps.sh explains how to select steps)
 #   PROGRAMS   a folder with programs for the lab, instead of the quick build
-#   SHARE      the date whose share of the other cases runs after the required part; default today (UTC)
 # Exit status: 0 nothing failed (skipped steps are named, with the reason); 1 something failed.
 set -uo pipefail
 cd "$(dirname "$0")/.."
@@ -63,8 +62,7 @@ in_spare_time 30
 step 40 "long unit tests" scripts/quick.sh test --skip-build --filter '^LongTests\.'
 
 in_spare_time 10
-step 20 "what the day's share needs" scripts/prepare-cases.sh share
-cases 90 "the day's share of the other cases" "${suite[@]}" --share="${SHARE:-$(date -u +%F)}" \
+cases 90 "the listed cases" "${suite[@]}" --listed=Tests/Integration/spare-time.txt \
     ${HOLDFAST_TEST_UNTIL:+--until="$HOLDFAST_TEST_UNTIL"}
 
 in_spare_time 30

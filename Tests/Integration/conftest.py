@@ -13,7 +13,7 @@ import pytest
 from lab import TREE, Broken, Failed, Pool, run
 from lab.containers import Containers, cgroup_mount
 
-pytest_plugins = ["lab.rotation"]
+pytest_plugins = ["lab.selection"]
 
 # The programs that an option of `holdfast-lab up` needs.
 SERVERS = {"iscsi": ["tgtd"], "nfs": ["ganesha.nfsd"], "libvirt": ["libvirtd", "virsh", "qemu-system-x86_64"]}
