@@ -50,7 +50,6 @@ extension ManagerService {
         own.agents = settings.fencing.agents
         own.agentCheckInterval = settings.fencing.agentCheckInterval
         for host in settings.pool?.hosts ?? [] { own.machines[host.name] = host.publicKey }
-        own.migrationURI = settings.manager.driver == .libvirt ? settings.migrationURI : nil
         own.sshKeys = sshKeys
         own.files = jobs.files.read { log.logger.warning("\($0)") }
         // The control socket lists the agents before the loop's first turn.

@@ -229,7 +229,8 @@ final class ManagerService {
             settings: ManagerLoop.Settings(
                 host: settings.host.name,
                 boot: systemBoot,
-                readInterval: interval
+                readInterval: interval,
+                migrationURI: settings.manager.driver == .libvirt ? settings.migrationURI : nil
             ),
             daemon: DaemonClient(path: settings.paths.daemonSocket),
             driver: driver,

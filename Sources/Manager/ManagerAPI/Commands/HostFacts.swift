@@ -21,8 +21,6 @@ package struct HostFacts: Codable, Hashable, Sendable {
     package var warnings: [String] = []
     /// The critical conditions that only it can find; nil if it has none.
     package var conditions: [Condition]?
-    /// Where other hosts reach its libvirtd; nil with another driver.
-    package var migrationURI: String?
     /// Nil unless it migrates over SSH with the pool's own keys.
     package var sshKeys: SSHKeys?
     /// What VMs of the pool need and it does not have; nil: not known.

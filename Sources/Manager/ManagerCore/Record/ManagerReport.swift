@@ -139,6 +139,8 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     /// The newest `VMEntry.checkedFrom` after which the host has listed its guests and checked the VMs.
     package var checked = RecordVersion.zero
     package var isDown = false
+    /// Where other hosts reach its libvirtd; nil with another driver.
+    package var migrationURI: String?
     /// The host is going to reset itself, so its healthy VMs migrate now ([WRITE-2]).
     package var awaitsReset = false
     package var inspection = Inspection()

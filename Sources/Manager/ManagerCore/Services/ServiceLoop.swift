@@ -15,8 +15,6 @@ package final class ServiceLoop {
         /// The public key of each host, by name.
         package var machines: [String: String] = [:]
         package var agentCheckInterval = TimeSpan.seconds(3600)
-        /// Where other hosts reach this one's libvirtd; nil with another driver.
-        package var migrationURI: String?
         package var sshKeys: SSHKeys?
         /// What the manager's previous run has saved.
         package var files: [ServiceFile] = []
@@ -235,7 +233,6 @@ package final class ServiceLoop {
         let surveyed = surveyed
         view.facts?.conditions = surveyed.isEmpty ? nil : surveyed
         view.facts?.storageDuty = duty.duty
-        view.facts?.migrationURI = settings.migrationURI
         view.facts?.sshKeys = settings.sshKeys
         view.facts?.agentTrust = agents.trust.counters.isEmpty ? nil : agents.trust
         view.facts?.taskProgress = agents.verification.map { "level \($0.level.number): \($0.words)" }

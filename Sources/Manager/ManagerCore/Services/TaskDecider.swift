@@ -53,7 +53,7 @@ struct TaskDecider {
         }
         var uris: [String: String] = [:]
         for (row, name) in seen.view.hosts.enumerated() where !name.isEmpty && name != seen.view.host {
-            uris[name] = seen.view.core?.payloads[row]?.report.facts?.migrationURI
+            uris[name] = seen.view.core?.payloads[row]?.report.hypervisor?.migrationURI
         }
         audited = audits
         orders.append(.begin(.audit(status, migrationURIs: uris)))

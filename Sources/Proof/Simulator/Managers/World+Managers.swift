@@ -38,7 +38,8 @@ final class ManagerRun {
         var settings = ManagerLoop.Settings(
             host: name,
             boot: "\(host.boot.rawValue)",
-            readInterval: host.timing.recordReadInterval
+            readInterval: host.timing.recordReadInterval,
+            migrationURI: "\(host.place)"
         )
         settings.mutation = host.settings.mutation
         store = SimulatedRecordStore(of: host, in: world)
@@ -62,7 +63,6 @@ final class ManagerRun {
         var settings = ServiceLoop.Settings(host: world.hostNames[host.index.row])
         (settings.agents, settings.files) = (world.fenceAgents, Array(host.serviceFiles.values))
         settings.mutation = host.settings.mutation
-        settings.migrationURI = "\(host.place)"
         // The operator has verified the agents with which the world began.
         var trust = AgentTrust()
         for level in FenceLevel.all(of: settings.agents) where level.agents[0].options.isEmpty {

@@ -29,6 +29,7 @@ final class DefinitionFollower: LoopPart {
     func followHypervisor(_ now: MonotonicInstant) {
         settle("hypervisor", driver.error)
         hypervisor.isDown = errors["hypervisor"] != nil
+        hypervisor.migrationURI = settings.migrationURI
         // Guests change while the statefile is away, too.
         guard let record = view.claimed ?? newestKnownRecord,
             let own = core?.orders.host ?? view.copy?.own
@@ -122,7 +123,7 @@ final class DefinitionFollower: LoopPart {
         let late = core.lateHosts
         var addresses: [Int: String] = [:]
         for row in liveset.wards(among: digest.busyHosts, late: late) {
-            addresses[row] = core.payloads[row]?.report.facts?.migrationURI
+            addresses[row] = core.payloads[row]?.report.hypervisor?.migrationURI
         }
         let owing = addresses.filter { late.contains($0.key) || !liveset.canReport($0.key) }
         definitions.watchPeers(Set(addresses.values), polling: Set(owing.values))

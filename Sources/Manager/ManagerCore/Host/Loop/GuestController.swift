@@ -349,7 +349,7 @@ final class GuestController: LoopPart {
                 let destination = homes.destination(of: vm.id)
                 tracker?.cancelMigration(
                     vm.id,
-                    to: destination.flatMap { core?.payloads[$0]?.report.facts?.migrationURI }
+                    to: destination.flatMap { core?.payloads[$0]?.report.hypervisor?.migrationURI }
                 )
             case .unpause:
                 // Without a permit it stays paused, and the supervisor tries again.

@@ -12,12 +12,15 @@ package final class ManagerLoop: LoopPart {
         package var boot: String
         /// How often the record areas are read: half a statefile round.
         package var readInterval: TimeSpan
+        /// Where other hosts reach this one's libvirtd; nil with another driver.
+        package var migrationURI: String?
         package var mutation = Mutation()
 
-        package init(host: String, boot: String, readInterval: TimeSpan) {
+        package init(host: String, boot: String, readInterval: TimeSpan, migrationURI: String? = nil) {
             self.host = host
             self.boot = boot
             self.readInterval = readInterval
+            self.migrationURI = migrationURI
         }
     }
 

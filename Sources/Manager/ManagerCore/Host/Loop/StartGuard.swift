@@ -238,7 +238,7 @@ final class StartGuard: LoopPart {
     private func sourceVerdict(of vm: VMEntry, _ owner: Ownership, request: String) -> SourceVerdict? {
         guard let core, let home = owner.owner, home != core.orders.host,
             owner.uses.contains(where: { $0.host == home }),
-            let address = core.payloads[home]?.report.facts?.migrationURI
+            let address = core.payloads[home]?.report.hypervisor?.migrationURI
         else { return nil }
         return tracker?.checkSource(of: vm.id, at: address, request: request)
     }
