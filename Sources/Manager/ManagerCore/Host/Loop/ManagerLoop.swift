@@ -39,6 +39,8 @@ package final class ManagerLoop: LoopPart {
     private var generation: PoolGeneration?
     /// Since when the master's manager is silent, or when this host last asked to replace it.
     private var masterSilentSince: MonotonicInstant?
+    /// When this loop went on after a hang; nil once a reading has followed.
+    private var resumedAt: MonotonicInstant?
     private var rest = IdleMonitor()
     private var beats: [ManagerBeat?] = []
     private var writeFailedAt = MonotonicInstant.distantPast
@@ -373,11 +375,21 @@ package final class ManagerLoop: LoopPart {
         if let role = core?.role, role != view.core?.role ?? .none { note(role) }
     }
 
+    /// After a hang this manager knows an old pool, so it counts as silent until it has read the areas again.
+    private func noteTurn(at now: MonotonicInstant) {
+        if now - (view.turnedAt ?? now) > ManagerReport.silence, let readAt = view.readAt {
+            let since = resumedAt ?? now
+            guard readAt > since else { return resumedAt = since }
+        }
+        resumedAt = nil
+        view.turnedAt = now
+    }
+
     /// Hands the present view to the other threads.
     package func publish() {
         view.core = core
         view.errors = errors
-        view.turnedAt = host.now()
+        noteTurn(at: host.now())
         view.totalMiB = driver.totalMiB
         if rest.hasWork { view.guests = driver.guests().map { RunningGuest($0) } }
         operators.publish(view)
