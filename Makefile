@@ -21,8 +21,9 @@ export COMPILE ?= yes
 export SIGNING_KEY ?=
 
 binaries = $(SCRATCH)/release
-# Line tables are enough for backtraces.
-release = scripts/swift.sh build $(SCRATCH) --static-swift-stdlib -Xswiftc -gline-tables-only -Xcc -gline-tables-only
+# Line tables are enough for backtraces. The linker drops unused code only if it need not export it.
+release = scripts/swift.sh build $(SCRATCH) --static-swift-stdlib -Xswiftc -gline-tables-only -Xcc -gline-tables-only \
+	-Xlinker --no-export-dynamic
 
 .PHONY: help deps build tools demo test test-all integration mutants fuzz lint format docs bench install uninstall packages clean
 

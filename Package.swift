@@ -56,8 +56,11 @@ func settings(_ path: String) -> [SwiftSetting] {
         // The loops and codecs are generic. They take half the time when they are specialised across modules.
         // The frontend's own option wins over the -Onone of the quick build.
         options += ["-cross-module-optimization", "-Xfrontend", "-O"]
+    } else if realTime.contains(name(path)) {
+        options.append("-cross-module-optimization")
     } else {
-        options += [realTime.contains(name(path)) ? "-cross-module-optimization" : "-Osize"]
+        // The commands mostly wait and print.
+        options.append(name(path) == "Commands" ? "-Onone" : "-Osize")
     }
     // These checks cost a sixth of a swarm's time.
     if name(path) == "Simulator" { options.append("-enforce-exclusivity=unchecked") }
