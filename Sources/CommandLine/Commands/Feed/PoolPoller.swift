@@ -15,6 +15,8 @@ struct PromiseCommand: AdminQuestion {
         var isOvercommitted = false
     }
     static let name = PoolPlanCommand.name
+    /// As in `PoolPlanCommand`.
+    var isFresh = false
 }
 
 /// What the manager and the event histories say about the pool.
