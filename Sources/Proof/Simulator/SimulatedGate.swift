@@ -135,9 +135,18 @@ extension World {
     func checkGate(of host: SimulatedHost) {
         guard let gate = host.gate, gate.isReliedOn, !gate.isClosed else { return }
         gate.isReliedOn = false
-        guard host.dangerous != nil || host.guests != 0 || host.hypervisor?.hung.places.isEmpty == false
-        else { return }
+        guard mayWrite(host) else { return }
         broken("SAFE-1", "the gate of \(host.index) opens, although its peers take it for dead")
+    }
+
+    /// Nobody relies on the gate once a new life gets its lease, if the dead life has left nothing behind.
+    func noteLeaseBehindGate(_ host: SimulatedHost) {
+        guard !mayWrite(host), host.number > oracle.certifiedUpTo[host.index.row] else { return }
+        host.gate?.isReliedOn = false
+    }
+
+    private func mayWrite(_ host: SimulatedHost) -> Bool {
+        host.dangerous != nil || host.guests != 0 || host.hypervisor?.hung.places.isEmpty == false
     }
 
     /// Without a lease no VM starts, so a host that has none is no danger until its next lease ([GATE-6]).

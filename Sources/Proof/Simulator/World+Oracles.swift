@@ -98,6 +98,7 @@ extension World {
         if !host.watchdog.isArmed, host.view.state != .disabled {
             broken("SAFE-4", "\(host.index) renews its lease without an armed watchdog")
         }
+        noteLeaseBehindGate(host)
         if host.view.state != .disabled { host.dangerous = host.number }
     }
 
