@@ -58,7 +58,7 @@ step 15 "the driver on a real libvirtd" scripts/quick.sh test --skip-build --no-
 step 8 "statefile on a real tgt and nfs-ganesha" scripts/quick.sh test --skip-build --filter '^ServersTests\.'
 
 # They repeat much of the simulator's steps, on the slower quick build.
-in_spare_time 30
+in_spare_time 40
 step 40 "long unit tests" scripts/quick.sh test --skip-build --filter '^LongTests\.'
 
 in_spare_time 10
