@@ -328,13 +328,7 @@ let package = Package(
         library("Lab/HypervisorContract", ["LinuxPlatform", "ManagerAPI", "PoolModel", "StorageAccess"]),
         library("Lab/LabPlatform", ["CFuse", "CLab"]),
         embedding("Ceph/cluster.py", in: library("Lab/LabWorld", ["LabPlatform"])),
-        program(
-            "Lab/holdfast-lab",
-            [
-                "Config", "Control", "DaemonAPI", "LabPlatform", "LabWorld", "ManagerAPI", "PoolChange",
-                "PoolModel", argumentParser,
-            ]
-        ),
+        program("Lab/holdfast-lab", ["LabPlatform", "LabWorld", "PoolModel", argumentParser]),
         program("Lab/holdfast-lab-guest", ["LabPlatform", "LabWorld"]),
         program("Lab/holdfast-lab-host", ["LabPlatform", "LabWorld"]),
         program(

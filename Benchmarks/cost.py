@@ -22,7 +22,7 @@ sys.dont_write_bytecode = True
 from lab import run, within
 from lab.crowd import CrowdedPool, MixedBuilds, add_crowd
 from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.pool import EmptyPool
 from processor import processor_seconds
 
 
@@ -87,10 +87,10 @@ class MeasuredPool(CrowdedPool):
         return {"certificate to last start, s": started - certified["wallMilliseconds"] / 1000}
 
 
-class FullHost(MixedBuilds, LibvirtPool):
+class FullHost(MixedBuilds, EmptyPool):
     """Two hosts, of which lab1 has all VMs. The guests write only every 7 s."""
     ticks = 120
-    defaults = {**LibvirtPool.defaults, "hosts": 2, "profile": "default", "host_set": 'manager.memory="64 GiB"'}
+    defaults = {**EmptyPool.defaults, "hosts": 2, "host_set": 'manager.memory="64 GiB"'}
 
     def fill(self, running, stopped):
         """Returns the seconds that virsh needs for the starts."""

@@ -13,7 +13,7 @@ from statistics import median
 sys.dont_write_bytecode = True
 from lab import run
 from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.pool import EmptyPool
 
 RUNS = 9
 
@@ -29,7 +29,7 @@ def milliseconds(pool, words, text, pause):
     return median(times), max(times)
 
 
-with LibvirtPool(sys.argv[1], "hook", profile="default") as pool:
+with EmptyPool(sys.argv[1], "hook") as pool:
     for guest in Guest(pool, "inside"), Guest(pool, "outside"):
         guest.define("lab2")
     pool.holdfast("vm", "protect", "inside")

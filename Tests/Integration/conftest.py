@@ -5,29 +5,29 @@ import shutil
 import signal
 import threading
 from contextlib import ExitStack
-from functools import cache
 from pathlib import Path
 
 import pytest
 
-from lab import TREE, Broken, Failed, Pool, run
+from lab import TREE, Pool
+from lab.base import SERVERS, lab_obstacle
 from lab.containers import Containers, cgroup_mount
 
 pytest_plugins = ["lab.selection"]
 
-# The programs that an option of `holdfast-lab up` needs.
-SERVERS = {"iscsi": ["tgtd"], "nfs": ["ganesha.nfsd"], "libvirt": ["libvirtd", "virsh", "qemu-system-x86_64"]}
-HAS_FAILED = pytest.StashKey()
+HAS_FAILED, NEXT_CASE = pytest.StashKey(), pytest.StashKey()
+# The options with which a pool is not that of the README. A marker that has one must say `why`.
+DIFFERENCES = {"profile", "set", "statefile", "guest"}
 
 
 def pytest_addoption(parser):
     add = parser.getgroup("holdfast").addoption
-    add("--programs", default=TREE / ".build/debug", type=Path, help="the folder with Holdfast's programs")
+    add("--programs", default=TREE / ".build-quick/release", type=Path, help="the folder with Holdfast's programs")
     add("--former-programs", type=Path, help="those of 2.0.0, for the case that leaves that version")
     add("--packages", type=Path, help="the folder debian13 of 'make packages', for test_quick_start.py")
     add("--lab-id", default="it", help="what the ids of this run's labs begin with; at most 9 letters")
     add("--lab", action="append", default=[], metavar="KEY=VALUE",
-        help="an option of 'holdfast-lab up' for every pool, such as statefile=nfs or profile=fast")
+        help="an option for every pool, such as statefile=iscsi or profile=fast")
     add("--bundle", type=Path, help="the output folder of packaging/xcp/build.sh; the XAPI cases then run that bundle")
     add("--faults", type=int, help="how many faults a storm plays")
     add("--seed", type=int, default=1, help="the seed of the storms")
@@ -37,17 +37,6 @@ def pytest_configure():
     """After a time limit's SIGTERM, the labs are still judged and taken down."""
     if threading.current_thread() is threading.main_thread():
         signal.signal(signal.SIGTERM, signal.default_int_handler)
-
-
-@cache
-def lab_obstacle():
-    if os.geteuid():
-        return f"the lab's network namespaces need root, and this is uid {os.geteuid()}"
-    if not Path("/dev/fuse").is_char_device():
-        return "the lab needs /dev/fuse for its watchdogs and disks, and this machine has none"
-    if run("unshare", "--net", "true", check=False).returncode:
-        return "this machine refuses a new network namespace (unshare --net); is CAP_SYS_ADMIN dropped?"
-    return None
 
 
 def skip_without(*programs):
@@ -90,26 +79,43 @@ def lab_id(pytestconfig):
     return pytestconfig.getoption("lab_id") + os.environ.get("PYTEST_XDIST_WORKER", "").removeprefix("gw")
 
 
+def pytest_runtest_protocol(item, nextitem):
+    item.stash[NEXT_CASE] = nextitem
+
+
+def options_of(case):
+    """The options in a case's `pool` markers. The nearest marker wins."""
+    options = {}
+    for marker in reversed(list(case.iter_markers("pool"))):
+        if (named := DIFFERENCES & marker.kwargs.keys()) and "why" not in marker.kwargs:
+            raise pytest.UsageError(f"{case.nodeid} changes {', '.join(named)} of the README's pool; add why=\"...\" to its marker")
+        options.update(marker.kwargs)
+    return options
+
+
+def pytest_itemcollected(item):
+    if options_of(item).get("shared"):
+        item.add_marker(pytest.mark.xdist_group(item.path.stem))
+
+
+def pool_for(case, programs, name, **arguments):
+    options = options_of(case) | dict(word.split("=", 1) for word in case.config.getoption("lab")) | arguments
+    if case.get_closest_marker("xapi"):
+        options["bundle"] = case.config.getoption("bundle")
+    pool = options.pop("kind", Pool)(programs, name, **options)
+    skip_without_lab(pool.options["statefile"])
+    skip_without(*pool.needs)
+    return pool
+
+
 @pytest.fixture
 def new_pool(request, programs, lab_id):
-    """Brings up a lab as the case's `pool` markers say. The nearest marker wins, and the arguments win over all."""
+    """Brings up a lab as the case's `pool` markers say. The arguments win over them."""
     pools = []
 
     def bring_up(**arguments):
-        options = {}
-        for marker in reversed(list(request.node.iter_markers("pool"))):
-            options.update(marker.kwargs)
-        for word in request.config.getoption("lab"):
-            key, value = word.split("=", 1)
-            options[key.replace("-", "_")] = value
-        if request.node.get_closest_marker("xapi"):
-            options["bundle"] = request.config.getoption("bundle")
-        options.update(arguments)
-        pool = options.pop("kind", Pool)(programs, lab_id + ["", "b", "c"][len(pools)], **options)
-        skip_without_lab(pool.options.get("statefile"), pool.options.get("driver"))
-        skip_without(*pool.needs)
-        pools.append(stack.enter_context(pool))
-        return pool
+        pools.append(stack.enter_context(pool_for(request.node, programs, lab_id + ["", "b", "c"][len(pools)], **arguments)))
+        return pools[-1]
 
     with ExitStack() as stack:
         yield bring_up
@@ -117,10 +123,31 @@ def new_pool(request, programs, lab_id):
             pool.has_failed = HAS_FAILED in request.node.stash
 
 
+@pytest.fixture(scope="module")
+def handed_on():
+    """The lab that the last case has left for the next one, with its options."""
+    pools = []
+    yield pools
+    for _, pool in pools:
+        pool.take_down()
+
+
 @pytest.fixture
-def pool(new_pool):
-    """A running lab. After the case, the checker judges it and it is taken down."""
-    return new_pool()
+def pool(request, programs, lab_id, handed_on):
+    """A running lab, which the checker judges after the case. With `shared`, a case that has passed hands it on, repaired."""
+    case, options = request.node, options_of(request.node)
+    if handed_on and handed_on[0][0] != options:
+        handed_on.pop()[1].take_down()
+    pool = handed_on.pop()[1] if handed_on else pool_for(case, programs, lab_id).__enter__()
+    with ExitStack() as stack:
+        stack.push(pool)
+        yield pool
+        pool.has_failed, following = HAS_FAILED in case.stash, case.stash[NEXT_CASE]
+        if options.get("shared") and not pool.has_failed and following and options_of(following) == options:
+            pool.heal()
+            pool.check()
+            handed_on.append((options, pool))
+            stack.pop_all()
 
 
 @pytest.fixture
@@ -147,25 +174,3 @@ def new_containers(request, programs, lab_id):
         yield bring_up
         for site in sites:
             site.has_failed = HAS_FAILED in request.node.stash
-
-
-@pytest.fixture
-def play(programs, lab_id):
-    """Runs a command of `holdfast-lab` that makes, judges and removes its own lab: `storm`, `outages` or `vm`."""
-    def command(*words, minutes=10, prefix=()):
-        if "loopback" not in words:
-            skip_without_lab(*words)
-        lab = [*prefix, programs / "holdfast-lab"]
-        try:
-            result = run("timeout", "--kill-after=60", f"{minutes}m", *lab, *words, "--id", lab_id,
-                         check=False, timeout=None, cwd=TREE)
-        finally:
-            run(*lab, "down", "--id", lab_id, check=False)
-        print(result.stdout)
-        if result.returncode == 75:
-            pytest.skip(result.stdout.splitlines()[-1])
-        if result.returncode:
-            sentence = f"holdfast-lab {words[0]}: exit status {result.returncode}: {result.stdout[-1500:]}"
-            raise {1: Broken, 2: Failed}.get(result.returncode, AssertionError)(sentence)
-        return result.stdout
-    return command

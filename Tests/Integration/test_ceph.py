@@ -7,12 +7,11 @@ from functools import partial
 import pytest
 
 from lab import Broken, expect, run, within
-from lab.bare import BarePool
 from lab.ceph import CephPool
 from lab.machines import Machine, pack
 from lab.storm import storm
 
-pytestmark = [pytest.mark.ceph, pytest.mark.pool(kind=CephPool, no_guests=False)]
+pytestmark = [pytest.mark.ceph, pytest.mark.pool(kind=CephPool, vms=3, readmits=True)]
 
 # The object with the statefile's slots.
 STATEFILE = "holdfast"
@@ -59,7 +58,7 @@ def test_vms_survive_a_host_with_its_osd_and_monitor(pool):
     lose_power(pool, pool.primary(STATEFILE))
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 def test_ten_power_losses(pool):
     protect_alike(pool)
     delays = []
@@ -139,7 +138,7 @@ def rolling_restart(pool):
         within(120, "Ceph has recovered", pool.is_ceph_whole)
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 def test_troubles_of_ceph_reset_nobody(pool):
     before = runs(pool)
     for trouble in frozen_primary, rolling_restart, used_up_quota, full_osds, lost_quorum:
@@ -152,7 +151,7 @@ def test_troubles_of_ceph_reset_nobody(pool):
         print(f"{trouble.__name__} for {lasted:.0f} s: all was well {took:.0f} s later", flush=True)
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 def test_storm(pool, pytestconfig):
     def of_host(name, host, chance):
         pool.fault(name, host)
@@ -192,15 +191,18 @@ def test_storm(pool, pytestconfig):
 
 def test_the_checker_sees_a_second_writer_on_an_image(pool):
     pool.spawn(*pool.on_network("lab2"), "qemu-system-x86_64", "-m", 8, "-nodefaults", "-display", "none",
-               "-drive", f"file={pool.root}/lab2/run/boot/vm-db.img,format=raw,if=virtio,readonly=on",
+               "-drive", f"file={pool.root}/lab2/run/boot/guest.img,format=raw,if=virtio,readonly=on",
                "-drive", f"file=rbd:rbd/vm-db:id=libvirt:conf={pool.conf},format=raw,if=virtio,cache=none")
-    with pytest.raises(Broken, match="vm-db: the run on lab1"):
+    with pytest.raises(Broken, match="vm-db: "):
         within(120, "the checker objects", pool.check, every=5)
     pool.check = lambda: None
 
 
-class BareCephPool(BarePool, CephPool):
-    defaults = {**BarePool.defaults, "statefile": "ceph", "ceph": "separate"}
+class BareCephPool(CephPool):
+    defaults = {**CephPool.defaults, "ceph": "separate"}
+
+    def make(self):
+        """The case does that."""
 
 
 @pytest.mark.pool(kind=BareCephPool)

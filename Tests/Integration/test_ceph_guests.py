@@ -10,8 +10,7 @@ import pytest
 from lab import expect, run, wait_for, within
 from lab.ceph import CephPool, RbdGuest
 
-# The statefile is not on Ceph, so that a fault of Ceph hits only the guests.
-APART = pytest.mark.pool(kind=CephPool, statefile="file", ceph="separate")
+APART = pytest.mark.pool(kind=CephPool, statefile="nfs", ceph="separate", why="a fault of Ceph must hit only the guests")
 pytestmark = pytest.mark.ceph
 
 
@@ -106,7 +105,8 @@ def test_unknown_clients(pool):
 
     guest = RbdGuest(pool, "web")
     stranger = open_image("ip", "netns", "exec", pool.switch)
-    guest.register("--host", "lab2", check=False)
+    guest.enter("lab2")
+    guest.ask("start", "--host", "lab2", "--no-wait")
     guest.says(f"{watchers(guest)[0]}, which the pool does not know")
     expect(not guest.emulators(), "no emulator is started")
     stranger.stdin.close()
@@ -171,7 +171,7 @@ def test_disk_checks(pool):
     pool.ceph("auth caps", entity="client.libvirt", caps=["mon", "profile rbd", "osd", "profile rbd"])
     other = RbdGuest(pool, "nowhere")
     other.xml = other.xml.replace("name='rbd/", "name='absent/")
-    other.register(check=False)
+    other.enter()
     check_says(pool, "ceph osd pool create absent")
     guest.counts_on()
     expect(guest.emulators() == emulator, "the guest runs on")

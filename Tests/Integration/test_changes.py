@@ -24,7 +24,7 @@ def firewall(pool, host, rule=None):
     run(*pool.on_network(host), "nft", "-f", "-", input=rules + "\n")
 
 
-@pytest.mark.pool(hosts=5)
+@pytest.mark.pool(hosts=5, vms=1)
 def test_wrong_joins_are_refused_and_a_fourth_host_joins(pool):
     """Every wrong join is refused before anything is written; the fourth host joins and nothing restarts."""
     token = pool.form(3)
@@ -57,7 +57,6 @@ def test_wrong_joins_are_refused_and_a_fourth_host_joins(pool):
     within(60, "the VM of the new host runs elsewhere", lambda: len(pool.guests()) == len(before))
 
 
-@pytest.mark.pool(vms=6)
 def test_a_running_pool_changes(pool):
     """Addresses, networks, policies, times and the key change, and hosts go, while the VMs keep running."""
     pool.form(3)
@@ -70,7 +69,7 @@ def test_a_running_pool_changes(pool):
     firewall(pool, "lab2")
     services = pool.services()
     pool.holdfast("pool", "network", "address", "lab2", "10.77.0.102", "--yes")
-    firewall(pool, "lab2", "ip daddr 10.77.0.2")
+    firewall(pool, "lab2", "ip daddr 10.77.0.2 udp dport 7694")
     pool.holdfast("pool", "key", "rotate", "--yes", on="lab3")
     expect(services == pool.services(), "a new address and a new key restart nothing")
     pool.holdfast("pool", "network", "add", "second", *(f"lab{n}=10.77.1.{n}" for n in (1, 2, 3)), "--yes")
@@ -89,7 +88,7 @@ def test_a_running_pool_changes(pool):
     pool.expect_untouched(before, besides=["lab1"])
 
 
-@pytest.mark.pool(hosts=4)
+@pytest.mark.pool(hosts=4, vms=1)
 def test_hosts_come_back(pool):
     """A host that missed rotations or lost its state comes back, a removed one does not, and all survive a blackout."""
     pool.form(4)
@@ -143,7 +142,7 @@ def test_a_pool_changes_before_it_is_armed(pool):
     expect(not pool.resets(), "no host is reset")
 
 
-@pytest.mark.pool(hosts=4)
+@pytest.mark.pool(hosts=4, vms=1)
 def test_a_new_machine_inherits_nothing(pool):
     """A new machine inherits no fence agent and no host key, too large settings are refused, and the statefile moves."""
     token = pool.form(3)
@@ -160,7 +159,7 @@ def test_a_new_machine_inherits_nothing(pool):
     pool.set("fencing.agent=")
     pool.join("lab4", token)
     pool.wait_until_whole()
-    pool.holdfast("statefile", "move", pool.root / "disks/second-statefile", "--yes", "--config", pool.root / "lab1/holdfast.toml")
+    run(*pool.command("lab1", "statefile", "move", pool.second, "--yes", "--config", pool.configuration("lab1")))
     pool.wait_until_whole()
     pool.holdfast("pool", "key", "rotate", "--yes")
     pool.wait_until_whole()
@@ -176,11 +175,11 @@ def test_new_times_are_taken_back(pool):
     pool.refuses("taken back", *pool.set_words("timing.storage-stall-tolerance=7s"))
     file.write_text(text)
     pool.wait_until_whole()
-    expect(pool.profile in str(pool.shown()["settings"]["timing.profile"]), "the former times are in force")
+    expect("default" in str(pool.shown()["settings"]["timing.profile"]), "the former times are in force")
     pool.expect_untouched(before)
 
 
-@pytest.mark.pool(vms=30)
+@pytest.mark.soak
 def test_twenty_rotations_of_the_key(pool):
     """The key is rotated 20 times in a row while VMs write, start and stop, and nobody is fenced."""
     pool.form(3)

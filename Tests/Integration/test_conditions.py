@@ -3,16 +3,16 @@
 import pytest
 
 from lab import Pool, expect, wait_for, within
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest, Guest
+from lab.pool import EmptyPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool, profile="default")]
+pytestmark = pytest.mark.pool(kind=EmptyPool)
 
 
 def says(pool, host, headline, code=None):
     result = pool.holdfast("status", on=host, check=False)
     expect(result.stdout.startswith(headline + "\n") and result.returncode == (3 if code else 0), result.stdout)
-    return not code or code in [one["code"] for one in pool.status(host)["conditions"]]
+    return not code or code in [one["code"] for one in pool.conditions(host)]
 
 
 def is_protected(pool):
@@ -23,9 +23,8 @@ def is_reduced(pool, code):
     return all(says(pool, host, "Protection is reduced", code) for host in pool.hosts)
 
 
-@pytest.mark.ci
 def test_a_missing_hook_and_a_second_copy(pool):
-    guest = Guest(pool, "db").protect("lab3")
+    guest = FileGuest(pool, "db").protect("lab3")
     within(60, "the pool is protected", lambda: is_protected(pool))
     pool.hook("lab2").chmod(0o644)
     within(30, "every host says so, without an audit", lambda: is_reduced(pool, "no-hook"))
@@ -61,15 +60,17 @@ def test_a_vm_without_another_host_is_not_protected(pool):
     assert "Not protected: win." in text and "may fail" not in text, text
 
 
-@pytest.mark.pool(kind=Pool)
+@pytest.mark.pool(kind=Pool, vms=1)
 def test_a_vm_that_is_down_and_an_acknowledged_warning(pool):
     pool.wait_until_whole()
-    assert "removal-limit" in pool.holdfast("status").stdout
+    assert "One heartbeat network" in pool.holdfast("status").stdout
+    code, = (one["code"] for one in pool.conditions() if "ne heartbeat network" in one["text"])
     pool.refuses("is not a list of the codes of warnings", "pool", "set", "acknowledged-warnings=no-hook", "--yes")
-    pool.holdfast("pool", "set", "acknowledged-warnings=removal-limit-off", "--yes")
-    within(20, "it leaves the first screen", lambda: "removal-limit" not in pool.holdfast("status", on="lab2").stdout)
-    assert "removal-limit-off" in pool.holdfast("status", "--verbose").stdout
-    assert "removal-limit-off" not in pool.holdfast("pool", "check", check=False).stdout
-    pool.holdfast("vm", "register", "broken", "--memory", "16MiB", "--ha-restart-priority", "restart", "--", "/bin/false", check=False)
+    pool.holdfast("pool", "set", f"acknowledged-warnings={code}", "--yes")
+    within(20, "it leaves the first screen", lambda: "One heartbeat network" not in pool.holdfast("status", on="lab2").stdout)
+    assert code in pool.holdfast("status", "--verbose").stdout
+    assert code not in pool.holdfast("pool", "check", check=False).stdout
+    Guest(pool, "broken", "<interface type='bridge'><source bridge='none'/></interface>").enter()
+    pool.holdfast("vm", "start", "broken", "--no-wait")
     result = wait_for(60, "status names the VM", lambda: pool.refuses("not known to run", "status"))
     assert result.returncode == 3, result.stdout

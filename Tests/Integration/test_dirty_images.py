@@ -4,11 +4,11 @@ import pytest
 
 from lab import run, within
 from lab.commands import shared_mount
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest
+from lab.pool import EmptyPool
 
 
-class SlowPool(LibvirtPool):
+class SlowPool(EmptyPool):
     """A scale model: 50 GiB read at 256 KiB/s take as long as 2 TiB at 10 MiB/s, which is 6 ms for each read of 64 KiB."""
 
     def before_boot(self):
@@ -18,15 +18,13 @@ class SlowPool(LibvirtPool):
         within(10, "bindfs is mounted", (self.work / "slow").is_mount)
 
 
-@pytest.mark.slow
-@pytest.mark.libvirt
-@pytest.mark.pool(kind=SlowPool, profile="default")
+@pytest.mark.pool(kind=SlowPool)
 def test_a_long_repair_is_no_hung_start(pool):
     """The repair needs about 100 s, and reads all the time. The pool must let it finish."""
     image = pool.work / "disks/large.qcow2"
     run("qemu-img", "create", "-f", "qcow2", "-o", "lazy_refcounts=on,preallocation=metadata", image, "50G")
     run("qemu-io", "-d", "unmap", "-c", "discard 0 1M", image)  # So that the guest's first write takes a new cluster.
-    guest = Guest(pool, "large", disk=pool.work / "slow/large.qcow2", kind="qcow2")
+    guest = FileGuest(pool, "large", disk=pool.work / "slow/large.qcow2", kind="qcow2")
     guest.xml = guest.xml.replace("directsync", "none")
     guest.start("lab3")
     within(60, "the image is marked as dirty", lambda: '"dirty-flag": true' in run("qemu-img", "info", "-U", "--output=json", image).stdout)

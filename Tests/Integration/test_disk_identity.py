@@ -5,11 +5,11 @@ import json
 import pytest
 
 from lab import happens, run, within
-from lab.guest import Guest, disk_xml
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest, disk_xml
+from lab.pool import EmptyPool
 from lab.resources import lost_with
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool, profile="default")]
+pytestmark = pytest.mark.pool(kind=EmptyPool)
 
 
 @pytest.fixture
@@ -19,7 +19,7 @@ def attach(pool):
 
     def attach(host, image):
         devices.append(run("losetup", "--find", "--show", image).stdout.strip())
-        link = pool.root / host / "state/libvirt/lib/mapper/mpatha"
+        link = pool.root / host / "libvirt/lib/mapper/mpatha"
         link.parent.mkdir()
         link.symlink_to(devices[-1])
         return "<source dev='/var/lib/libvirt/mapper/mpatha'/>"
@@ -28,9 +28,8 @@ def attach(pool):
 
 
 @pytest.mark.pool(hosts=2)
-@pytest.mark.ci
 def test_another_lun_under_the_same_name_is_not_written(pool, attach):
-    guest, other, content = Guest(pool, "san"), pool.work / "other.lun", b"PAYROLL." * 65536
+    guest, other, content = FileGuest(pool, "san"), pool.work / "other.lun", b"PAYROLL." * 65536
     other.write_bytes(content)
     attach("lab2", other)
     guest.set_source("block", attach("lab1", guest.disk))
@@ -47,11 +46,10 @@ def test_another_lun_under_the_same_name_is_not_written(pool, attach):
 
 
 @pytest.mark.pool(hosts=2)
-@pytest.mark.ci
 def test_a_tool_cannot_make_a_moved_vm_again(pool, attach):
     """Terraform misses its domain on lab1, and makes another one on the same LUN."""
-    old = Guest(pool, "shop")
-    new = Guest(pool, "shop", disk=old.disk)
+    old = FileGuest(pool, "shop")
+    new = FileGuest(pool, "shop", disk=old.disk)
     for host, guest in ("lab1", old), ("lab2", new):
         guest.set_source("block", attach(host, old.disk))
     old.at_work("lab1").migrate()
@@ -61,9 +59,9 @@ def test_a_tool_cannot_make_a_moved_vm_again(pool, attach):
 
 
 def test_a_guest_cannot_keep_another_vm_down(pool):
-    guest = Guest(pool, "db").start("lab3")
+    guest = FileGuest(pool, "db").start("lab3")
     raw, image, overlay = guest.new_disk(), pool.work / "image", guest.new_path()
-    other = Guest(pool, "other", devices=disk_xml(raw, "vdc")).start("lab2")
+    other = FileGuest(pool, "other", devices=disk_xml(raw, "vdc")).start("lab2")
     # This stands for a write of the other guest to its own disk.
     run("qemu-img", "create", "-u", "-f", "qcow2", "-F", "raw", "-b", guest.disk, image, "512k")
     with raw.open("r+b") as disk:
@@ -77,15 +75,14 @@ def test_a_guest_cannot_keep_another_vm_down(pool):
 
 def test_one_lun_behind_two_portals_is_one_disk(pool):
     for name, portal in ("first", "127.0.0.1"), ("second", "127.0.0.2"):
-        guest = Guest(pool, name)
+        guest = FileGuest(pool, name)
         guest.set_source("network", "<source protocol='iscsi' name='iqn.2026-01.org.example:array/1'>"
                                     f"<host name='{portal}' port='3260'/></source>")
-        guest.register("--no-start", check=False)
+        pool.holdfast("vm", "protect", guest.define("lab1").uuid, check=False)
     assert [vm["name"] for vm in pool.vms()] == ["first"]
 
 
 @pytest.mark.needs("qemu-img")
-@pytest.mark.ci
 def test_a_chain_ends_at_a_raw_base(programs, tmp_path):
     other, base, top = (tmp_path / name for name in ("other-vm.img", "base.img", "top.qcow2"))
     other.write_bytes(bytes(512 * 1024))
@@ -99,7 +96,7 @@ def test_a_chain_ends_at_a_raw_base(programs, tmp_path):
 
 def test_a_disk_on_drbd_is_critical(pool):
     """A device node with DRBD's numbers stands for DRBD, which needs a kernel module."""
-    guest, node = Guest(pool, "mirror"), pool.work / "drbd0"
+    guest, node = FileGuest(pool, "mirror"), pool.work / "drbd0"
     run("mknod", node, "b", 147, 0)
     guest.set_source("block", f"<source dev='{node}'/>")
     pool.protect(guest.define("lab1"))

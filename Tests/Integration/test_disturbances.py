@@ -9,10 +9,11 @@ import pytest
 
 from lab import expect, happens, run, within
 from lab.cables import OneCable, StorageApart, TwoNetworks
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest, Guest
+from lab.pool import EmptyPool
 
 pytestmark = pytest.mark.pool(kind=OneCable)
+WITHOUT_GATE = pytest.mark.pool(guest=FileGuest, why="as on Fibre Channel, the disks outlast the cut, and the hosts have no gate")
 
 
 def expect_no_reset(pool, seconds=6):
@@ -23,7 +24,7 @@ def codes(pool, host=None):
     return {one["code"] for one in pool.ask("status", on=host, check=False)["conditions"]}
 
 
-@pytest.mark.ci
+@WITHOUT_GATE
 def test_a_cut_that_ends_within_the_lease_costs_nothing(pool):
     """Rows 1 and 10."""
     expect("survives 6 s without its only cable" in pool.holdfast("pool", "check", check=False).stdout, "the audit says so")
@@ -32,7 +33,6 @@ def test_a_cut_that_ends_within_the_lease_costs_nothing(pool):
     pool.wait_until_whole()
 
 
-@pytest.mark.ci
 def test_a_host_without_protected_vms_outlives_a_flap_with_stp(pool):
     """Row 4. NetworkManager's bridges have STP on. Nobody waits for this host's death, so its reset gains nothing."""
     pool.empty("lab3")
@@ -67,7 +67,8 @@ def test_a_heartbeat_cable_is_moved_and_then_stays_out(pool):
     expect(seconds > 18, f"it had D, and not {seconds:.0f} s")
 
 
-@pytest.mark.pool(kind=TwoNetworks, hosts=2)
+@pytest.mark.pool(kind=TwoNetworks, hosts=2, vms=2)
+@WITHOUT_GATE
 def test_one_of_two_hosts_loses_its_storage(pool):
     """Rows 16, 18 and 6; then the cable stays out."""
     pool.unplug(15, "stor2")
@@ -85,7 +86,7 @@ def test_one_of_two_hosts_loses_its_storage(pool):
         within(30, "its VMs run on lab1", lambda: {vm.get("host") for vm in pool.vms(on="lab1")} == {"lab1"})
 
 
-@pytest.mark.pool(kind=TwoNetworks, hosts=2)
+@pytest.mark.pool(kind=TwoNetworks, hosts=2, vms=2)
 def test_the_storage_switch_reboots_and_one_port_comes_late(pool):
     """Rows 8 and 9, with a shorter reboot."""
     with pool.dropping("iifname stor2", "oifname stor2"):
@@ -96,6 +97,7 @@ def test_the_storage_switch_reboots_and_one_port_comes_late(pool):
 
 
 @pytest.mark.parametrize("statefile", ["nfs", "iscsi"])
+@WITHOUT_GATE
 def test_a_session_is_opened_over_a_busy_link(new_pool, statefile):
     """Row 20. One missed deadline ends the session, and a new one needs a dozen round trips."""
     pool = new_pool(kind=TwoNetworks, hosts=2, statefile=statefile)
@@ -118,7 +120,7 @@ def test_a_full_root_disk_and_a_reboot_of_the_nas(pool):
     expect_no_reset(pool, 140)
 
 
-@pytest.mark.pool(hosts=2)
+@pytest.mark.pool(hosts=2, vms=2)
 def test_a_full_root_disk_keeps_no_host_out(pool):
     pool.fill_root_disk("lab2")
     pool.power_off("lab2")
@@ -126,8 +128,7 @@ def test_a_full_root_disk_keeps_no_host_out(pool):
     within(90, "lab2 is a member again", lambda: pool.status("lab2")["phase"] == "member")
 
 
-@pytest.mark.ci
-@pytest.mark.pool(hosts=2)
+@pytest.mark.pool(hosts=2, vms=2)
 def test_a_restart_has_a_minute_and_a_death_takes_no_longer(pool):
     """Rows 24 and 23."""
     expect(pool.restart_with_stalled_disk("lab2", 12), "the daemon restarts")
@@ -144,7 +145,7 @@ def test_a_restart_has_a_minute_and_a_death_takes_no_longer(pool):
     expect(seconds < 27, f"D is what it was, and not {seconds:.0f} s")
 
 
-@pytest.mark.pool(kind=StorageApart, hosts=2)
+@pytest.mark.pool(kind=StorageApart, hosts=2, vms=2)
 def test_the_ports_follow_the_address(pool):
     """lab2's address moves to a new card, and the old cable is removed. Then lab1's port goes silent."""
     run("ip", "-n", pool.switch, "link", "add", "new2", "up", "master", "br-mgmt", "type", "veth",
@@ -157,7 +158,7 @@ def test_the_ports_follow_the_address(pool):
 
 
 @pytest.mark.needs("ovs-vswitchd")
-@pytest.mark.pool(kind=StorageApart, hosts=2)
+@pytest.mark.pool(kind=StorageApart, hosts=2, vms=2)
 def test_the_uplink_of_open_vswitch_counts(pool):
     """The switch runs in user space, because the kernel's module is not loaded outside of emulated machines."""
     with pool.open_vswitch("lab2", "mgmt", "10.77.0.2/24"):
@@ -167,14 +168,14 @@ def test_the_uplink_of_open_vswitch_counts(pool):
         pool.ip("lab2", "link", "set", "mgmt", "up")
 
 
+@pytest.mark.pool(hosts=2, vms=0)
 def test_a_board_without_a_uuid_is_named(pool):
     """The lab's ports have no permanent address either."""
     (pool.root / "lab2/hardware_id").write_text("00000000-0000-0000-0000-000000000002\n")
     within(20, "the audit warns", lambda: "no usable UUID" in pool.holdfast("pool", "check", check=False).stdout)
 
 
-@pytest.mark.libvirt
-@pytest.mark.pool(kind=LibvirtPool, profile="default", hosts=2)
+@pytest.mark.pool(kind=EmptyPool, hosts=2)
 def test_unprotected_vms_outlive_a_cut_or_return_with_their_host(pool):
     def state():
         return pool.virsh("lab2", "domid", "plain").strip(), pool.boot_id("lab2")
@@ -202,3 +203,16 @@ def test_unprotected_vms_outlive_a_cut_or_return_with_their_host(pool):
     pool.power_on("lab2")
     pool.wait_until_whole()
     expect(not happens(10, lambda: "running" in pool.virsh("lab2", "domstate", "plain")), "a loss of power is no fence")
+
+
+@pytest.mark.pool(kind=StorageApart)
+def test_rebooting_switch(pool):
+    """All hosts lose their carrier, and get it back one by one. Nobody is removed."""
+    before = pool.status("lab1")["epoch"]
+    pool.fault("cut-network", "all")
+    time.sleep(20)
+    for host in pool.hosts:
+        pool.fault("restore-network", host)
+        time.sleep(1.5)
+    pool.wait_until_whole()
+    expect(pool.status("lab1")["epoch"] == before, "the pool has the same view")

@@ -1,6 +1,5 @@
 """Debian's fence agents against emulated management boards."""
 
-import statistics
 import time
 
 import pytest
@@ -9,35 +8,18 @@ from lab import Broken, expect, run, within
 from lab.boards import IPMI, SECRET, Redfish, toml
 from lab.fencing import FencingPool
 
-pytestmark = [pytest.mark.pool(kind=FencingPool), pytest.mark.needs("fence_ipmilan", "ipmitool", "ipmi_sim")]
+pytestmark = [pytest.mark.pool(kind=FencingPool, vms=1, readmits=True), pytest.mark.needs("fence_ipmilan", "ipmitool", "ipmi_sim")]
 
 
-@pytest.mark.slow
 @pytest.mark.needs("fence_redfish", "sushy-emulator")
-def test_table(pool):
-    """Pulls plugs without agents, with IPMI and with Redfish, in one pool; each must need at most 0.45 of the first."""
-    kinds = {"no agent": {}, "IPMI": pool.boards(IPMI), "Redfish": pool.boards(Redfish, 8001)}
-    print(f"  {'profile default':<16}{'lost host':<11}{'view':>7}{'proof':>7}{'new copy':>10}  of no agent  each run")
-    plain, slow = {}, []
-    for kind, boards in kinds.items():
-        pool.set_agents(board.agent() for board in boards.values())
-        pool.verify(*boards)
-        for role in ("member", "master"):
-            runs = []
-            for _ in range(3):
-                seconds, proof = pool.fail_over(pool.master() if role == "master" else pool.other(), pool.power_off)
-                expect((proof == "power") == bool(boards), f"the proof is by power only with agents; it was: {proof}")
-                runs.append(seconds)
-                pool.heal()
-            view, proof, start = map(statistics.median, zip(*runs))
-            share = start / plain.setdefault(role, start)
-            print(f"  {kind:<16}{role:<11}{view:>5.1f} s{proof:>5.1f} s{start:>8.1f} s{share:>13.2f}  "
-                  + " ".join(f"{seconds[2]:.1f}" for seconds in runs))
-            slow += [f"{kind} ({role})"] if boards and share > 0.45 else []
-    expect(not slow, f"at most 0.45 of the time without agents: {', '.join(slow)}")
+def test_redfish(pool):
+    """`fence verify` switches the host off and on. Benchmarks/failover.py has the times."""
+    host = pool.other()
+    pool.set_agents([pool.boards(Redfish, 8001)[host].agent()])
+    pool.verify(host)
+    assert pool.levels(host, pool.master())[0]["isVerified"]
 
 
-@pytest.mark.pool(profile="fast")
 def test_checks(pool):
     """`fence test` finds each mistake, the hourly check alerts, and no secret shows anywhere."""
     boards = pool.boards(IPMI)
@@ -64,8 +46,7 @@ def test_checks(pool):
     expect(not pool.events("power-switched"), "no check switches the power")
 
 
-# The agents race against the proof by time. On a busy machine they need the longer wait of this profile.
-@pytest.mark.pool(profile="conservative")
+@pytest.mark.pool(profile="conservative", why="two boards in turn must beat the proof by time")
 def test_second_agent(pool):
     """The first board hangs; the second one switches off a master that is cut off and still runs, and on again."""
     first, second = pool.boards(IPMI), pool.boards(IPMI, 6241)
@@ -123,7 +104,6 @@ def test_hung_hypervisor(pool):
     pool.heal()
 
 
-@pytest.mark.pool(profile="fast")
 def test_two_supplies(pool):
     """With two agents on one level, one that confirms is no proof: the host is certified dead by time."""
     first, second = pool.boards(IPMI), pool.boards(IPMI, 6241)
@@ -139,7 +119,6 @@ def test_two_supplies(pool):
     pool.heal()
 
 
-@pytest.mark.pool(profile="fast")
 def test_spared(pool):
     """No agent switches a host that leaves, or any host while the whole network is gone."""
     pool.set_agents(board.agent() for board in pool.boards(IPMI).values())
@@ -148,19 +127,18 @@ def test_spared(pool):
     for host in pool.hosts:
         run(*pool.on_network(host), "nft", rules)
     pool.told("hold-changed", "")
-    time.sleep(15)
+    time.sleep(25)
     for host in pool.hosts:
         run(*pool.on_network(host), "nft", "delete table inet hold")
     pool.wait_until_whole()
     host = pool.other()
     pool.holdfast("host", "maintenance", "on", host)
     within(60, f"{host} has left", lambda: pool.status(host)["phase"] == "left")
-    time.sleep(15)
+    time.sleep(25)
     asked = run("grep", "-r", "is asked to switch", *(pool.root / host / "log" for host in pool.hosts), check=False).stdout
     expect(not asked and all(pool.power(host) != "off" for host in pool.hosts), f"no agent was asked to switch: {asked}")
 
 
-@pytest.mark.pool(profile="fast")
 def test_liar(pool):
     """A board that says off for a running host is alerted, and no host asks it again until the operator trusts it."""
     boards = pool.boards(IPMI)
@@ -191,7 +169,6 @@ def test_liar(pool):
     pool.heal()
 
 
-@pytest.mark.pool(profile="fast")
 def test_set_ups_that_call_a_running_host_off_are_refused(pool):
     def refuses(phrase, *agents):
         pool.refuses(phrase, *pool.set_words(f"fencing.agent={toml([{'host': 'lab2', **agent} for agent in agents])}"))
@@ -205,7 +182,6 @@ def test_set_ups_that_call_a_running_host_off_are_refused(pool):
     assert not pool.ask("fence", "list")["levels"]
 
 
-@pytest.mark.pool(profile="fast")
 def test_a_miswired_agent_is_not_verified(pool):
     """The board of one host switches another one. Before and after that, its word shortens nothing."""
     master = pool.master()

@@ -1,7 +1,4 @@
-"""A host that is cut off waits behind its gate, and nothing of its VMs leaves it [GATE-1] to [GATE-6].
-
-The lab's FUSE disks bypass a gate. So these guests send over the cable, or have their disks on servers at the switch.
-"""
+"""A host that is cut off waits behind its gate, and nothing of its VMs leaves it [GATE-1] to [GATE-6]."""
 
 import os
 import subprocess
@@ -14,20 +11,19 @@ from lab import Broken, expect, happens, run, within
 from lab.boards import ADDRESS
 from lab.cables import GatedCable, are_gated, cables, is_isolated, screen
 from lab.ceph import CephPool, RbdGuest
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest, Guest
+from lab.pool import EmptyPool
 
 pytestmark = pytest.mark.pool(kind=GatedCable)
-WITH_QEMU = pytest.mark.pool(kind=LibvirtPool, gate=True, statefile="nfs", profile="default")
+WITH_QEMU = pytest.mark.pool(kind=EmptyPool)
 
 
-@pytest.mark.ci
 def test_the_only_switch_is_away(pool):
     """Row 7 of the catalogue, and a cut of one host that is longer than its lease."""
     audit = pool.holdfast("pool", "check", check=False).stdout
     expect("the switch may be away for 600 s" in " ".join(audit.split()), f"the audit says so: {audit}")
     expect("passed: none of" in run(*pool.command("lab2", "gate", "test", "--yes")).stdout, "the gate's own test passes")
-    pool.move("chatter", "lab3")
+    pool.move("vm-db", "lab3")
     before = pool.guests()
     pool.unplug(11, "stor3")
     pool.wait_until_whole()
@@ -48,8 +44,8 @@ def test_the_gate_follows_the_host_and_its_vms(pool):
     run(*pool.on_network("lab2"), "tc", "qdisc", "add", "dev", "stor", "root", "tbf", "rate", "1gbit", "burst", "1m", "limit", "1m")
     within(20, "lab2 does without the gate", lambda: "port stor can hold packets back" in screen(pool, "lab2"))
     run(*pool.command("lab2", "gate", "test", "--yes"), check=False).returncode or pytest.fail("the test needs a gate")
-    pool.holdfast("vm", "register", "sleeper", "--memory", "16MiB", "--host", "lab3", "--", "/bin/sleep", "infinity")
-    within(20, "lab3 gives its gate up for a VM", lambda: reason("lab3") == "vm-device" and pool.vm("sleeper")["state"] == "running")
+    FileGuest(pool, "sleeper").start("lab3")
+    within(20, "lab3 gives its gate up for a VM", lambda: reason("lab3") == "vm-disk" and pool.vm("sleeper")["state"] == "running")
     expect("Without the gate, and reset when cut off: lab2, lab3" in screen(pool, "lab1"), screen(pool, "lab1"))
     pool.holdfast("vm", "stop", "sleeper", "--force")
     within(20, "it is off", lambda: pool.holdfast("vm", "remove", "sleeper", "--yes"))
@@ -70,7 +66,7 @@ def test_the_gate_follows_the_host_and_its_vms(pool):
 
 def test_the_operator_can_log_in(pool):
     """Replies from port 22 pass both barriers, and those from another port do not."""
-    pool.move("chatter", "lab3")
+    pool.move("vm-db", "lab3")
     for port in 22, 23:
         pool.spawn(*pool.on_network("lab3"), "python3", "-m", "http.server", port, stderr=subprocess.DEVNULL)
     with pool.dropping("udp dport 7694", "udp sport 7694"):
@@ -121,13 +117,14 @@ def returns_after_its_restart(pool, *mishaps):
     """lab3 is cut off, its VM restarts elsewhere, the mishaps strike, and the cable is back before lab3 resets."""
     pool.bridge("lab3")
     pool.wait_until_whole()
-    pool.move("chatter", "lab3")
+    pool.move("vm-db", "lab3")
+    pool.chatter("lab3")
     frames = pool.count_frames("lab3")
     within(10, "the guest is heard in both ways", lambda: all(frames()))
     resets = len(pool.resets())
     pool.may_reset("lab3")
     cables(pool, "down", "lab3")
-    within(40, "it runs elsewhere", lambda: len(pool.guests()) == 2, every=0.1)
+    within(40, "it runs elsewhere", lambda: len(pool.emulators()) == 2, every=0.1)
     expect(len(pool.resets()) == resets, "lab3 still waits")
     frames = pool.count_frames("lab3")
     for mishap in mishaps:
@@ -139,15 +136,13 @@ def returns_after_its_restart(pool, *mishaps):
     pool.heal()
 
 
-@pytest.mark.ci
-@pytest.mark.pool(profile="fast")
 def test_a_dead_daemon_and_one_lost_barrier_let_nothing_out(pool):
     for mishap in "firewall", "driver":
         returns_after_its_restart(pool, "stopped", mishap)
 
 
-@pytest.mark.slow
-@pytest.mark.pool(profile="fast")
+@pytest.mark.soak
+@pytest.mark.pool(readmits=True)
 @pytest.mark.parametrize("mishap", MISHAPS)
 def test_nothing_of_the_old_guest_is_seen(pool, mishap):
     for _ in range(17 if mishap in ("running", "stopped", "killed") else 3):
@@ -156,18 +151,16 @@ def test_nothing_of_the_old_guest_is_seen(pool, mishap):
 
 def served_guest(pool, protocol):
     """A guest on lab3 whose disk is on a server at the switch."""
-    guest, inside = Guest(pool, protocol), ("ip", "netns", "exec", pool.switch)
     if protocol == "nbd":
-        pool.spawn(*inside, "qemu-nbd", "--persistent", "--shared=0", "-f", "raw", "-x", "disk", guest.disk, stderr=subprocess.DEVNULL)
-        name = "disk"
-    else:
-        control, name = ("-C", os.getpid() % 30000 + 1), "iqn.2026-01.invalid:disk/1"
-        pool.spawn(*inside, "tgtd", "-f", *control, "--iscsi", f"portal={ADDRESS}:3260", stderr=subprocess.DEVNULL)
-        admin = (*inside, "tgtadm", *control, "--lld", "iscsi", "--tid", "1")
-        within(10, "tgtd answers", lambda: run(*admin, "-m", "target", "-o", "new", "-T", name[:-2]))
-        run(*admin, "-m", "logicalunit", "-o", "new", "--lun", "1", "-b", guest.disk)
-        run(*admin, "-m", "target", "-o", "bind", "-I", "ALL")
-    guest.set_source("network", f"<source protocol='{protocol}' name='{name}'><host name='{ADDRESS}'/></source>")
+        return Guest(pool, protocol)
+    guest, inside = FileGuest(pool, protocol), ("ip", "netns", "exec", pool.switch)
+    control, name = ("-C", os.getpid() % 30000 + 1), "iqn.2026-01.invalid:disk/1"
+    pool.spawn(*inside, "tgtd", "-f", *control, "--iscsi", f"portal={ADDRESS}:3260", stderr=subprocess.DEVNULL)
+    admin = (*inside, "tgtadm", *control, "--lld", "iscsi", "--tid", "1")
+    within(10, "tgtd answers", lambda: run(*admin, "-m", "target", "-o", "new", "-T", name[:-2]))
+    run(*admin, "-m", "logicalunit", "-o", "new", "--lun", "1", "-b", guest.disk)
+    run(*admin, "-m", "target", "-o", "bind", "-I", "ALL")
+    guest.on_ide().set_source("network", f"<source protocol='{protocol}' name='{name}'><host name='{ADDRESS}'/></source>")
     return guest
 
 
@@ -194,15 +187,13 @@ def old_write_never_lands(pool, guest):
     guest.counts_on()
 
 
-@pytest.mark.libvirt
 @pytest.mark.needs("tgtd")
 @WITH_QEMU
-@pytest.mark.parametrize("protocol", [pytest.param("nbd", marks=pytest.mark.ci), "iscsi"])
+@pytest.mark.parametrize("protocol", ["nbd", "iscsi"])
 def test_a_write_in_flight_never_lands(pool, protocol):
     old_write_never_lands(pool, served_guest(pool, protocol).at_work("lab3"))
 
 
-@pytest.mark.libvirt
 @WITH_QEMU
 def test_the_gate_follows_what_a_guest_has_now(pool):
     def gate():
@@ -225,13 +216,11 @@ def test_the_gate_follows_what_a_guest_has_now(pool):
 
 
 @pytest.mark.ceph
-@pytest.mark.pool(kind=CephPool, gate=True, ceph="separate")
+@pytest.mark.pool(kind=CephPool, ceph="separate")
 def test_a_write_to_ceph_never_lands(pool):
     old_write_never_lands(pool, RbdGuest(pool, "on-rbd").at_work("lab3"))
 
 
-@pytest.mark.slow
-@pytest.mark.libvirt
 @pytest.mark.needs("tgtd")
 @WITH_QEMU
 def test_the_switch_reboots_and_one_port_is_late(pool):

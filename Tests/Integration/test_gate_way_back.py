@@ -49,7 +49,7 @@ while data := link.recv(99):
 
 @pytest.fixture(autouse=True)
 def vm_on_lab2(pool):
-    pool.move("chatter", "lab2")
+    pool.move("vm-db", "lab2")
 
 
 def container(pool):
@@ -76,7 +76,6 @@ def gate_obstacle(pool):
     return pool.status("lab2")["gate"].get("obstacle", {}).get("kind")
 
 
-@pytest.mark.ci
 def test_a_busy_host_and_a_spare(pool):
     """A firewall rewrites marks, containers come and go, the neighbours are forgotten, and the spare's root disk stalls."""
     pool.bridge("lab2")

@@ -4,16 +4,16 @@ import time
 import pytest
 
 from lab import expect, run, within
-from lab.guest import Guest, disk_xml
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest, disk_xml
+from lab.pool import EmptyPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool)]
+pytestmark = pytest.mark.pool(kind=EmptyPool)
 
 
 def switch_off(pool, how):
     if how == "outage":
         pool.fault("cut-storage", "all")
-        return time.sleep(8)
+        return pool.wait_until_statefile_is_lost()
     pool.holdfast("pool", "ha-disable", "--yes")
 
 
@@ -28,7 +28,7 @@ def reset_and_enable(pool, host, how):
 @pytest.mark.parametrize("how", ["disabled", "outage"])
 def test_changes_outlast_a_reset(pool, how):
     """One VM's disk is moved and another one gets a disk while no master runs. Then their host is reset."""
-    moved, plugged = Guest(pool, "moved").start("lab3"), Guest(pool, "plugged").start("lab3")
+    moved, plugged = FileGuest(pool, "moved").start("lab3"), FileGuest(pool, "plugged").start("lab3")
     moved.counts_on()
     switch_off(pool, how)
     new, added = moved.new_path(), plugged.new_disk()
@@ -55,7 +55,7 @@ def pivot(guest):
 
 def test_a_neighbour_keeps_what_it_saw_in_an_outage(pool):
     """A disk moves while the statefile is away. All hosts lose power, and the VM's own host stays off."""
-    guest = Guest(pool, "db").start("lab3")
+    guest = FileGuest(pool, "db").start("lab3")
     guest.counts_on()
     switch_off(pool, "outage")
     pivot(guest)
@@ -71,13 +71,12 @@ def test_a_neighbour_keeps_what_it_saw_in_an_outage(pool):
 
 def test_a_host_that_missed_a_recovery_brings_its_changes(pool):
     """A disk moves while the statefile is lost. Its host is off during the recovery, so the VM waits until it is back."""
-    guest = Guest(pool, "db").start("lab3")
+    guest = FileGuest(pool, "db").start("lab3")
     guest.counts_on()
-    run("dd", "if=/dev/zero", f"of={pool.root}/disks/statefile", "bs=64K", "count=16", "conv=notrunc,fsync")
-    time.sleep(8)
+    pool.wipe_statefile()
     pivot(guest)
     pool.power_off("lab3")
-    run(*pool.command("lab1", "pool", "recover", "--statefile", pool.root / "disks/second", "--off", "lab3", "--yes", "--by", "me",
+    run(*pool.command("lab1", "pool", "recover", "--statefile", pool.second, "--off", "lab3", "--yes", "--by", "me",
                       "--config", pool.configuration("lab1")))
     within(60, "it is held", lambda: "may have changed" in guest.entry["note"])
     pool.power_on("lab3")
@@ -88,8 +87,8 @@ def test_a_host_that_missed_a_recovery_brings_its_changes(pool):
 
 def test_a_vm_is_held_if_its_host_does_not_return(pool):
     """Nobody knows what happened to the VM on a host that went down for good while high availability was off."""
-    guest = Guest(pool, "db").start("lab3")
-    Guest(pool, "other").start("lab1")
+    guest = FileGuest(pool, "db").start("lab3")
+    FileGuest(pool, "other").start("lab1")
     pool.holdfast("pool", "ha-disable", "--yes")
     time.sleep(8)
     pool.power_off("lab3")
@@ -104,7 +103,7 @@ def test_a_vm_is_held_if_its_host_does_not_return(pool):
 
 
 def test_a_vm_is_held_if_its_host_has_lost_its_copy(pool):
-    guest = Guest(pool, "db").start("lab3")
+    guest = FileGuest(pool, "db").start("lab3")
     pool.holdfast("pool", "ha-disable", "--yes")
     pool.power_off("lab3")
     (pool.root / "lab3/state/record.json").unlink()
@@ -127,7 +126,7 @@ esac
 
 @pytest.mark.needs("lvm")
 def test_volumes_are_active_only_where_their_vm_is(pool, request):
-    guest, group = Guest(pool, "db"), f"hf{pool.name}"
+    guest, group = FileGuest(pool, "db"), f"hf{pool.name}"
     run("mkdir", "-p", f"/dev/{group}")
     request.addfinalizer(lambda: run("rmdir", f"/dev/{group}"))
     program = pool.work / "lvm"

@@ -6,17 +6,15 @@ import time
 import pytest
 
 from lab import Broken, expect, happens, run, within
-from lab.guest import Guest, disk_xml
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest, Guest, disk_xml
+from lab.pool import EmptyPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool)]
+pytestmark = pytest.mark.pool(kind=EmptyPool)
 
 
-@pytest.mark.ci
-@pytest.mark.pool(profile="default")
 def test_stale_disks(pool):
     """After a snapshot, a block copy, a commit and a hot-plug, each VM comes back with the disks that it used."""
-    guests = snapshot, copy, commit, plug = [Guest(pool, name).start("lab3") for name in ("snap", "copy", "commit", "plug")]
+    guests = snapshot, copy, commit, plug = [FileGuest(pool, name).start("lab3") for name in ("snap", "copy", "commit", "plug")]
     snapshot.counts_on()
     snapshot.snapshot()
     begun = time.monotonic()
@@ -45,7 +43,7 @@ def test_stale_disks(pool):
 
 def test_unreported_disks(pool):
     """A host dies before it has reported a snapshot, or during a block copy: the operator decides."""
-    snapshot, copy = Guest(pool, "snap").start("lab3"), Guest(pool, "copy").start("lab3")
+    snapshot, copy = FileGuest(pool, "snap").start("lab3"), FileGuest(pool, "copy").start("lab3")
     target = copy.copy_disk(ending="")
     is_alerted = happens(30, lambda: pool.alerted("machine-at-risk", target.name))
     base = snapshot.disk
@@ -72,7 +70,6 @@ def endorsement(state):
     return hashlib.sha256(state[state.index(b"swtpm-localca"):][:600]).hexdigest()
 
 
-@pytest.mark.pool(profile="default")
 @pytest.mark.needs("swtpm")
 def test_firmware(pool):
     """UEFI variables and TPM state bind a VM to its host, until they are shared or the pool carries them."""
@@ -82,15 +79,15 @@ def test_firmware(pool):
         return Guest(pool, name, devices, system, memory=128, machine="q35")
 
     def variables():
-        return pool.root / guest.host / "state/libvirt/lib/qemu/nvram/efi.fd"
+        return pool.root / guest.host / "libvirt/lib/qemu/nvram/efi.fd"
 
     def tpm():
-        return (pool.root / guest.host / f"state/libvirt/lib/swtpm/{guest.uuid}/tpm2/tpm2-00.permall").read_bytes()
+        return (pool.root / guest.host / f"libvirt/lib/swtpm/{guest.uuid}/tpm2/tpm2-00.permall").read_bytes()
 
     guest = uefi("efi", "/var/lib/libvirt/qemu/nvram/efi.fd", "<tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>")
     # Made by hand, so libvirt deletes the TPM at its end.
     guest.create("lab3")
-    guest.register()
+    pool.protect(guest)
     guest.wait_until_running()
     identity = endorsement(tpm())
     is_alerted = happens(40, lambda: pool.alerted("machine-at-risk", "UEFI variables or TPM"))
@@ -101,8 +98,8 @@ def test_firmware(pool):
         raise Broken("the VM has another TPM after a stop")
     expect(guest.host == "lab3" and is_alerted, "it starts where its state is, and that binding is alerted")
     pool.refuses("efi: lab1 does not have the current", "pool", "check", "--vms")
-    text = uefi("unstarted", "/var/lib/libvirt/qemu/nvram/unstarted.fd").register("--no-start").stdout
-    expect("will bind it to the host of its first start" in text, f"the registration warns: {text}")
+    text = uefi("unstarted", "/var/lib/libvirt/qemu/nvram/unstarted.fd").enter()
+    expect("will bind it to the host of its first start" in text, f"the command warns: {text}")
     shared = uefi("shared-efi", pool.shared / "vars.fd").start("lab3")
     shared.fail_over()
     shared.stop()
@@ -164,11 +161,11 @@ def test_second_copies(pool):
             time.sleep(0.5)
         expect(host is None or guest.host == host, f"{guest.name} stays on {host}")
 
-    guest = Guest(pool, "by-hand").without_locks()
+    guest = FileGuest(pool, "by-hand").without_locks()
     pool.stop_manager("lab3")
     guest.create("lab3")
     guest.name, guest.xml = "other-name", guest.xml.replace("by-hand", "other-name")
-    guest.register("--host", "lab1")
+    guest.restore(is_started=True)
     stays_single(guest, None)
     guest.says("waits for lab3")
     pool.heal()
@@ -181,9 +178,9 @@ def test_second_copies(pool):
     expect("/guests/" in run("cat", f"/proc/{guest.emulators()[0]}/cgroup").stdout, "a fence would stop the new emulator")
 
     pool.holdfast("host", "maintenance", "on", "lab2")
-    resting = Guest(pool, "on-resting-host").without_locks()
+    resting = FileGuest(pool, "on-resting-host").without_locks()
     resting.create("lab2")
-    resting.register()
+    resting.restore(is_started=True)
     resting.says("runs on lab2, outside the pool")
     stays_single(resting, None)
     pool.power_off("lab2")
@@ -191,18 +188,16 @@ def test_second_copies(pool):
     resting.wait_until_running()
 
 
-@pytest.mark.pool(profile="default")
 def test_identity(pool):
     """A VM is its UUID. Its name follows libvirt, and no two VMs share a UUID or a writable disk."""
-    guest = Guest(pool, "Büro Süd und Co." + " x" * 92).start("lab1")
-    pool.refuses("virsh domrename", "vm", "rename", guest.name, "web")
+    guest = FileGuest(pool, "Büro Süd und Co." + " x" * 92).start("lab1")
     guest.stop()
     guest.virsh("domrename", "web")
     within(20, "the name follows", lambda: guest.entry["name"] == "web")
     guest.ask("start")
     guest.ask("migrate", "--host", "lab2")
     guest.wait_until_running(besides="lab1")
-    unrelated = Guest(pool, "web")
+    unrelated = FileGuest(pool, "web")
     unrelated.create("lab3")
     emulator = unrelated.emulators()
     guest.stop()
@@ -212,9 +207,7 @@ def test_identity(pool):
     expect(unrelated.emulators() == emulator and not pool.alerted("machine-twice", "web"), "the namesake is left alone")
     guest.ask("start", "--host", "lab1")
     expect(guest.settles() == "lab1" and guest.virsh("domname").strip() == guest.entry["name"] == "web", "it has its name back")
-    twin = Guest(pool, "twin")
-    pool.refuses("has the uuid", "vm", "register", "twin", "--definition", "-", input=twin.xml.replace(twin.uuid, guest.uuid))
-    pool.refuses("has the disk", "vm", "register", "twin", "--definition", "-", input=Guest(pool, "twin", disk=guest.disk).xml)
+    pool.refuses("has the disk", "vm", "protect", FileGuest(pool, "twin", disk=guest.disk).define("lab1").uuid)
     common = disk_xml(guest.new_disk(), "vdc", extra="<shareable/>")
     for name in ("one", "two"):
-        Guest(pool, name, common).register("--no-start")
+        FileGuest(pool, name, common).enter()

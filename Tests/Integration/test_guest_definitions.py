@@ -5,16 +5,15 @@ import time
 import pytest
 
 from lab import happens, run, within
-from lab.guest import Guest, disk_xml
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest, disk_xml
+from lab.pool import EmptyPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool, profile="default")]
+pytestmark = pytest.mark.pool(kind=EmptyPool)
 
 
-@pytest.mark.ci
 def test_a_stopped_vm_is_moved_by_hand(pool):
     """The operator defines it on the new host, and later undefines it on the old one."""
-    guest = Guest(pool, "db").at_work("lab3")
+    guest = FileGuest(pool, "db").at_work("lab3")
     guest.stop()
     pool.virsh("lab3", "migrate", "db", "--offline", "--persistent", "--p2p", pool.migration_uri("lab2"))
     time.sleep(15)
@@ -25,9 +24,9 @@ def test_a_stopped_vm_is_moved_by_hand(pool):
 
 def test_changes_before_a_recovery_count(pool):
     """The statefile is lost. The operator overrides the hook for a migration, moves the VM's disk and shuts it down."""
-    guest = Guest(pool, "db").at_work("lab2")
+    guest = FileGuest(pool, "db").at_work("lab2")
     pool.fault("cut-storage", "all", "--error")
-    time.sleep(10)
+    pool.wait_until_statefile_is_lost()
     assert not guest.migrate_by_hand("lab2", "lab3", "--persistent")
     pool.allow_start("lab3", guest)
     assert guest.migrate_by_hand("lab2", "lab3", "--persistent")
@@ -43,10 +42,9 @@ def test_changes_before_a_recovery_count(pool):
     guest.keeps_off(stale, 25)
 
 
-@pytest.mark.ci
 def test_protect_does_not_take_an_old_copy(pool):
     """An old copy lies on lab1. The real VM is on lab3, which has not listed its VMs, because its libvirtd hangs."""
-    guest = Guest(pool, "db").define("lab1").define("lab3")
+    guest = FileGuest(pool, "db").define("lab1").define("lab3")
     pool.virsh("lab3", "start", "db")
     stale = guest.copy_disk_on("lab3")
     guest.counts_on()
@@ -64,7 +62,7 @@ def test_protect_does_not_take_an_old_copy(pool):
 
 
 def test_an_edit_during_a_migration_stays(pool):
-    guest = Guest(pool, "db").at_work("lab3")
+    guest = FileGuest(pool, "db").at_work("lab3")
     run(*pool.on_network("lab3"), "tc", *"qdisc replace dev mgmt root tbf rate 600kbit burst 16k latency 100ms".split())
     text = guest.virsh("dumpxml", "--inactive").replace("</uuid>", "</uuid><title>edited</title>")
     guest.ask("migrate", "--host", "lab2", "--no-wait")
@@ -76,9 +74,8 @@ def test_an_edit_during_a_migration_stays(pool):
     assert "edited" in guest.virsh("dumpxml", "--inactive")
 
 
-@pytest.mark.ci
 def test_an_old_text_does_not_start(pool):
-    guest = Guest(pool, "db").at_work("lab3")
+    guest = FileGuest(pool, "db").at_work("lab3")
     guest.copy_disk()
     guest.wait_until_recorded(guest.disk)
     pool.virsh("lab3", "destroy", "db")
@@ -87,10 +84,9 @@ def test_an_old_text_does_not_start(pool):
     guest.counts_on()
 
 
-@pytest.mark.ci
 def test_an_old_file_is_no_edit(pool):
     """A host's /etc is read-only, so libvirt cannot save a disk's move. The pool records it. Then the power fails."""
-    guest = Guest(pool, "db").at_work("lab3")
+    guest = FileGuest(pool, "db").at_work("lab3")
     pool.inside("lab3", "mount", "--bind", "-o", "ro", "/etc/libvirt/qemu", "/etc/libvirt/qemu")
     stale = guest.copy_disk_on("lab3")
     within(30, "the pool has the move", lambda: guest.is_recorded(guest.disk) and guest.entry["note"] == "runs on lab3")
@@ -101,9 +97,8 @@ def test_an_old_file_is_no_edit(pool):
     guest.keeps_off(stale, 90)
 
 
-@pytest.mark.ci
 def test_a_disk_is_moved_after_a_host_without_the_statefile_was_emptied(pool):
-    guest = Guest(pool, "db").at_work("lab3")
+    guest = FileGuest(pool, "db").at_work("lab3")
     pool.lose_statefile("lab3")
     time.sleep(8)
     assert guest.migrate_by_hand("lab3", "lab2", "--persistent", "--undefinesource")
@@ -117,7 +112,7 @@ def test_a_disk_is_moved_after_a_host_without_the_statefile_was_emptied(pool):
 
 @pytest.mark.needs("virt-xml")
 def test_a_pending_change_of_a_bus_doubles_no_disk(pool):
-    guest = Guest(pool, "db")
+    guest = FileGuest(pool, "db")
     data = guest.new_disk()
     guest.xml = guest.xml.replace("<controller", disk_xml(data, "hda").replace("virtio", "ide") + "<controller")
     guest.at_work("lab3")
@@ -128,7 +123,7 @@ def test_a_pending_change_of_a_bus_doubles_no_disk(pool):
 
 
 def test_an_added_disk_does_not_end_the_wait_for_the_operator(pool):
-    guest = Guest(pool, "db").start("lab3")
+    guest = FileGuest(pool, "db").start("lab3")
     # The search for newer copies does not cover this folder, as it does not cover a block device.
     target = guest.copy_disk(ending="", path=pool.work / "copy.img")
     within(60, "the pool knows of the block job", lambda: pool.alerted("machine-at-risk", target.name))
@@ -141,7 +136,7 @@ def test_an_added_disk_does_not_end_the_wait_for_the_operator(pool):
 
 
 def test_an_allowed_migration_does_not_take_an_old_copy(pool):
-    guest = Guest(pool, "db").at_work("lab2").define("lab3")
+    guest = FileGuest(pool, "db").at_work("lab2").define("lab3")
     pool.virsh("lab3", "desc", "db", "--config", "--title", "old")
     pool.virsh("lab2", "desc", "db", "--config", "--title", "newest")
     guest.wait_until_recorded("newest")
@@ -157,7 +152,7 @@ def test_an_allowed_migration_does_not_take_an_old_copy(pool):
 
 
 def test_a_storage_migration_by_hand_leaves_the_old_disk(pool):
-    guest = Guest(pool, "db").without_locks().at_work("lab2")
+    guest = FileGuest(pool, "db").without_locks().at_work("lab2")
     stale, new, text = guest.disk, guest.new_disk(), pool.work / "new.xml"
     text.write_text(guest.virsh("dumpxml", "--migratable").replace(str(stale), str(new)))
     assert guest.migrate_by_hand("lab2", "lab3", "--xml", text, "--dname", "db2", "--copy-storage-all", "--migrate-disks", "vdb")
@@ -170,7 +165,7 @@ def test_a_storage_migration_by_hand_leaves_the_old_disk(pool):
 
 
 def test_a_migration_with_an_old_text_is_refused(pool):
-    guest, old = Guest(pool, "db").at_work("lab3"), pool.work / "old.xml"
+    guest, old = FileGuest(pool, "db").at_work("lab3"), pool.work / "old.xml"
     old.write_text(guest.virsh("dumpxml", "--migratable"))
     stale = guest.copy_disk_on("lab3")
     guest.wait_until_recorded(guest.disk)

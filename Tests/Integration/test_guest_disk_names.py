@@ -5,10 +5,10 @@ import time
 import pytest
 
 from lab import run, within
-from lab.guest import Guest, disk_xml
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest, disk_xml
+from lab.pool import EmptyPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool, profile="default")]
+pytestmark = pytest.mark.pool(kind=EmptyPool)
 
 
 @pytest.fixture
@@ -28,7 +28,7 @@ def on_device(guest, path):
 
 
 def test_an_old_definition_boots_only_if_the_operator_names_its_disk(pool):
-    guest = Guest(pool, "db").protect("lab3")
+    guest = FileGuest(pool, "db").protect("lab3")
     guest.wait_until_running()
     old = guest.disk
     guest.wait_until_recorded(guest.copy_disk())
@@ -76,7 +76,7 @@ def release_and_protect(guest, stale):
 @pytest.mark.parametrize("meanwhile", [plug_in_for_a_look, boot_without_the_new_disk, name_it_as_a_volume, release_and_protect])
 def test_an_old_disk_is_not_forgotten(pool, meanwhile):
     # The lab's guest does not confirm an unplugging, and SCSI needs no confirmation.
-    guest = Guest(pool, "db", "<controller type='scsi' model='virtio-scsi'/>").at_work("lab3")
+    guest = FileGuest(pool, "db", "<controller type='scsi' model='virtio-scsi'/>").at_work("lab3")
     stale = guest.copy_disk_on("lab3")
     guest.wait_until_recorded(guest.disk)
     meanwhile(guest, stale)
@@ -88,7 +88,7 @@ def test_an_old_disk_is_not_forgotten(pool, meanwhile):
 
 def test_an_edited_target_and_a_move_are_seen_together(pool):
     """The stored definition has the old disk under a new target, so libvirt does not update it."""
-    guest = Guest(pool, "db").at_work("lab3")
+    guest = FileGuest(pool, "db").at_work("lab3")
     pool.hide_libvirt("lab3")
     manager = pool.pid("lab3", "holdfast-manager")
     run("kill", "-STOP", manager)
@@ -103,7 +103,7 @@ def test_an_edited_target_and_a_move_are_seen_together(pool):
 
 def test_pending_edits_apply_at_a_failover(pool):
     """One disk gets another target and then moves, one is removed, and a card gets another address."""
-    guest = Guest(pool, "db", "<interface type='user'><mac address='52:54:00:00:00:01'/><rom enabled='no'/></interface>")
+    guest = FileGuest(pool, "db", "<interface type='user'><mac address='52:54:00:00:00:01'/><rom enabled='no'/></interface>")
     old, removed = guest.disk, guest.new_disk()
     guest.xml = guest.xml.replace("<controller", disk_xml(removed, "vdc") + "<controller")
     guest.protect("lab3").wait_until_running()
@@ -118,7 +118,7 @@ def test_pending_edits_apply_at_a_failover(pool):
 
 def test_a_lun_is_known_under_every_path(pool, lun):
     """lab1 has another LUN under the VM's path. lab2 has the right one, also under a second path."""
-    guest, other = Guest(pool, "db"), pool.work / "other.lun"
+    guest, other = FileGuest(pool, "db"), pool.work / "other.lun"
     other.write_bytes(bytes(512 * 1024))
     for host in pool.hosts:
         path = lun(host, "sdb", other if host == "lab1" else guest.disk)
@@ -126,7 +126,7 @@ def test_a_lun_is_known_under_every_path(pool, lun):
     lines = guest.ask("test-failover", check=False).splitlines()
     assert any("lab1" in line and "has another disk" in line for line in lines), lines
     assert any("lab2" in line and "proved" in line for line in lines), lines
-    clone = on_device(Guest(pool, "clone"), lun("lab1", "sdc", guest.disk))
+    clone = on_device(FileGuest(pool, "clone"), lun("lab1", "sdc", guest.disk))
     assert "'db'" in pool.virsh("lab1", "create", "/dev/stdin", input=clone.xml, check=False)
     assert "has another disk" in guest.virsh("migrate", "--live", "--p2p", pool.migration_uri("lab1"), check=False)
     guest.fail_over()

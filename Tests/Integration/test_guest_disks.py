@@ -6,10 +6,10 @@ import time
 import pytest
 
 from lab import Broken, expect, run, within
-from lab.guest import Guest, disk_xml
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest, disk_xml
+from lab.pool import EmptyPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool)]
+pytestmark = pytest.mark.pool(kind=EmptyPool)
 
 
 def name_disk(guest, stale, kind):
@@ -26,11 +26,11 @@ def test_unwatched_moves(pool):
     def start(name):
         disk = pool.shared / "vms" / name
         disk.write_bytes(bytes(512 * 1024))
-        return Guest(pool, name, disk=disk).start("lab3")
+        return FileGuest(pool, name, disk=disk).start("lab3")
 
     copy, snapshot, commit = start("copy"), start("snap"), start("commit")
     # Its size tells its disk from the others' copies.
-    plain = Guest(pool, "plain")
+    plain = FileGuest(pool, "plain")
     run("truncate", "-s", "1M", plain.disk)
     plain.start("lab3")
     base = commit.disk
@@ -56,7 +56,7 @@ def test_unwatched_moves(pool):
 
 def test_unwatched_end(pool):
     """A disk moves and its guest crashes while no manager can watch. The host lives on, and libvirt knows the disk."""
-    guest = Guest(pool, "db").start("lab3")
+    guest = FileGuest(pool, "db").start("lab3")
     pool.hide_libvirt("lab3")
     pool.stop_manager("lab3")
     guest.copy_disk()
@@ -70,7 +70,7 @@ def test_unwatched_end(pool):
 
 def test_stand_in(pool):
     """The manager hangs, a disk is plugged in, another moves to a network server, and the host dies at once."""
-    plug, copy = Guest(pool, "plug").start("lab3"), Guest(pool, "copy").start("lab3")
+    plug, copy = FileGuest(pool, "plug").start("lab3"), FileGuest(pool, "copy").start("lab3")
     added, served, address = plug.new_disk(), pool.work / "server/disk", pool.address("lab2")
     served.parent.mkdir()
     served.write_bytes(bytes(512 * 1024))
@@ -95,7 +95,7 @@ def test_stand_in(pool):
 
 def test_late_manager(pool):
     """Another host records a snapshot and a copy behind a hung manager. That one goes on, and undoes neither."""
-    crashed, running = Guest(pool, "crashed").start("lab3"), Guest(pool, "running").start("lab3")
+    crashed, running = FileGuest(pool, "crashed").start("lab3"), FileGuest(pool, "running").start("lab3")
     pool.stop_manager("lab3")
     crashed.copy_disk()
     crashed.wait_until_recorded(crashed.disk)
@@ -117,7 +117,7 @@ def test_late_manager(pool):
 
 def test_backups(pool):
     """What backup tools leave behind keeps no VM down: an overlay after its commit, and a copy that is being written."""
-    idle, busy = Guest(pool, "idle"), Guest(pool, "busy")
+    idle, busy = FileGuest(pool, "idle"), FileGuest(pool, "busy")
     unused = idle.new_disk()
     idle.xml = idle.xml.replace("<controller", disk_xml(unused, "vdc") + "<controller")
     for guest in (idle, busy):
@@ -138,20 +138,22 @@ def test_backups(pool):
 
 def test_second_writers(pool):
     """No disk gets a second writer: not through a link or a backing image, and not beside an unmanaged guest."""
-    guest = Guest(pool, "db").start("lab1")
+    guest = FileGuest(pool, "db").start("lab1")
     link, hard, clone = guest.new_path(), guest.new_path(), guest.new_path()
     link.symlink_to(pool.shared)
     hard.hardlink_to(guest.disk)
     run("qemu-img", "create", "-u", "-f", "qcow2", "-F", "raw", "-b", guest.disk.name, clone, "512k")
-    for twin in (Guest(pool, "twin", disk=link / guest.disk.name), Guest(pool, "twin", disk=hard),
-                 Guest(pool, "twin", disk=clone, kind="qcow2")):
-        pool.refuses("'db' has the disk", "vm", "register", "twin", "--definition", "-", input=twin.xml, on="lab2")
+    for twin in (FileGuest(pool, "twin", disk=link / guest.disk.name), FileGuest(pool, "twin", disk=hard),
+                 FileGuest(pool, "twin", disk=clone, kind="qcow2")):
+        pool.refuses("'db' has the disk", "vm", "protect", twin.define("lab2").uuid)
+        pool.virsh("lab2", "undefine", "twin")
     clone.unlink()
 
-    by_hand = Guest(pool, "by-hand")
+    by_hand = FileGuest(pool, "by-hand")
     by_hand.create("lab3")
-    twin = Guest(pool, "twin", disk=by_hand.disk)
-    twin.register(check=False)
+    twin = FileGuest(pool, "twin", disk=by_hand.disk)
+    twin.enter()
+    twin.ask("start", "--no-wait")
     twin.says("the unmanaged guest 'by-hand' on lab3 uses its disk")
     expect("is to start it" not in twin.history(), "no host was told to start it")
     pool.virsh("lab3", "destroy", by_hand.uuid)
@@ -165,7 +167,7 @@ def test_local_disks(pool):
     (folder / "db").write_bytes(bytes(512 * 1024))
     for host in ("lab1", "lab2"):
         pool.inside(host, "sh", "-c", f"mount -t tmpfs none {folder}; truncate -s 512k {folder}/db")
-    guest = Guest(pool, "db", disk=folder / "db")
+    guest = FileGuest(pool, "db", disk=folder / "db")
     guest.xml = guest.xml.replace("directsync", "writethrough")
     guest.start("lab3").counts_on()
     within(30, "the risk is alerted", lambda: pool.alerted("machine-at-risk", "has another file at"))
@@ -180,10 +182,10 @@ def test_local_disks(pool):
 
 def test_managed_save(pool):
     """The pool does not boot a VM whose memory libvirt has saved: a later `virsh start` would damage its disk."""
-    guest = Guest(pool, "saved")
+    guest = FileGuest(pool, "saved")
     pool.virsh("lab2", "define", "/dev/stdin", input=guest.xml)
     pool.virsh("lab2", "start", guest.uuid)
-    guest.register()
+    pool.protect(guest)
     guest.wait_until_running()
     guest.counts_on()
     guest.virsh("managedsave")
@@ -198,10 +200,10 @@ def test_managed_save(pool):
 
 def test_persistent_domain(pool):
     """A domain that libvirt has defined gets disks for now, for the next start and for both, and a snapshot of all."""
-    guest = Guest(pool, "defined")
+    guest = FileGuest(pool, "defined")
     pool.virsh("lab3", "define", "/dev/stdin", input=guest.xml)
     pool.virsh("lab3", "start", guest.uuid)
-    guest.register()
+    pool.protect(guest)
     guest.wait_until_running()
     disks = [guest.new_disk() for _ in range(3)]
     for disk, target, option in zip(disks, ("vdc", "vdd", "vde"), ("--persistent", "--config", "--live")):

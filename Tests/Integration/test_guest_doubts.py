@@ -6,10 +6,10 @@ import time
 import pytest
 
 from lab import expect, within
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest
+from lab.pool import EmptyPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool, profile="default")]
+pytestmark = pytest.mark.pool(kind=EmptyPool)
 
 
 def with_a_new_image(pool, guest, home, host):
@@ -20,10 +20,9 @@ def with_a_new_image(pool, guest, home, host):
     return stale
 
 
-@pytest.mark.ci
 @pytest.mark.pool(hosts=2)
 def test_a_definition_with_another_disk_on_another_host_holds_the_vm(pool):
-    guest = Guest(pool, "db").define("lab1")
+    guest = FileGuest(pool, "db").define("lab1")
     pool.protect(guest)
     stale = with_a_new_image(pool, guest, "lab1", "lab2")
     pool.virsh("lab1", "undefine", "db")
@@ -39,7 +38,7 @@ def test_a_definition_with_another_disk_on_another_host_holds_the_vm(pool):
 
 @pytest.mark.pool(hosts=2)
 def test_an_old_report_of_the_guest_does_not_end_the_doubt(pool):
-    guest = Guest(pool, "db").at_work("lab2")
+    guest = FileGuest(pool, "db").at_work("lab2")
     pool.stop_manager("lab2")
     guest.virsh("destroy")
     stale = with_a_new_image(pool, guest, "lab2", "lab1")
@@ -54,7 +53,7 @@ def test_an_old_report_of_the_guest_does_not_end_the_doubt(pool):
 @pytest.mark.parametrize("trouble", ["statefile", "manager", "withdrawal"])
 def test_an_edit_on_a_silent_home_is_not_passed_over(pool, trouble):
     """A host without VMs that loses the network too leaves the liveset. When its network is back, it is known to live."""
-    guest = Guest(pool, "db").at_work("lab2")
+    guest = FileGuest(pool, "db").at_work("lab2")
     guest.stop()
     if trouble == "manager":
         pool.stop_manager("lab2")

@@ -8,10 +8,10 @@ import pytest
 
 from lab import Broken, expect, happens, run, within
 from lab.commands import shared_mount
-from lab.guest import Guest, disk_xml
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest, disk_xml
+from lab.pool import EmptyPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool, profile="default", hosts=2)]
+pytestmark = pytest.mark.pool(kind=EmptyPool, hosts=2)
 
 
 def belongs_to_the_emulator(*files):
@@ -24,10 +24,9 @@ def has_no_domain(pool, host):
     return within(60, f"{host} has no domain", lambda: not pool.virsh(host, "list", "--name").strip())
 
 
-@pytest.mark.ci
 def test_a_former_host_that_wakes_late_leaves_the_files_alone(pool):
     """The emulators crash while their libvirtd hangs. It wakes up after the restarts elsewhere."""
-    db, kiosk = Guest(pool, "db").at_work("lab2"), Guest(pool, "kiosk")
+    db, kiosk = FileGuest(pool, "db").at_work("lab2"), FileGuest(pool, "kiosk")
     kiosk.xml = kiosk.xml.replace("<boot order='2'/>", "<boot order='2'/><transient/>")
     kiosk.protect("lab2").wait_until_running()
     daemon = pool.pid("lab2", "libvirtd")
@@ -47,7 +46,7 @@ def test_a_former_host_that_wakes_late_leaves_the_files_alone(pool):
 
 def test_a_migration_that_is_given_up_leaves_the_disk_alone(pool):
     """The destination's last reply is lost. The guest goes on at the source, and the pool ends the copy."""
-    guest = Guest(pool, "web").at_work("lab2")
+    guest = FileGuest(pool, "web").at_work("lab2")
     emulator, port = guest.emulators(), re.search(r":(\d+)/", pool.migration_uri("lab1"))[1]
     # The last phase lasts 0.3 s as a rule. A slow link and a long downtime stretch it.
     run(*pool.on_network("lab2"), "tc", *"qdisc replace dev mgmt root tbf rate 400kbit burst 16k latency 100ms".split())
@@ -66,7 +65,7 @@ def test_a_migration_that_is_given_up_leaves_the_disk_alone(pool):
 @pytest.mark.needs("strace")
 def test_a_snapshot_that_libvirt_has_forgotten(pool):
     """libvirtd dies while QEMU flushes the disk for a snapshot. QEMU goes on to the overlay, and libvirt names the base."""
-    guest = Guest(pool, "shop")
+    guest = FileGuest(pool, "shop")
     # On IDE the firmware leaves the write cache on, so only the snapshot flushes.
     guest.xml = guest.xml.replace("directsync", "none").replace("dev='vdb' bus='virtio'", "dev='hda' bus='ide'")
     guest.at_work("lab2")
@@ -101,7 +100,7 @@ def test_a_snapshot_that_libvirt_has_forgotten(pool):
 
 def with_an_idle_disk(pool, name):
     run("qemu-img", "create", "-f", "qcow2", data := pool.shared / f"{name}.qcow2", "8M")
-    return Guest(pool, name, disk_xml(data, "vdc", "qcow2")), data
+    return FileGuest(pool, name, disk_xml(data, "vdc", "qcow2")), data
 
 
 def test_no_hold_is_a_surprise(pool):
@@ -124,7 +123,7 @@ def test_no_hold_is_a_surprise(pool):
     web.says(f"needs the operator: {foreign} is an overlay")
 
 
-class UntriedPool(LibvirtPool):
+class UntriedPool(EmptyPool):
     """One more shared folder has a type that Holdfast does not know. It stands for SMB, which this kernel cannot mount."""
 
     def before_boot(self):
@@ -141,10 +140,10 @@ def test_no_other_host_opens_an_image_on_an_untried_file_system(pool):
     run("qemu-img", "create", "-f", "qcow2", image := pool.work / "share/db.qcow2", "512k")
     calls = pool.begin(["strace", "-f", "-P", image, "-e", "trace=open,openat", "-p", pool.pid("lab1", "holdfast-manager")])
     expect("attached" in calls.stdout.readline(), "strace has attached")
-    guest = Guest(pool, "db", disk=image, kind="qcow2").define("lab2")
+    guest = FileGuest(pool, "db", disk=image, kind="qcow2").define("lab2")
     pool.virsh("lab2", "start", "db")
     pool.protect(guest)
-    within(30, "it is a condition", lambda: "untried-storage" in [one["code"] for one in pool.status()["conditions"]])
+    within(30, "it is a condition", lambda: "untried-storage" in [one["code"] for one in pool.conditions()])
     assert not pool.holdfast("status", check=False).stdout.startswith("Protected")
     pool.refuses("fuse.untried", "vm", "migrate", "db")
     assert not guest.migrate_by_hand("lab2", "lab1", "--unsafe")

@@ -6,34 +6,27 @@ The cases share one lab.
 import os
 import re
 import time
-from contextlib import ExitStack
 
 import pytest
 
 from lab import run, within
 from lab.commands import happens
-from lab.guest import Guest, disk_xml
+from lab.guest import FileGuest, Guest, disk_xml
 from lab.resources import CARD, add, lost_with
 from lab.site import Site
 
-pytestmark = pytest.mark.libvirt
+
+pytestmark = pytest.mark.pool(kind=Site, hosts=2, shared=True)
 
 
-@pytest.fixture(scope="module")
-def site(programs, lab_id):
-    with ExitStack() as cleanup, Site(programs, lab_id, hosts=2, profile="default") as pool:
-        pool.cleanup = cleanup
-        yield pool
-
-
-@pytest.fixture
-def pool(site):
-    yield site
-    site.show("vm", "list")
-    site.holdfast("vm", "release", "--all", check=False)
-    for host in site.hosts:
-        for uuid in site.virsh(host, "list", "--all", "--uuid").split():
-            site.virsh(host, f"destroy {uuid}; undefine {uuid}", check=False)
+@pytest.fixture(autouse=True)
+def removes_guests(pool):
+    yield
+    pool.show("vm", "list")
+    pool.holdfast("vm", "release", "--all", check=False)
+    for host in pool.hosts:
+        for uuid in pool.virsh(host, "list", "--all", "--uuid").split():
+            pool.virsh(host, f"destroy {uuid}; undefine {uuid}", check=False)
 
 
 def protect(guest, host="lab1"):
@@ -62,7 +55,7 @@ def test_guest_watchdog(pool, action):
 
 def test_transient_disk_after_a_power_off_inside(pool):
     """Kind: the record follows something that is not the VM's. libvirt deletes the overlay at each stop."""
-    guest = Guest(pool, "kiosk")
+    guest = FileGuest(pool, "kiosk")
     add(guest, disk_xml(guest.new_disk(), "vdc", extra="<transient/>"))
     protect(guest).counts_on()
     before = guest.emulators()
@@ -72,10 +65,10 @@ def test_transient_disk_after_a_power_off_inside(pool):
 
 def test_template_and_linked_clones(pool):
     """Kind: a VM that is off takes a disk from those that run."""
-    template = Guest(pool, "base").define("lab1")
+    template = FileGuest(pool, "base").define("lab1")
     for name in "web1", "web2":
         run("qemu-img", "create", "-f", "qcow2", "-b", template.disk, "-F", "raw", pool.shared / name)
-        pool.virsh("lab1", "start", Guest(pool, name, disk=pool.shared / name, kind="qcow2").define("lab1").name)
+        pool.virsh("lab1", "start", FileGuest(pool, name, disk=pool.shared / name, kind="qcow2").define("lab1").name)
     pool.show("vm", "protect", "--all")
     assert happens(10, lambda: pool.running_on("lab1") >= {"web1", "web2"}), "the running clones are not protected"
 
@@ -84,8 +77,8 @@ def test_terraform_replaces_a_vm(pool):
     """Kind: one try only. A change of memory makes a new domain, with the same name and disk and another UUID."""
     pool.set("protect-new-vms=true")
     try:
-        old = protect(Guest(pool, "app"))
-        new = Guest(pool, "app", disk=old.disk, memory=24)
+        old = protect(FileGuest(pool, "app"))
+        new = FileGuest(pool, "app", disk=old.disk, memory=24)
         pool.virsh("lab1", "destroy app; undefine app; define /dev/stdin; start app", input=new.xml)
         print(f"  protected after {within(60, 'the new VM is protected', lambda: new.entry['state'] == 'running', every=2):.0f} s")
         assert [vm["uuid"] for vm in pool.vms()] == [new.uuid]
@@ -190,7 +183,7 @@ def test_one_hung_guest_does_not_silence_libvirt(pool):
 
 def test_a_state_folder_is_made(pool):
     """`vm protect` is the only step for a VM with a TPM."""
-    guest = Guest(pool, "sealed", "<tpm model='tpm-tis'><backend type='emulator' version='2.0'/></tpm>")
+    guest = FileGuest(pool, "sealed", "<tpm model='tpm-tis'><backend type='emulator' version='2.0'/></tpm>")
     pool.virsh("lab1", "start", guest.define("lab1").name)
     assert "with --yes, this command makes" in pool.show("vm", "protect", "sealed").stdout
     try:

@@ -5,10 +5,10 @@ import time
 import pytest
 
 from lab import Broken, expect, run, within
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest, Guest
+from lab.pool import EmptyPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool)]
+pytestmark = pytest.mark.pool(kind=EmptyPool)
 
 
 def autostarts(pool, host):
@@ -27,10 +27,9 @@ def refused(pool, host, guest):
     return answer.stdout
 
 
-@pytest.mark.pool(profile="default")
 def test_protect_and_release(pool):
     """One command protects VMs as they are, wherever they are, and one gives them back."""
-    web, cold, other = Guest(pool, "web").define("lab2"), Guest(pool, "cold").define("lab3").define("lab1"), Guest(pool, "other").define("lab2")
+    web, cold, _ = Guest(pool, "web").define("lab2"), Guest(pool, "cold").define("lab3").define("lab1"), Guest(pool, "other").define("lab2")
     for words in ("start", "web"), ("autostart", "web"), ("start", "other"):
         pool.virsh("lab2", *words)
     emulator = web.emulators()
@@ -47,7 +46,6 @@ def test_protect_and_release(pool):
     for phrase in "web runs on", "other stays down", "vm-unprotected":
         expect(phrase in text and "no-hook" not in text, f"'{phrase}' in: {text}")
     expect("holdfast_pool_vms_unprotected 1" in pool.holdfast("metrics").stdout, "the metrics count it")
-    pool.refuses("virsh edit", "vm", "edit", "web")
 
     cold.define("lab1")
     expect("the home of 'cold' is lab3" in refused(pool, "lab1", cold), "the hook names the home")
@@ -99,11 +97,9 @@ def test_who_stopped_it(pool):
     acpi.wait_until_running()
 
 
-@pytest.mark.ci
-@pytest.mark.pool(profile="default")
 def test_a_returning_host(pool):
     """Its old definition names the image below an overlay, and has saved memory. Neither is ever used."""
-    guest, spare = Guest(pool, "db").without_locks().protect("lab3"), Guest(pool, "spare").define("lab3")
+    guest, spare = FileGuest(pool, "db").without_locks().protect("lab3"), FileGuest(pool, "spare").define("lab3")
     guest.counts_on()
     guest.virsh("managedsave")
     guest.is_off()
@@ -125,7 +121,7 @@ def test_a_returning_host(pool):
     pool.virsh("lab3", "destroy", spare.uuid)
     (pool.work / "configuration").rename(configuration)
     guest.settles(90)
-    saved = list(pool.root.glob(f"lab3/state/libvirt/lib/holdfast/saved/{guest.uuid}.*"))
+    saved = list(pool.root.glob(f"lab3/libvirt/lib/holdfast/saved/{guest.uuid}.*"))
     expect(len(saved) == 1 and str(base) in saved[0].read_text(), "the old definition was saved")
     pool.wait_until_whole()
     guest.ask("migrate", "--host", "lab3")
@@ -139,7 +135,7 @@ def test_a_returning_host(pool):
 
 def test_an_old_definition_is_put_back(pool):
     """A tool defines the XML from before a snapshot again. A restart by the pool still uses the overlay."""
-    guest = Guest(pool, "db").protect("lab2")
+    guest = FileGuest(pool, "db").protect("lab2")
     guest.snapshot()
     guest.wait_until_recorded(guest.disk)
     guest.define("lab2")
@@ -163,9 +159,9 @@ def test_an_unrecorded_edit_survives_a_reboot(pool):
 
 def test_without_high_availability(pool):
     """Protect, start, stop, edit, migrate, reboot and release without a master; then the first master takes it all over."""
-    old = Guest(pool, "old").protect("lab1")
+    old = FileGuest(pool, "old").protect("lab1")
     pool.disable()
-    guest, gone, stopped = (Guest(pool, name).without_locks().protect("lab2") for name in ("db", "gone", "stopped"))
+    guest, gone, stopped = (FileGuest(pool, name).without_locks().protect("lab2") for name in ("db", "gone", "stopped"))
     for each in guest, gone:
         each.virsh("autostart")
     expect("db runs on" in pool.holdfast("host", "what-if", "lab2").stdout, "what-if has the real VMs")
@@ -212,7 +208,7 @@ def test_a_release_that_a_host_has_missed(pool):
 
 def test_a_new_record_keeps_the_definitions(pool):
     """An import from an old backup must not put an old definition over a newer one."""
-    guest = Guest(pool, "db").protect("lab2")
+    guest = FileGuest(pool, "db").protect("lab2")
     pool.holdfast("pool", "export", pool.work / "backup")
     guest.snapshot()
     pool.holdfast("vm", "release", "db")

@@ -7,23 +7,22 @@ import time
 import pytest
 
 from lab import expect, within
-from lab.guest import Guest, disk_xml
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest, disk_xml
+from lab.pool import EmptyPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool, profile="default", hosts=2)]
+pytestmark = pytest.mark.pool(kind=EmptyPool, hosts=2)
 
 
 def on_a_local_disk(pool, host, name, file="own.img"):
     """A guest that has nothing on shared storage, but for its boot sector."""
-    (pool.root / host / "state/libvirt/lib" / file).write_bytes(bytes(512 * 1024))
-    guest = Guest(pool, name, disk=f"/var/lib/libvirt/{file}")
+    (pool.root / host / "libvirt/lib" / file).write_bytes(bytes(512 * 1024))
+    guest = FileGuest(pool, name, disk=f"/var/lib/libvirt/{file}")
     guest.xml = guest.xml.replace("directsync", "writethrough")
     return guest
 
 
-@pytest.mark.ci
 def test_no_clone_starts_while_the_manager_is_late_or_away(pool):
-    guest = Guest(pool, "db").without_locks().at_work("lab1")
+    guest = FileGuest(pool, "db").without_locks().at_work("lab1")
     as_volume = guest.clone(guest.as_volume(guest.disk, "lab1"))
     os.link(guest.disk, link := guest.new_path())
     manager = pool.pid("lab1", "holdfast-manager")
@@ -44,9 +43,9 @@ def test_no_clone_starts_while_the_manager_is_late_or_away(pool):
 
 
 def test_an_unrelated_domain_starts_while_manager_and_storage_hang(pool):
-    Guest(pool, "db").at_work("lab1")
+    FileGuest(pool, "db").at_work("lab1")
     own = on_a_local_disk(pool, "lab2", "own")
-    own.xml = own.xml.replace(disk_xml(pool.shared / "boot.img", "vda", extra="<readonly/><boot order='1'/>").replace("directsync", "writethrough"), "")
+    own.xml = own.xml.replace(disk_xml(pool.shared / "boot.img", "vda", extra="<readonly/><boot order='1'/>", cache="writethrough"), "")
     own.define("lab2")
     pool.stop_manager("lab2")
     storage = pool.children[0]
@@ -79,9 +78,9 @@ def test_local_files_with_one_path_are_two_disks(pool):
 
 @pytest.mark.parametrize("how", ["libvirt", "monitor"])
 def test_a_disk_that_is_plugged_into_a_rescue_domain_holds_the_start(pool, how):
-    guest = Guest(pool, "db").without_locks().at_work("lab1")
+    guest = FileGuest(pool, "db").without_locks().at_work("lab1")
     guest.stop()
-    Guest(pool, "rescue").without_locks().create("lab2")
+    FileGuest(pool, "rescue").without_locks().create("lab2")
     (link := guest.new_path()).symlink_to(guest.disk)
     if how == "libvirt":
         pool.virsh("lab2", "attach-disk", "rescue", link, "vdc", "--subdriver", "raw")

@@ -5,10 +5,10 @@ import time
 import pytest
 
 from lab import expect, run, within
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest, Guest
+from lab.pool import EmptyPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool)]
+pytestmark = pytest.mark.pool(kind=EmptyPool)
 
 
 def restart_libvirtd(pool, host):
@@ -19,14 +19,15 @@ def restart_libvirtd(pool, host):
 
 def test_hung_creation(pool):
     """libvirt has received a start and hangs in it. The order leaves that host, whose other guests run on."""
-    hook = pool.root / "lab3/state/libvirt/etc/hooks/qemu"
+    hook = pool.root / "lab3/libvirt/etc/hooks/qemu"
     hook.write_text('#!/bin/sh\n[ "$1 $2" != "stuck prepare" ] || exec sleep 1000\n')
     hook.chmod(0o755)
     restart_libvirtd(pool, "lab3")
     pool.wait_until_whole()
-    other, guest = Guest(pool, "other").start("lab3"), Guest(pool, "stuck").without_locks()
+    other, guest = FileGuest(pool, "other").start("lab3"), FileGuest(pool, "stuck").without_locks()
     emulator = other.emulators()
-    guest.register("--host", "lab3")
+    guest.enter("lab3")
+    guest.ask("start", "--host", "lab3", "--no-wait")
     print(f"  started elsewhere after {guest.wait_until_running(besides='lab3', seconds=120):.0f} s")
     guest.counts_on()
     expect("libvirt did not create it" in guest.history(), "the ledger says why")
@@ -37,7 +38,7 @@ def test_hung_creation(pool):
 
 def test_crash_behind_silence(pool):
     """A guest crashes while its libvirtd hangs. It is restarted elsewhere."""
-    guest = Guest(pool, "db").without_locks().start("lab3")
+    guest = FileGuest(pool, "db").without_locks().start("lab3")
     daemon = pool.pid("lab3", "libvirtd")
     run("kill", "-STOP", daemon)
     try:
@@ -51,42 +52,43 @@ def test_crash_behind_silence(pool):
 
 
 def test_host_needs(pool):
-    """Registration finds what a start would fail on, besides disks and memory."""
+    """`vm protect` finds what a start would fail on, besides disks and memory."""
     def refused(phrase, devices="", before_vcpu="", **options):
-        guest = Guest(pool, f"vm{len(pool.vms())}", devices, **options)
+        guest = FileGuest(pool, f"vm{len(pool.vms())}", devices, **options)
         guest.xml = guest.xml.replace("<vcpu>", before_vcpu + "<vcpu>")
-        text = guest.register("--no-start", check=False).stdout
-        expect(phrase in text and "no host can start" in text, f"'{phrase}' in: {text}")
+        assert pool.refuses(phrase, "vm", "protect", guest.define("lab1").uuid).returncode == 3
 
     for check in ("partial", "full"):
         refused("required features: avx512er", before_vcpu=f"<cpu mode='custom' check='{check}'><model>qemu64</model>"
                 "<feature policy='require' name='avx512er'/></cpu>")
     refused("Unknown CPU model", before_vcpu="<cpu mode='custom'><model>Future</model></cpu>")
     refused("has no processor 1000", before_vcpu="<cputune><vcpupin vcpu='0' cpuset='1000'/></cputune>")
-    refused("/usr/libexec/other-qemu", "<emulator>/usr/libexec/other-qemu</emulator>")
+    # libvirt itself refuses to define this one.
+    FileGuest(pool, "foreign", "<emulator>/usr/libexec/other-qemu</emulator>").restore()
+    within(60, "the emulator is missed", lambda: pool.refuses("/usr/libexec/other-qemu", "pool", "check", "--vms"))
     refused("no active network 'lan'", "<interface type='network'><source network='lan'/></interface>")
     refused("no interface br7", "<interface type='bridge'><source bridge='br7'/></interface>")
     refused("no network filter 'strict'", "<interface type='ethernet'><filterref filter='strict'/></interface>")
     refused("does not reach /no/logs", "<serial type='file'><source path='/no/logs/serial'/></serial>")
     refused("does not reach /no/share", "<filesystem><source dir='/no/share'/><target dir='x'/></filesystem>")
     refused("finds no qcow2 image", kind="qcow2")
-    refused("Secret not found", f"<disk type='file'><source file='{Guest(pool, 'x').disk}'/><target dev='vdc'/><encryption format='luks'>"
+    refused("Secret not found", f"<disk type='file'><source file='{FileGuest(pool, 'x').disk}'/><target dev='vdc'/><encryption format='luks'>"
             "<secret type='passphrase' uuid='11111111-2222-3333-4444-555555555555'/></encryption></disk>")
     refused("does not reach /no/vars", machine="q35", system="<loader readonly='yes' type='pflash'>/usr/share/OVMF/OVMF_CODE_4M.fd"
             "</loader><nvram template='/no/vars'>/var/lib/libvirt/qemu/nvram/x.fd</nvram>")
-    pool.refuses("'bogus'", "vm", "register", "x", "--definition", "-", input=Guest(pool, "x", "<disk type='bogus'/>").xml)
     card = "<interface type='direct'><source dev='mgmt' mode='passthrough'/></interface>"
-    expect("cannot migrate" in Guest(pool, "macvtap", card).register("--no-start").stdout, "a passed-through NIC binds its VM")
-    console = Guest(pool, "console", f"<graphics type='vnc' autoport='yes' listen='{pool.address('lab2')}'/>")
-    text = console.register().stdout
+    expect("cannot migrate" in FileGuest(pool, "macvtap", card).enter(), "a passed-through NIC binds its VM")
+    console = FileGuest(pool, "console", f"<graphics type='vnc' autoport='yes' listen='{pool.address('lab2')}'/>")
+    text = console.enter()
     expect("lab1 does not have the address" in text and "lab2 does not" not in text, f"only lab2 has the address: {text}")
+    console.ask("start")
     console.wait_until_running()
 
 
 def test_host_model(pool):
     """A host-model guest has a CPU feature that the other hosts lack. Maintenance knows it, and a restart works."""
     for host, options in (("lab1", "-global max-x86_64-cpu.aes=off"), ("lab2", "-global max-x86_64-cpu.aes=off"), ("lab3", "")):
-        emulator = pool.root / host / "state/libvirt/lib/qemu-system-x86_64"
+        emulator = pool.root / host / "libvirt/lib/qemu-system-x86_64"
         emulator.write_text(f'#!/bin/sh\nexec qemu-system-x86_64 "$@" {options}\n')
         emulator.chmod(0o755)
         # The hosts share libvirt's cache of capabilities, which tells emulators apart by their time in seconds.
@@ -113,7 +115,7 @@ def test_dead_media(pool):
     pool.inside("lab3", "sh", "-c", f"mount -t tmpfs none {local}; truncate -s 1M {local}/cd.iso")
     adopted = Guest(pool, "adopted", f"<disk type='file' device='cdrom'><source file='{local}/cd.iso'/><target dev='hdc'/></disk>")
     adopted.create("lab3")
-    adopted.register()
+    pool.protect(adopted)
     adopted.wait_until_running()
     adopted.ask("migrate")
     adopted.wait_until_running(besides="lab3", seconds=30)

@@ -8,11 +8,11 @@ import sqlite3
 import pytest
 
 from lab import run, within
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest
+from lab.pool import EmptyPool
 from lab.linux import linux_kernel, make_initrd
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.slow, pytest.mark.needs("mkfs.ext4", "busybox"), pytest.mark.pool(kind=LibvirtPool, profile="default")]
+pytestmark = [pytest.mark.soak, pytest.mark.needs("mkfs.ext4", "busybox"), pytest.mark.pool(kind=EmptyPool, readmits=True)]
 
 SCRIPT = """mount -t ext4 /dev/vdb /mnt && { echo 'PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; CREATE TABLE IF NOT EXISTS t(token, fill);'
     while sleep 0.1; do
@@ -27,7 +27,7 @@ def test_no_commit_is_lost(pool, pytestconfig):
     initrd = make_initrd(pool.work, SCRIPT, "virtio_blk ext4", ["/usr/bin/sqlite3"], "sqlite3")
     kernel, initrd = (shutil.copy(path, pool.shared) for path in (linux_kernel(), initrd))
     notes.touch()
-    guest = Guest(pool, "db", f"<serial type='file'><source path='{notes}' append='on'/></serial>", disk=disk, memory=192,
+    guest = FileGuest(pool, "db", f"<serial type='file'><source path='{notes}' append='on'/></serial>", disk=disk, memory=192,
                   system=f"<kernel>{kernel}</kernel><initrd>{initrd}</initrd><cmdline>console=ttyS0 quiet</cmdline>").without_locks()
     guest.protect("lab2")
 

@@ -6,11 +6,11 @@ import signal
 import pytest
 
 from lab import expect, happens, run, within
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest, Guest
+from lab.pool import EmptyPool
 from lab.resources import with_arguments
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool, profile="default")]
+pytestmark = pytest.mark.pool(kind=EmptyPool)
 
 
 def at_work_with_much_memory(pool):
@@ -68,7 +68,7 @@ def test_an_emulator_is_freed_from_a_migration_that_does_not_end(pool):
     assert guest.emulators() == [str(emulator)]
 
 
-class ScratchPool(LibvirtPool):
+class ScratchPool(EmptyPool):
     def before_boot(self):
         super().before_boot()
         (self.work / "scratch").mkdir()
@@ -78,7 +78,7 @@ class ScratchPool(LibvirtPool):
 @pytest.mark.pool(kind=ScratchPool, hosts=2)
 def test_a_guest_that_a_full_scratch_file_has_paused_is_not_restarted(pool):
     run("qemu-img", "create", "-f", "qcow2", "-o", "preallocation=full", image := pool.shared / "db.qcow2", "8M")
-    guest = Guest(pool, "db", disk=image, kind="qcow2").start("lab2")
+    guest = FileGuest(pool, "db", disk=image, kind="qcow2").start("lab2")
     emulator = guest.emulators()
     guest.virsh("suspend")
     guest.virsh("backup-begin", "/dev/stdin", input=f"<domainbackup mode='pull'><server transport='unix' socket='{pool.work}/nbd'/><disks>"

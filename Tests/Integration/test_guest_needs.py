@@ -8,11 +8,12 @@ import pytest
 
 from lab import expect, run, within
 from lab import resources
-from lab.guest import Guest, disk_xml
-from lab.libvirt import EMULATOR, LibvirtPool
+from lab.guest import FileGuest, Guest, disk_xml
+from lab.libvirt import EMULATOR
+from lab.pool import EmptyPool
 from lab.resources import CARD, guest_with, ip, lost_with, run_all
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool, hosts=2)]
+pytestmark = pytest.mark.pool(kind=EmptyPool, hosts=2)
 
 
 def check(pool):
@@ -33,7 +34,7 @@ def runs_on(pool, host):
 
 def provide_disk_by_hook(pool):
     """A link to an image appears just before each start, as after `lvchange -aey` or `rbd map`."""
-    guest = Guest(pool, "orders")
+    guest = FileGuest(pool, "orders")
     guest.set_source("file", "<source file='/run/libvirt/volume'/>")
     for host in pool.hosts:
         hook = pool.hook(host).with_name("volume")
@@ -88,7 +89,7 @@ def test_transient_disks(pool):
     for share in "no", "yes":
         for part in "image", "folder":
             image, _ = resources.new_image(pool)
-            guests.append(Guest(pool, f"{part}-{share}", disk_xml(image, "vdc", extra=f"<transient shareBacking='{share}'/>")))
+            guests.append(FileGuest(pool, f"{part}-{share}", disk_xml(image, "vdc", extra=f"<transient shareBacking='{share}'/>")))
             flaws.append(image if part == "image" else image.parent)
     run_all(pool, "lab1", guests)
     within(60, "all are promised", lambda: not lost_with(pool, "lab1"))
@@ -144,7 +145,7 @@ def test_slow_nas(pool):
         pool.virsh(host, "net-define /dev/stdin; net-start lan; net-autostart lan", input="<network><name>lan</name>"
                    "<forward mode='bridge'/><bridge name='lan0'/></network>")
         ip(pool, host, "link add lan0 up type bridge")
-    web = Guest(pool, "web", f"<interface type='network'><source network='lan'/>{CARD}</interface>")
+    web = FileGuest(pool, "web", f"<interface type='network'><source network='lan'/>{CARD}</interface>")
     run_all(pool, "lab1", [files, mail, web])
     pool.fault("power-off", "all")
     away = folder.rename(pool.shared / "not-yet")
@@ -169,7 +170,7 @@ def test_backup_job(pool):
     """Maintenance names a running backup job, and goes on when it ends."""
     image = pool.shared / "ledger.qcow2"
     run("qemu-img", "create", "-f", "qcow2", image, "512k")
-    guest = Guest(pool, "ledger", disk=image, kind="qcow2").start("lab1")
+    guest = FileGuest(pool, "ledger", disk=image, kind="qcow2").start("lab1")
     guest.virsh("backup-begin", "/dev/stdin", input=f"<domainbackup mode='pull'><server transport='unix' socket='{pool.work}/backup'/>"
                 f"<disks><disk name='vda' backup='no'/><disk name='vdb' type='file'><scratch file='{pool.work}/scratch'/></disk></disks></domainbackup>")
     within(10, "the dry run names the job",
@@ -184,10 +185,10 @@ def test_backup_job(pool):
 def test_emulators_user(pool):
     """The emulator does not run as root. libvirt gives it a disk, but not the folder above it."""
     folder, _ = resources.new_folder(pool, pool.work)
-    guest = Guest(pool, "db", disk=folder / "disk")
+    guest = FileGuest(pool, "db", disk=folder / "disk")
     guest.disk.write_bytes(bytes(512 * 1024))
     guest.disk.chmod(0o600)
-    guest.register("--no-start")
+    guest.enter()
     within(90, "lab2 has checked it", lambda: "has not checked" not in check(pool))
     assert "does not let" not in check(pool)
     folder.chmod(0o700)

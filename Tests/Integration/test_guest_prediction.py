@@ -10,21 +10,21 @@ import uuid
 import pytest
 
 from lab import expect, happens
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest
+from lab.pool import EmptyPool
 from lab.resources import RESOURCES, lost_with, run_all
 
 
-class QuietPool(LibvirtPool):
+class QuietPool(EmptyPool):
     ticks = 250
 
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=QuietPool, hosts=2, profile="default")]
+pytestmark = pytest.mark.pool(kind=QuietPool, hosts=2)
 
 
 def draw(pool, chance, number):
     """Returns a guest, the name of a flaw, and the flaw. One host in five has none."""
-    guest = Guest(pool, f"vm{number}")
+    guest = FileGuest(pool, f"vm{number}")
     flaws = [(f"{name}: {key}", flaw) for name in chance.sample(sorted(RESOURCES), chance.randint(1, 3))
              for key, flaw in RESOURCES[name](guest).items()]
     return guest, *(chance.choice(flaws) if chance.random() < 0.8 else ("no flaw", lambda host: None))
@@ -38,7 +38,7 @@ def starts_by_hand(pool, guest):
     return "error" not in text
 
 
-@pytest.mark.parametrize("batch, count", [(0, 16), *(pytest.param(batch, 50, marks=pytest.mark.slow) for batch in (1, 2, 3, 4))])
+@pytest.mark.parametrize("batch, count", [(0, 16), *(pytest.param(batch, 50, marks=pytest.mark.soak) for batch in (1, 2, 3, 4))])
 def test_prediction(pool, pytestconfig, batch, count):
     chance = random.Random(f"{pytestconfig.getoption('seed')} {batch}")
     pairs = [draw(pool, chance, number) for number in range(count)]

@@ -13,11 +13,11 @@ from pathlib import Path
 import pytest
 
 from lab.commands import happens
-from lab.guest import Guest, disk_xml
+from lab.guest import FileGuest, disk_xml
 from lab.resources import add, lost_with, with_arguments
 from lab.site import Site
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.slow]
+pytestmark = pytest.mark.xdist_group("reports")
 CASES = {}
 
 
@@ -33,7 +33,7 @@ def shared_folder_below_a_missing_mount(pool):
     (pool.shared / "documents").mkdir()
     (pool.shared / "documents/letter").touch()
     pool.inside("lab2", "mount", "-t", "tmpfs", "none", pool.shared / "documents")
-    guest = Guest(pool, "files", "<filesystem><driver type='virtiofs'/><binary path='/usr/lib/qemu/virtiofsd'/>"
+    guest = FileGuest(pool, "files", "<filesystem><driver type='virtiofs'/><binary path='/usr/lib/qemu/virtiofsd'/>"
                   f"<source dir='{pool.shared}/documents'/><target dir='documents'/></filesystem>")
     add(guest, top="<memoryBacking><source type='memfd'/><access mode='shared'/></memoryBacking>")
     yield [guest]
@@ -45,7 +45,7 @@ def shared_folder_below_a_missing_mount(pool):
 
 @case
 def transient_disk(pool):
-    guest = Guest(pool, "kiosk")
+    guest = FileGuest(pool, "kiosk")
     add(guest, disk_xml(guest.new_disk(), "vdc", extra="<transient/>"))
     yield [guest]
     pool.keeps_promise(guest)
@@ -59,11 +59,12 @@ def transient_disk(pool):
 def huge_pages_for_one_of_two(pool):
     """The hosts share a kernel: lab1's VMs use 16 pages, which go with it, and lab2 has 12."""
     pages = Path("/sys/kernel/mm/hugepages/hugepages-2048kB/nr_hugepages")
-    assert pages.read_text() == "0\n", "this machine uses huge pages itself"
+    if not pages.exists() or pages.read_text() != "0\n":
+        pytest.skip("this machine has no huge pages, or uses them itself")
     pool.cleanup.callback(pages.write_text, "0")
     pages.write_text("28")
     pool.at_death.append(lambda: pages.write_text("12"))
-    guests = [Guest(pool, f"huge{number}") for number in (1, 2)]
+    guests = [FileGuest(pool, f"huge{number}") for number in (1, 2)]
     for guest in guests:
         add(guest, top="<memoryBacking><hugepages><page size='2' unit='M'/></hugepages><source type='memfd'/></memoryBacking>")
     yield guests
@@ -75,7 +76,7 @@ def huge_pages_for_one_of_two(pool):
 @case
 def ignition_file_in_an_argument(pool):
     pool.own("lab1", path := "/var/lib/libvirt/node.ign").write_text("{}")
-    guest = with_arguments(Guest(pool, "coreos"), "-fw_cfg", f"name=opt/com.coreos/config,file={path}")
+    guest = with_arguments(FileGuest(pool, "coreos"), "-fw_cfg", f"name=opt/com.coreos/config,file={path}")
     yield [guest]
     pool.keeps_promise(guest)
 
@@ -83,7 +84,7 @@ def ignition_file_in_an_argument(pool):
 @case
 def console_log_in_a_folder_of_its_own(pool):
     pool.own("lab1", path := "/var/log/libvirt/qemu/serial/builder.log")
-    guest = Guest(pool, "builder", f"<serial type='file'><source path='{path}'/></serial>")
+    guest = FileGuest(pool, "builder", f"<serial type='file'><source path='{path}'/></serial>")
     yield [guest]
     pool.keeps_promise(guest)
 
@@ -92,7 +93,7 @@ def console_log_in_a_folder_of_its_own(pool):
 def virtiofsd_not_installed(pool):
     (pool.shared / "media").mkdir()
     pool.inside("lab2", "mount", "-t", "tmpfs", "none", "/usr/share/qemu/vhost-user")
-    guest = Guest(pool, "media", f"<filesystem><driver type='virtiofs'/><source dir='{pool.shared}/media'/><target dir='media'/></filesystem>")
+    guest = FileGuest(pool, "media", f"<filesystem><driver type='virtiofs'/><source dir='{pool.shared}/media'/><target dir='media'/></filesystem>")
     add(guest, top="<memoryBacking><source type='memfd'/><access mode='shared'/></memoryBacking>")
     yield [guest]
     pool.keeps_promise(guest)
@@ -103,7 +104,7 @@ def virtiofsd_not_installed(pool):
 @case
 def ignition_file_in_sysinfo(pool):
     pool.own("lab1", path := "/var/lib/libvirt/other.ign").write_text("{}")
-    guest = Guest(pool, "flatcar")
+    guest = FileGuest(pool, "flatcar")
     add(guest, top=f"<sysinfo type='fwcfg'><entry name='opt/com.coreos/config' file='{path}'/></sysinfo>")
     yield [guest]
     pool.keeps_promise(guest)
@@ -115,15 +116,15 @@ def direct_kernel_boot(pool):
     kernel = struct.pack("<8I", 0x1BADB002, 1 << 16, 0xE4514FFE, 1 << 20, 1 << 20, 0, 0, (1 << 20) + 32) + b"\xfa\xf4\xeb\xfd" + bytes(8192)
     for place in pool.own("lab1", "/var/lib/libvirt/kernel"), pool.shared / "kernel":
         place.write_bytes(kernel)
-    yield [Guest(pool, "own-kernel", system="<kernel>/var/lib/libvirt/kernel</kernel>"),
-           Guest(pool, "nas-kernel", system=f"<kernel>{pool.shared}/kernel</kernel>")]
+    yield [FileGuest(pool, "own-kernel", system="<kernel>/var/lib/libvirt/kernel</kernel>"),
+           FileGuest(pool, "nas-kernel", system=f"<kernel>{pool.shared}/kernel</kernel>")]
     assert "own-kernel" in pool.lost and "nas-kernel" in pool.running_on("lab2")
 
 
 @case
 def guest_cluster_on_a_shared_disk(pool):
     (pool.shared / "quorum").write_bytes(bytes(65536))
-    first, second = (Guest(pool, name, disk_xml(pool.shared / "quorum", "vdc", extra="<shareable/>")) for name in ("node1", "node2"))
+    first, second = (FileGuest(pool, name, disk_xml(pool.shared / "quorum", "vdc", extra="<shareable/>")) for name in ("node1", "node2"))
     second.protect("lab2")
     yield [first]
     assert {"node1", "node2"} <= pool.running_on("lab2")
@@ -132,7 +133,7 @@ def guest_cluster_on_a_shared_disk(pool):
 @pytest.fixture(scope="module")
 def played(request, programs, lab_id):
     chosen = [item.callspec.params["name"] for item in request.session.items if item.originalname == "test_after_a_power_loss"]
-    with ExitStack() as cleanup, Site(programs, lab_id, hosts=2, profile="default") as pool:
+    with ExitStack() as cleanup, Site(programs, lab_id, hosts=2) as pool:
         pool.cleanup, pool.at_death, cases, names = cleanup, [], {}, []
         for name in chosen:
             try:
@@ -140,7 +141,7 @@ def played(request, programs, lab_id):
                 for guest in next(cases[name]):
                     pool.virsh("lab1", "start", guest.define("lab1").name)
                     names.append(guest.name)
-            except Exception as error:
+            except (Exception, pytest.skip.Exception) as error:
                 cases[name] = error
         pool.show("vm", "protect", *names)
         for name in {"coreos", "builder", "media"} & set(names):
@@ -160,6 +161,6 @@ def played(request, programs, lab_id):
 
 @pytest.mark.parametrize("name", list(CASES))
 def test_after_a_power_loss(played, name):
-    if isinstance(played[name], Exception):
-        pytest.skip(f"this machine cannot set it up: {played[name]}")
+    if isinstance(played[name], BaseException):
+        raise played[name]
     next(played[name], None)

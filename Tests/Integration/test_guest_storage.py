@@ -8,12 +8,12 @@ import pytest
 
 from lab import TREE, expect, run, within
 from lab.commands import shared_mount
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest
+from lab.pool import EmptyPool
 from lab.linux import Linux, make_initrd
 from lab.nfs.server import ganesha
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool)]
+pytestmark = pytest.mark.pool(kind=EmptyPool)
 
 
 def test_nbd_disk(pool):
@@ -23,7 +23,7 @@ def test_nbd_disk(pool):
                          "-b", address, guest.disk, stderr=subprocess.DEVNULL)
 
     pool.set("on-guest-storage-loss=15s")
-    guest, address = Guest(pool, "on-nbd"), pool.address("lab1")
+    guest, address = FileGuest(pool, "on-nbd").on_ide(), pool.address("lab1")
     server = serve()
     guest.set_source("network", f"<source protocol='nbd' name='disk'><host name='{address}'/></source>")
     guest.start("lab3").counts_on()
@@ -51,7 +51,7 @@ def test_nbd_disk(pool):
 def test_volume_disk(pool):
     """A host that has lost a volume gives its guest up, once another host has the volume. Each has its own path."""
     pool.set("on-guest-storage-loss=5s")
-    guest = Guest(pool, "on-volume")
+    guest = FileGuest(pool, "on-volume")
     guest.set_source("volume", f"<source pool='array' volume='{guest.disk.name}'/>")
     folder = pool.work / "array"
     folder.mkdir()
@@ -79,14 +79,14 @@ def test_nfs_lock(pool):
     disk = pool.work / "export/disk"
     disk.parent.mkdir()
     disk.write_bytes(bytes(512 * 1024))
-    ganesha(pool, disk.parent, pool.on_network("lab1"))
+    server = ganesha(pool, disk.parent, pool.on_network("lab1")).pid
     script = """set -e; ip link set eth0 up; ip address add 10.0.2.15/24 dev eth0
         mount -t nfs4 -o vers=4.2,addr=10.0.2.2,clientaddr=10.0.2.15 10.0.2.2:/disks /mnt
         echo mounted; read line
         qemu-io -f raw /mnt/disk"""
     client = Linux(pool, make_initrd(pool.work, script, "virtio_net nfsv4", ["/usr/bin/qemu-io"]), "-nic", "user,model=virtio")
     client.prints("mounted")
-    guest = Guest(pool, "on-nfs", disk=disk).start("lab3")
+    guest = FileGuest(pool, "on-nfs", disk=disk).start("lab3")
     guest.counts_on()
     pool.power_off("lab3")
     client.press_enter()
@@ -95,7 +95,6 @@ def test_nfs_lock(pool):
     died = locked = time.monotonic()
     guest.says("still locked for lab3, which is certified dead")
     before = guest.count()
-    server = pool.pid("lab1", "ganesha.nfsd")
     while "lock:" in run("sh", "-c", f"grep -hs ':{disk.stat().st_ino} ' /proc/{server}/fdinfo/*", check=False).stdout:
         locked = time.monotonic()
         expect(locked - died < 150, "the server lets go of the lock")

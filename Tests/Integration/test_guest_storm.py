@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from lab import happens, run, within
-from lab.libvirt import LibvirtPool
+from lab.pool import EmptyPool
 from lab.operated import OperatedGuest
 
 hypothesis = pytest.importorskip("hypothesis")
@@ -28,8 +28,8 @@ FAULTS = [*HEAVY, "kill-manager", "kill-libvirtd", *["power-off", "lose-statefil
           "stall-manager", "stall-libvirtd", "restart-in-a-job", "restart-in-a-job"]
 
 
-class StormPool(LibvirtPool):
-    defaults = {**LibvirtPool.defaults, "hosts": 4, "profile": "default"}
+class StormPool(EmptyPool):
+    defaults = {**EmptyPool.defaults, "hosts": 4}
 
     def after_boot(self):
         super().after_boot()
@@ -61,6 +61,7 @@ class StormPool(LibvirtPool):
         return [host for host in self.machines if host not in self.dark]
 
     def are_members(self):
+        self.readmit()
         return all(self.is_well(host) and self.virsh(host, "uri") for host in self.hosts) and self.vms()
 
     def has_recovered(self):
@@ -223,9 +224,8 @@ class Over(BaseException):
     """Passes through Hypothesis, which would replay an ordinary exception. Its cause is the failure, if there is one."""
 
 
-@pytest.mark.libvirt
 @pytest.mark.pool(kind=StormPool)
-@pytest.mark.parametrize("steps", [60, pytest.param(300, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("steps", [60, pytest.param(300, marks=pytest.mark.soak)])
 def test_storm(pool, pytestconfig, steps):
     tally = Counter()
     rounds = [Round(pool, 0, tally)]

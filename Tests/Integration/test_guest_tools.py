@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 from lab import Broken, expect, run, within
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest
+from lab.pool import EmptyPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool)]
+pytestmark = pytest.mark.pool(kind=EmptyPool)
 
 
 def homes(guest):
@@ -33,11 +33,11 @@ def mark(guest):
 
 def qcow2_guest(pool, name):
     run("qemu-img", "create", "-f", "qcow2", pool.shared / name, "512K")
-    return Guest(pool, name, disk=pool.shared / name, kind="qcow2").protect("lab2")
+    return FileGuest(pool, name, disk=pool.shared / name, kind="qcow2").protect("lab2")
 
 
 def test_virsh(pool):
-    guest = Guest(pool, "db").protect("lab2")
+    guest = FileGuest(pool, "db").protect("lab2")
     wanted = []
     for step, home in enumerate(homes(guest)):
         stored = guest.virsh("dumpxml", "--inactive")
@@ -73,7 +73,6 @@ def has_snapshots(guest, names):
     expect(not names or guest.virsh("snapshot-current", "--name").strip() == names[-1], "the newest is the current one")
 
 
-@pytest.mark.pool(profile="default")
 def test_internal_snapshots(pool):
     guest, names = qcow2_guest(pool, "db"), []
     for step, _ in enumerate(homes(guest)):
@@ -150,7 +149,7 @@ def test_incremental_backups(pool):
 
 @pytest.mark.needs("virt-install")
 def test_virt_install_xml_and_clone(pool):
-    guest = Guest(pool, "made")
+    guest = FileGuest(pool, "made")
     run("virt-install", "--connect", pool.uri("lab2"), "--name", "made", "--uuid", guest.uuid, "--memory", 32, "--virt-type", "qemu",
         "--osinfo", "generic", "--import", "--graphics", "none", "--network", "none", "--noautoconsole", "--machine", "pc",
         "--check", "path_in_use=off", "--disk", f"{pool.shared}/boot.img,format=raw,bus=virtio,readonly=on,boot.order=1",
@@ -171,7 +170,7 @@ def test_virt_install_xml_and_clone(pool):
 
 @pytest.mark.needs("ansible")
 def test_ansible(pool):
-    guest = Guest(pool, "db").protect("lab2")
+    guest = FileGuest(pool, "db").protect("lab2")
 
     def virt(arguments):
         return run("ansible", "localhost", "-m", "community.libvirt.virt", "-a", f"uri={pool.uri(home)} {arguments}",
@@ -192,7 +191,6 @@ BUS = """<busconfig><type>system</type><listen>unix:path=/run/dbus/system_bus_so
 
 
 @pytest.mark.page
-@pytest.mark.pool(profile="default")
 @pytest.mark.needs("chromedriver", "/usr/lib/cockpit/cockpit-ws", "sudo", "dbus-daemon", "virt-xml")
 def test_cockpit_machines(pool):
     """Its packages are only unpacked, because they would install a libvirtd service on this machine."""
@@ -201,7 +199,7 @@ def test_cockpit_machines(pool):
     for package in pool.work.glob("*.deb"):
         run("dpkg-deb", "-x", package, pool.work / "root")
     (pool.work / "bus.conf").write_text(BUS)
-    guest = Guest(pool, "db", memory=256).protect("lab2")
+    guest = FileGuest(pool, "db", memory=256).protect("lab2")
     for step, home in enumerate(homes(guest)):
         guest.stop()
         with browser.private_machine(pool.programs, pool.root / home / "run") as work:

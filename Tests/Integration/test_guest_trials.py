@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from lab import expect, run, within
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest, Guest
+from lab.pool import EmptyPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool, hosts=2)]
+pytestmark = pytest.mark.pool(kind=EmptyPool, hosts=2)
 
 UEFI = "<loader readonly='yes' type='pflash'>/usr/share/OVMF/OVMF_CODE_4M.fd</loader><nvram>{}</nvram>"
 
@@ -50,14 +50,14 @@ def test_stand_ins(pool):
         <serial type='file'><source path='{pool.shared}/serial.log'/></serial>
         <channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>""",
                  system=UEFI.format(variables), machine="q35", memory=64)
-    expect("the newest 'q35' that all hosts have" in rich.register("--no-start").stdout, "the machine type is pinned aloud")
+    rich.enter()
     outcome = trial(pool, "rich")
     print(f"  {outcome}")
     expect(outcome["result"] == "proved" and outcome["untried"] == ["its console port"], f"it is proved: {outcome}")
     text = seen.read_text()
     expect(not any(str(part) in text for part in (pool.shared, rich.uuid, "12:34:56", "5977")), f"nothing is shared: {text}")
     expect(all(part in text for part in ("<link state='down'/>", "OVMF_CODE_4M", "tpm-crb", "pc-q35-")), f"the rest is the same: {text}")
-    state = pool.root / "lab2/state/libvirt/lib"
+    state = pool.root / "lab2/libvirt/lib"
     expect(not variables.exists() and not stand_ins() and not [*state.glob("swtpm/*"), *state.glob("qemu/*stand-in*")], "nothing is left")
     mode.write_text("refuse")
     expect(trial(pool, "rich")["result"] == "not-tried", "a hook's refusal is no verdict on the VM")
@@ -71,12 +71,15 @@ def test_stand_ins(pool):
         within(30, "a stand-in exists", seen.exists, every=0.1)
         return asking
 
-    real, emulator = Guest(pool, "real"), "^/usr/bin/qemu.*guest=holdfast-stand-in"
-    real.register("--no-start")
+    def has_emulator():
+        return "holdfast-stand-in" in [name for name, *_ in pool.emulators()]
+
+    real = Guest(pool, "real")
+    real.enter()
     asking = linger()
-    expect(pool.processes(emulator), "its emulator is there")
+    expect(has_emulator(), "its emulator is there")
     real.ask("start", "--host", "lab2", "--wait", "0")
-    within(5, "it yields to a real start", lambda: not pool.processes(emulator), every=0.1)
+    within(5, "it yields to a real start", lambda: not has_emulator(), every=0.1)
     expect(asking.poll() is None, "before the hook has ended")
     real.wait_until_running()
     real.stop()
@@ -90,7 +93,7 @@ def test_stand_ins(pool):
 
     def install_bios(host, content):
         """Its time stays the same, so that a repair is no change of the host's software."""
-        path = pool.root / host / "state/libvirt/lib/bios.bin"
+        path = pool.root / host / "libvirt/lib/bios.bin"
         path.write_bytes(content)
         os.utime(path, (1e9, 1e9))
 
@@ -120,7 +123,7 @@ def test_seed_iso(pool):
         return f"<disk type='file' device='cdrom'><source file='/var/lib/libvirt/seed.iso' {policy}/><target dev='hdc'/></disk>"
 
     def place(host):
-        return pool.root / host / "state/libvirt/lib/seed.iso"
+        return pool.root / host / "libvirt/lib/seed.iso"
 
     def has_medium():
         return "seed.iso" in guest.virsh("domblklist")
@@ -135,7 +138,7 @@ def test_seed_iso(pool):
     guest = Guest(pool, "cloudy", drive()).start("lab1")
     within(20, "the check names the host", lambda: "lab2 cannot read the medium" in pool.holdfast("pool", "check", "--vms", check=False).stdout)
     strict = Guest(pool, "strict", drive("startupPolicy='mandatory'"))
-    expect("lab2 does not reach /var/lib/libvirt/seed.iso" in strict.register("--no-start").stdout, "a mandatory medium is an obstacle")
+    expect("lab2 does not reach /var/lib/libvirt/seed.iso" in strict.enter(), "a mandatory medium is an obstacle")
 
     guest.migrate()
     lacks_medium()
@@ -176,18 +179,16 @@ def test_mixed_versions(pool):
         return pool.holdfast("pool", "check", "--vms", check=False).stdout
     within(90, "the versions are named", lambda: re.search("mixed-hypervisors.*libvirt 9.0.*libvirt 11.3", check(), re.S))
 
-    alias = Guest(pool, "alias", "<watchdog model='itco' action='reset'/>", machine="q35")
-    # libvirt would choose its own newest machine type for the alias, if the VM were defined there first.
-    alias.register("--host", "lab2")
-    alias.wait_until_running()
-    assert alias.host == "lab2"
+    alias = FileGuest(pool, "alias", "<watchdog model='itco' action='reset'/>", machine="pc-q35-7.2")
+    alias.start("lab2")
     expect("pc-q35-7.2" in alias.virsh("dumpxml") and trial(pool, "alias", "lab1")["result"] == "proved", "it still fits lab1")
 
     for number, words in enumerate(("--osinfo debian11", "--osinfo win11", "--osinfo win11 --virt-type qemu --cpu qemu64")):
         text = pool.beside_libvirt("lab1", "virt-install", "--name", f"made{number}", "--memory", "128", "--vcpus", "1", "--import", "--print-xml",
                                    "--disk", alias.new_disk(), "--disk", "device=cdrom", "--network", "user", "--graphics", "vnc", *words.split(),
                                    stderr=subprocess.DEVNULL).stdout
-        pool.holdfast("vm", "register", f"made{number}", "--definition", "-", "--no-start", input=text)
+        pool.virsh("lab1", "define", "/dev/stdin", input=text)
+        pool.holdfast("vm", "protect", f"made{number}", check=False)
         outcome = trial(pool, f"made{number}", "lab1")
         print(f"  {words}: {outcome}, {trial(pool, f'made{number}')}")
         twin = re.sub("<uuid>.*</uuid>", "", text).replace("<name>made", "<name>twin")
@@ -197,7 +198,7 @@ def test_mixed_versions(pool):
         expect(outcome["result"] == ("proved" if starts else "failed"), "the trial agrees with a real start")
 
     def cores(name):
-        guest = Guest(pool, name, machine="pc-q35-7.2")
+        guest = FileGuest(pool, name, machine="pc-q35-7.2")
         guest.xml = guest.xml.replace("<vcpu>1</vcpu>", """<vcpu>2</vcpu>
             <cpu mode='custom' check='none'><model>Nehalem</model><topology sockets='1' cores='2' threads='1'/></cpu>""")
         return guest

@@ -10,13 +10,12 @@ import time
 import pytest
 
 from lab import TREE, Failed, expect, happens, run, within
-from lab.bare import BarePool
 from lab.commands import shared_mount
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest, Guest
+from lab.pool import EmptyPool
 from lab.linux import linux_kernel, make_initrd
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool)]
+pytestmark = pytest.mark.pool(kind=EmptyPool)
 
 
 def test_hung_manager(pool):
@@ -36,7 +35,7 @@ def test_hung_manager(pool):
 def test_failed_starts(pool):
     """A start that fails waits before the next, and an order leaves a host whose libvirtd hangs."""
     bad = Guest(pool, "bad", machine="pc-q35-99.0")
-    bad.register(check=False)
+    bad.restore(is_started=True)
     time.sleep(20)
     orders = bad.history().count("is to start it")
     expect(0 < orders < 10, f"a failing start is ordered a few times in 20 s, not {orders} times")
@@ -59,7 +58,7 @@ def test_failed_starts(pool):
 
 def test_dead_hosts_lock(pool):
     """A dead host's disk lock is waited out. qemu-io holds it here, in place of an NFS server."""
-    guest = Guest(pool, "locked").start("lab3")
+    guest = FileGuest(pool, "locked").start("lab3")
     guest.counts_on()
     before = guest.history().count("is to start it")
     pool.power_off("lab3")
@@ -79,10 +78,11 @@ def test_paused_guests(pool):
     thin = pool.work / "thin"
     thin.mkdir()
     pool.inside("lab1", "sh", "-c", f"mount -t tmpfs -o size=4k none {thin}; truncate -s 512k {thin}/disk")
-    full = Guest(pool, "full", disk=thin / "disk")
+    full = FileGuest(pool, "full", disk=thin / "disk")
     full.xml = full.xml.replace("directsync", "writethrough")
-    full.register()
-    sleeper, held = Guest(pool, "sleeper").start("lab2"), Guest(pool, "held").start("lab2")
+    full.enter()
+    full.ask("start", "--no-wait")
+    sleeper, held = FileGuest(pool, "sleeper").start("lab2"), FileGuest(pool, "held").start("lab2")
     sleeper.counts_on()
     held.virsh("suspend")
     sleeper.virsh("qemu-monitor-command", "--hmp", "o/h 0x604 0x2400")
@@ -98,7 +98,7 @@ def test_paused_guests(pool):
 @pytest.mark.parametrize("state", ["armed", "ha-off", "no-statefile"])
 def test_paused_emulator_of_a_stopped_vm(pool, state):
     """Nobody is told that it has ended while it is there, and no second emulator starts beside it."""
-    guest = Guest(pool, "db").without_locks().at_work("lab3")
+    guest = FileGuest(pool, "db").without_locks().at_work("lab3")
     guest.stop()
     guest.virsh("start", "--paused")
     guest.says("has a paused emulator")
@@ -121,7 +121,7 @@ def test_paused_emulator_of_a_stopped_vm(pool, state):
 
 def test_a_host_dies_while_a_start_waits(pool):
     """The wait after a failed start holds back no other VM, and it ends in the new view too."""
-    bad, good = Guest(pool, "bad"), Guest(pool, "good").start("lab3")
+    bad, good = FileGuest(pool, "bad"), FileGuest(pool, "good").start("lab3")
     bad.start("lab2").counts_on()
     hidden = bad.disk.rename(bad.disk.with_name("hidden"))
     bad.disk.mkdir()
@@ -144,7 +144,7 @@ def test_lost_disks(pool):
     paths = [pool.spawn("nsenter", "-m", "-t", pool.pid("lab2", program),
                         *shared_mount(pool.work / "disks/array", folder, "-o", "nonempty")) for program in ("libvirtd", "holdfast-manager")]
     time.sleep(1)
-    guest = Guest(pool, "stranded", disk=folder / "disk").start("lab2")
+    guest = FileGuest(pool, "stranded", disk=folder / "disk").start("lab2")
     guest.counts_on()
     boot = pool.boot_id("lab2")
     for path in paths:
@@ -153,11 +153,7 @@ def test_lost_disks(pool):
     guest.counts_on()
     expect(pool.boot_id("lab2") == boot and "only this host had lost" in guest.history(), "lab2 stays up and says why")
 
-    cut = Guest(pool, "cut", disk="/var/lib/libvirt/images/vm-db.disk")
-    # The lab checks this disk, and wants each record to name the host that wrote it.
-    cut.xml = cut.xml.replace(f"{pool.shared}/boot.img", "/var/lib/libvirt/boot/vm-db.img")
-    cut.start("lab3")
-    cut.disk = pool.root / "disks/guests/vm-db.disk"
+    cut = Guest(pool, "cut").start("lab3")
     cut.counts_on()
     emulator = cut.emulators()
     for host in pool.hosts:
@@ -173,13 +169,11 @@ def test_lost_disks(pool):
 
 
 def test_definitions(pool):
-    """What cannot start is known at registration, on every host. An ISO keeps nothing down."""
+    """What cannot start is known at once, on every host. An ISO keeps nothing down."""
     def warns(phrase, guest):
-        text = guest.register("--no-start", check=False).stdout
+        text = guest.enter("lab3")
         expect(phrase in text, f"'{phrase}' in: {text}")
 
-    pool.refuses("not domain XML", "vm", "register", "text", "--memory", "64", "--definition", "-", input="hello")
-    pool.refuses("takes 16 MiB", "vm", "register", "x", "--memory", "8", "--definition", "-", input=Guest(pool, "x").xml)
     local = pool.work / "local"
     local.mkdir()
     for name in ("base", "cd.iso"):
@@ -187,7 +181,7 @@ def test_definitions(pool):
     for host in ("lab1", "lab2"):
         pool.inside(host, "mount", "-t", "tmpfs", "none", local)
     run("qemu-img", "create", "-f", "qcow2", "-F", "raw", "-b", local / "base", pool.shared / "cloud")
-    cloud = Guest(pool, "cloud", disk=pool.shared / "cloud", kind="qcow2")
+    cloud = FileGuest(pool, "cloud", disk=pool.shared / "cloud", kind="qcow2")
     warns(f"lab2 does not reach {local}/base", cloud)
     pool.refuses("takes 16 MiB", "vm", "set", "cloud", "memory=8")
     cloud.ask("start")
@@ -196,18 +190,17 @@ def test_definitions(pool):
     pool.set("ha-host-failures-to-tolerate=1")
     within(20, "the promise names it", lambda: pool.refuses("except that cloud would stay down", "pool", "status"))
     pool.set("ha-host-failures-to-tolerate=none")
-    warns("does not support machine type", Guest(pool, "future", machine="pc-q35-99.0"))
-    warns("does not reach /no/kernel", Guest(pool, "kernel", system="<kernel>/no/kernel</kernel>"))
-    warns("volume none/a", Guest(pool, "volume", "<disk type='volume'><source pool='none' volume='a'/><target dev='vdc'/></disk>"))
-    huge = Guest(pool, "huge", memory=1 << 20)
+    warns("does not reach /no/kernel", FileGuest(pool, "kernel", system="<kernel>/no/kernel</kernel>"))
+    warns("volume none/a", FileGuest(pool, "volume", "<disk type='volume'><source pool='none' volume='a'/><target dev='vdc'/></disk>"))
+    huge = FileGuest(pool, "huge", memory=1 << 20)
     huge.xml = huge.xml.replace("<vcpu>", "<memoryBacking><hugepages/></memoryBacking><vcpu>")
     warns("free huge pages", huge)
     card = "<interface type='hostdev'><source><address type='pci' bus='9' slot='0' function='1'/></source></interface>"
-    warns("cannot migrate: it has a passed-through device", Guest(pool, "sr-iov", card))
-    Guest(pool, "folder", f"<filesystem><source dir='{pool.shared}'/><target dir='x'/></filesystem>").start("lab2")
+    warns("cannot migrate: it has a passed-through device", FileGuest(pool, "sr-iov", card))
+    FileGuest(pool, "folder", f"<filesystem><source dir='{pool.shared}'/><target dir='x'/></filesystem>").start("lab2")
     pool.refuses("<filesystem>", "host", "maintenance", "on", "lab2")
     drive = f"<disk type='file' device='cdrom'><source file='{local}/cd.iso'/><target dev='hdc'/></disk>"
-    installed = Guest(pool, "installed", drive)
+    installed = FileGuest(pool, "installed", drive)
     installed.xml = installed.xml.replace("<vcpu>1", "<vcpu current='1'>200")
     installed.start("lab3").fail_over()
 
@@ -215,8 +208,9 @@ def test_definitions(pool):
 def test_large_requests(pool):
     """An oversized request and an import that brings nothing new hold up no restart."""
     guest = Guest(pool, "db").start("lab2")
-    large = Guest(pool, "large").xml.replace("<vcpu>", f"<description>{os.urandom(400_000).hex()}</description><vcpu>")
-    pool.refuses("at most 786432", "vm", "register", "large", "--definition", "-", input=large)
+    large = Guest(pool, "large")
+    large.xml = large.xml.replace("<vcpu>", f"<description>{os.urandom(400_000).hex()}</description><vcpu>")
+    pool.refuses("at most 786432", "vm", "protect", large.define("lab1").uuid)
     backup = pool.work / "backup.json"
     pool.holdfast("pool", "export", backup)
     pool.stop_manager("lab3")
@@ -229,12 +223,9 @@ def test_new_pool(pool):
     """A pool is made again, as docs/how-to/pool.md says, and takes over the VMs. That is refused while they run."""
     guests = [Guest(pool, host).start(host) for host in ("lab1", "lab3")]
     emulators = [guest.emulators() for guest in guests]
-    operator = BarePool(pool.programs, pool.name, profile=pool.profile)
-    for host in pool.hosts:
-        shutil.copy(pool.configuration(host), pool.root / host / "holdfast.toml.sample")
     pool.holdfast("pool", "export", pool.work / "backup.json")
     with pytest.raises(Failed, match="is armed or runs VMs"):
-        operator.create("--force")
+        pool.create("--force")
     expect([guest.emulators() for guest in guests] == emulators, "the guests were not touched")
     for guest in guests:
         guest.counts_on()
@@ -246,9 +237,9 @@ def test_new_pool(pool):
         pool.configuration(host).unlink()
     for program in "daemon", "manager":
         pool.fault(f"kill-{program}", "all")
-    token = operator.create("--force", "--hosts", 4)
-    for host in pool.hosts[1:]:
-        operator.join(host, token)
+    token = pool.create("--force")
+    for host in pool.machines[1:]:
+        pool.join(host, token)
     pool.wait_until_whole()
     expect(not pool.vms(), "the old record is gone")
     pool.holdfast("pool", "import", pool.work / "backup.json", "--yes")
@@ -309,8 +300,8 @@ def test_readiness(pool):
     """Later restart groups wait until a port accepts, and a program agrees."""
     port, program, web = [Guest(pool, name) for name in ("port", "program", "web")]
     for order, (guest, check) in enumerate([(port, "tcp:127.0.0.1:5432"), (program, f"program:{pool.work}/ready"), (web, "")]):
-        guest.register("--no-start", "--order", order)
-        guest.ask("set", f"ready={check}")
+        guest.enter("lab2")
+        guest.ask("set", f"ready={check}", f"order={order}")
         guest.ask("start", "--host", "lab2", "--no-wait")
     program.says("waits until port (order 0) is ready")
     pool.spawn(*pool.on_network("lab2"), "python3", "-c",
@@ -328,7 +319,7 @@ def test_guest_agent(pool):
     guest = Guest(pool, "linux", "<channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>",
                   f"<kernel>{linux_kernel()}</kernel><initrd>{initrd}</initrd>", memory=192)
     guest.xml = guest.xml.replace("memballoon model='none'", "memballoon model='virtio'")
-    guest.register("--no-start")
+    guest.enter()
     guest.ask("set", "ready=agent", "guest-heartbeat=10s", "restart-budget=1")
     expect("not ready yet" in guest.ask("start"), "the start waits for the agent")
     within(60, "it is restarted", lambda: "guest agent was silent" in guest.history())
@@ -338,7 +329,7 @@ def test_guest_agent(pool):
 @pytest.mark.needs("tgtd")
 def test_iscsi_disk(pool):
     """A guest with its disk on a real iSCSI target writes again soon after its host's loss."""
-    guest = Guest(pool, "on-iscsi")
+    guest = FileGuest(pool, "on-iscsi")
     address, inside = pool.address("lab1"), pool.on_network("lab1")
     control = ("-C", os.getpid() % 30000 + 1)
     pool.spawn(*inside, "tgtd", "-f", *control, "--iscsi", f"portal={address}:3260", stderr=subprocess.DEVNULL)

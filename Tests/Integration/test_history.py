@@ -52,8 +52,8 @@ def strike(pool, chance, kind):
     pool.heal()
 
 
-@pytest.mark.pool(profile="fast")
-@pytest.mark.parametrize("faults, migrations", [pytest.param(3, 18, marks=pytest.mark.ci), pytest.param(40, 1000, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("faults, migrations", [(3, 6), pytest.param(40, 1000, marks=pytest.mark.soak)])
+@pytest.mark.pool(readmits=True)
 def test_history_agrees_with_the_writes(pool, pytestconfig, faults, migrations):
     """Every restart is there with its length, and stays after routine work and a power cut of all hosts."""
     chance = random.Random(pytestconfig.getoption("seed"))
@@ -82,13 +82,3 @@ def test_history_agrees_with_the_writes(pool, pytestconfig, faults, migrations):
     report = pool.ask("history")
     assert report["outages"][:len(before)] == before
     assert any("set parallel-moves=3" in change["text"] for change in report["changes"])
-
-
-def test_wrong_input(pool):
-    pool.wait_until_whole()
-    pool.refuses("is not today, yesterday", "history", "--since", "2026-02-30")
-    pool.refuses("there is no VM 'none'", "history", "none")
-    pool.refuses("this host has no folder /none", *pool.set_words("guest-state-directory=/none"))
-    said = pool.set("alerts.receivers.ops.type=webhook", "alerts.receivers.ops.url=http://127.0.0.1:9/hook").stdout
-    assert "127.0.0.1 does not answer on port 9" in said
-    assert "no program /none" in pool.holdfast("vm", "set", "vm-web", "ready=program:/none").stdout

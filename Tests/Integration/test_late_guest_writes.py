@@ -10,10 +10,10 @@ import pytest
 
 from lab import Broken, expect, run, within
 from lab.commands import shared_mount
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest
+from lab.pool import EmptyPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool, profile="default")]
+pytestmark = pytest.mark.pool(kind=EmptyPool)
 
 
 def keeps_its_records(guest, seconds):
@@ -38,10 +38,9 @@ def force_shutdown(pool, guest, before=lambda: None):
     guest.counts_on()
 
 
-@pytest.mark.ci
 def test_forced_shutdown_with_a_write_in_a_socket(pool):
     """A host has lost its guest's NBD server. It issues no tombstone, and resets [WRITE-3]."""
-    guest, address = Guest(pool, "on-nbd"), pool.address("lab1")
+    guest, address = FileGuest(pool, "on-nbd").on_ide(), pool.address("lab1")
     pool.spawn(*pool.on_network("lab1"), "qemu-nbd", "--persistent", "--shared=0", "-f", "raw", "-x", "disk", "-b", address,
                guest.disk, stderr=subprocess.DEVNULL)
     guest.set_source("network", f"<source protocol='nbd' name='disk'><host name='{address}'/></source>")
@@ -57,7 +56,7 @@ def test_forced_shutdown_with_a_write_in_a_socket(pool):
 
 def test_forced_shutdown_with_a_healthy_disk(pool):
     """The proof holds, so the tombstone counts and nothing is reset."""
-    guest = Guest(pool, "healthy").at_work("lab3")
+    guest = FileGuest(pool, "healthy").at_work("lab3")
     force_shutdown(pool, guest)
     expect("[tombstone]" in guest.history(), "the tombstone is the certificate")
 
@@ -69,7 +68,7 @@ def guest_on_lun(pool, io):
         devices.append(run("losetup", "--show", "--find", file).stdout.strip())
         return devices[-1]
 
-    guest, folder, devices = Guest(pool, "on-lun"), pool.work / "path", []
+    guest, folder, devices = FileGuest(pool, "on-lun").on_ide(), pool.work / "path", []
     folder.mkdir()
     path = pool.spawn(*shared_mount(pool.work / "disks", folder, "-o", "direct_io"))
     within(10, "lab3's path is there", folder.is_mount)
@@ -97,7 +96,7 @@ def stays_on_lab3(guest):
 def test_killed_guest_with_a_write_in_the_block_layer(pool, io):
     """The manager kills a guest whose LUN hangs. The other guest migrates, and then the host resets [WRITE-2]."""
     pool.set("on-guest-storage-loss=5s")
-    healthy = Guest(pool, "healthy").at_work("lab3")
+    healthy = FileGuest(pool, "healthy").at_work("lab3")
     with guest_on_lun(pool, io) as (guest, path):
         path.send_signal(signal.SIGSTOP)
         guest.says("its last writes may still reach its disk", seconds=90)

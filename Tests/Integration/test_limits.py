@@ -5,8 +5,9 @@ import time
 import pytest
 
 from lab import within
+from lab.guest import Guest
 
-pytestmark = pytest.mark.pool(hosts=2, keep_limits=True, no_guests=True)
+pytestmark = pytest.mark.pool(hosts=2, vms=0)
 
 
 def wait_until_well(pool):
@@ -35,7 +36,7 @@ def stays_out_until_cleared(pool, reason, on):
 
 def test_three_self_fences_keep_a_host_out(pool):
     wait_until_well(pool)
-    pool.holdfast("vm", "register", "sleeper", "--memory", "16MiB", "--ha-restart-priority", "restart", "--", "/bin/sleep", "infinity")
+    Guest(pool, "sleeper").protect("lab1")
     for _ in range(3):
         boot = wait_until_well(pool)
         # A host without a VM would not be reset.
@@ -58,7 +59,6 @@ def test_three_power_losses_keep_a_host_out(pool):
     stays_out_until_cleared(pool, "flapping", on="lab2")
 
 
-@pytest.mark.ci
 def test_the_third_crash_of_the_daemon_fences_its_host(pool):
     boot = wait_until_well(pool)
     pool.may_reset("lab1")

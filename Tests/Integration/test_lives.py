@@ -7,7 +7,7 @@ import pytest
 
 from lab import expect, within
 
-pytestmark = pytest.mark.pool(hosts=2)
+pytestmark = pytest.mark.pool(hosts=2, vms=2)
 # Longer than D = 21 s. A clone that merely waited would have replaced the host by then.
 BEYOND_DEATH = 25
 
@@ -28,7 +28,6 @@ def clone_stays_out(pool):
     return clone_says(pool, '"obstacle": "other-life"')
 
 
-@pytest.mark.ci
 def test_a_host_that_loses_its_state_is_reset_before_its_vms_move(pool, boot):
     pool.fault("stop-manager", "lab1", "--seconds", 8)
     pool.may_reset("lab1")

@@ -8,13 +8,14 @@ import pytest
 
 from lab import expect, run, wait_for, within
 from lab.bare import BarePool
+from lab.guest import Guest
 from lab.schemas import Schemas
 
 # Each command in a form that leaves the state as it is: a question, a dry run, a request without effect, or one
 # that lacks its confirmation.
 LINES = """
 status; status --verbose; why lab1; why web; events --last 3; metrics
-vm list; history; vm protect web; vm release web; vm test-failover web; vm set web order=0 --wait 2; vm start web --wait 2; vm stop none
+vm list; history; vm protect web; vm release none; vm test-failover web; vm set web order=0 --wait 2; vm start web --wait 2; vm stop none
 vm migrate none; vm remove web; vm allow-start web; rule list; rule add apart none other --apart; rule remove none
 host list; host maintenance on --dry-run; host what-if lab1; host set lab1 rack= --wait 2
 host fence lab1; host confirm-dead lab1 --by test; host confirm-off lab1; host clear-hold-out
@@ -118,11 +119,10 @@ class Walk:
             self.faults += [f"NOT SO: {rule}: {note}" for rule, holds in rules.items() if not holds]
 
 
-@pytest.mark.ci
-@pytest.mark.pool(no_guests=True)
+@pytest.mark.pool(vms=0)
 def test_real_answers_fit_their_schemas(pool):
     walk = Walk(pool)
-    walk.run("vm register web --memory 64MiB --ha-restart-priority restart --host lab3 -- /bin/sleep 100000", check=True)
+    Guest(pool, "web").protect("lab3")
     walk.reach(STATES["member"][1]["status"][1])
     assert "delay-not-measured" not in walk.run("pool check").stdout
     for line in LINES:
@@ -136,7 +136,6 @@ def test_real_answers_fit_their_schemas(pool):
     expect(len(walk.schemas.seen) >= 30, f"30 commands answer: {walk.schemas.seen}")
 
 
-@pytest.mark.slow
 @pytest.mark.pool(kind=BarePool)
 def test_every_command_in_every_state(pool):
     walk = Walk(pool)
@@ -156,11 +155,11 @@ def test_every_command_in_every_state(pool):
     walk.through("disarmed")
 
     walk.json("pool ha-enable")
-    walk.run("vm register web --memory 64MiB --ha-restart-priority restart --host lab3 -- /bin/sleep 100000", check=True)
+    Guest(pool, "web").protect("lab3")
     walk.through("member")
     for line in "pool tokens new", "rule add near web --hosts lab3", "rule remove near", "pool set stop-grace=9s --yes":
         walk.json(line)
-    walk.run("vm register other --memory 64MiB --host lab1 -- /bin/sleep 100000", check=True)
+    Guest(pool, "other").protect("lab1")
     for line, state in ("vm migrate other --host lab2", "running"), ("vm stop other --force", "running"), ("vm remove other --yes", "off"):
         within(60, f"the other VM is {state}", lambda: pool.vm("other")["state"] == state)
         walk.json(line)
@@ -188,7 +187,7 @@ def test_every_command_in_every_state(pool):
     assert len(walk.schemas.seen) >= 35
 
 
-@pytest.mark.pool(hosts=2)
+@pytest.mark.pool(hosts=2, vms=2)
 def test_a_soft_reboot_ends_the_maintenance_of_its_shutdown(pool):
     """systemd stops the units as for any shutdown and starts them again, but the kernel's boot id stays."""
     pool.wait_until_whole()

@@ -11,7 +11,7 @@ import pytest
 
 from lab import happens, run, within
 
-pytestmark = pytest.mark.pool(hosts=2)
+pytestmark = pytest.mark.pool(hosts=2, vms=1)
 WRONG_PORT = '\n[heartbeat.interfaces]\nnet1 = ["mgmd"]\n'
 # A pattern in the file, its replacement, and what the report must say.
 MISTAKES = {
@@ -49,6 +49,7 @@ def edit(pool, pattern, replacement):
     return lambda: file.write_text(good)
 
 
+@pytest.mark.pool(shared=True, statefile="file", why="one mistake names a copy of that file")
 @pytest.mark.parametrize("mistake", MISTAKES)
 def test_a_restart_waits_until_the_file_is_repaired(pool, mistake):
     pattern, replacement, phrase = MISTAKES[mistake]

@@ -139,7 +139,7 @@ def test_alerts_need_no_statefile(pool, world):
     check_one_incident(world)
 
 
-@pytest.mark.pool(hosts=2, no_guests=True)
+@pytest.mark.pool(hosts=2, vms=0)
 def test_a_mail_server_without_starttls_names_the_setting(pool):
     with namespaces.network(pool.switch):
         run("ip", "link", "set", "lo", "up")

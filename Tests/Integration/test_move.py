@@ -10,27 +10,19 @@ from lab.crowd import add_crowd
 
 class MovingPool(Pool):
     def after_boot(self):
-        self.wait_until_whole()
-        first, kind = self.place(), self.options.get("statefile", "file")
-        if kind == "nfs":
-            self.places = first, first.replace("statefile?", "statefile/second?")
-        elif kind == "iscsi":
-            self.places = first, first.removesuffix("/1") + "/2"
-        else:
-            # Each host has its own path to the lab's disks, but a move needs a path that all hosts share.
-            self.places = f"{self.root}/disks/first-statefile", f"{self.root}/disks/second-statefile"
-            self.move_to(self.places[1])
+        super().after_boot()
+        self.places = self.here(), self.second
 
-    def place(self):
+    def here(self):
         return self.status("lab1")["statefile"]["path"]
 
     def other(self):
-        return self.places[0] if self.place() == self.places[1] else self.places[1]
+        return self.places[0] if self.here() == self.places[1] else self.places[1]
 
     def wait_until_together(self, place=None, seconds=180):
         def are_together():
             states = {(one["poolState"], one["phase"], one["statefile"]["path"]) for one in map(self.status, self.hosts)}
-            return states == {("active", "member", place or self.place())}
+            return states == {("active", "member", place or self.here())}
         within(seconds, f"all hosts are members on {place or 'one statefile'}", are_together)
 
     def move_command(self, place, *words):
@@ -53,13 +45,13 @@ class MovingPool(Pool):
         within(90, "all VMs run", lambda: self.all_vms_run(on))
 
 
-pytestmark = pytest.mark.pool(kind=MovingPool)
+pytestmark = pytest.mark.pool(kind=MovingPool, vms=1)
 
 
-@pytest.mark.parametrize("statefile", ["file", pytest.param("iscsi", marks=pytest.mark.ci), "nfs"])
+@pytest.mark.parametrize("statefile", ["iscsi", "nfs"])
 def test_there_and_back(new_pool, statefile):
     pool = new_pool(statefile=statefile)
-    add_crowd(pool, [f"off{number}" for number in range(300)], isStarted=False)
+    add_crowd(pool, [f"off{number}" for number in range(120)])
     before = pool.guests()
     for _ in range(2):
         pool.move_to(pool.other())
@@ -68,14 +60,16 @@ def test_there_and_back(new_pool, statefile):
     assert not any("damaged" in pool.log(host, "holdfast-manager") for host in pool.hosts)
 
 
+@pytest.mark.pool(shared=True)
 def test_a_refused_move_changes_nothing(pool):
-    here = pool.place()
+    here = pool.here()
     run(*pool.move_command(pool.other(), "--dry-run"))
-    for nowhere in ("/nowhere/at/all", f"{here}-elsewhere/x"):
+    for nowhere in ("/nowhere/at/all", here.replace("?", "-elsewhere/x?")):
         assert run(*pool.move_command(nowhere), check=False).returncode
     pool.wait_until_together(here, 5)
 
 
+@pytest.mark.pool(shared=True)
 @pytest.mark.parametrize("step", ["abandon", "formatted"])
 def test_a_killed_move_is_run_again(pool, step):
     before, target = pool.guests(), pool.other()
@@ -91,7 +85,7 @@ def test_a_host_loses_power_while_the_hosts_abandon_the_statefile(pool):
     target = pool.other()
     command = pool.spawn(*pool.move_command(target))
     memories = [pool.root / host / "state/pool/statefile.json" for host in pool.hosts]
-    within(40, "all have abandoned it", lambda: all(target.rsplit("/", 1)[1] in file.read_text() for file in memories), every=0.001)
+    within(40, "all have abandoned it", lambda: all("second" in file.read_text() for file in memories), every=0.001)
     command.kill()
     pool.power_off("lab3")
     for host in "lab1", "lab2":
@@ -114,6 +108,7 @@ def test_a_host_loses_power_once_the_new_statefile_is_declared(pool):
     pool.wait_for_vms()
 
 
+@pytest.mark.pool(vms=3)
 def test_a_member_does_not_resume_on_the_former_statefile(new_pool):
     """Its daemon crashes after the host has lost the new address."""
     pool = new_pool(statefile="iscsi")

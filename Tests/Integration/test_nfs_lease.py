@@ -8,7 +8,7 @@ import pytest
 from lab import within
 from lab.nfs.pool import NFSPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.slow, pytest.mark.pool(kind=NFSPool, hosts=2, profile="conservative")]
+pytestmark = pytest.mark.pool(kind=NFSPool, hosts=2)
 
 
 def test_a_guest_is_restarted_after_an_outage_that_outlasts_the_lease(pool):

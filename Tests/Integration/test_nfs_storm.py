@@ -11,7 +11,7 @@ from lab.boards import IPMI
 from lab.nfs.pool import NFSPool
 from lab.storm import storm
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=NFSPool)]
+pytestmark = pytest.mark.pool(kind=NFSPool, readmits=True)
 
 
 def first(signs, host, since):
@@ -31,7 +31,7 @@ def disturb_server(pool, manner, chance):
         pool.server_process.send_signal(signal.SIGCONT)
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 @pytest.mark.needs("fence_ipmilan", "ipmitool", "ipmi_sim")
 def test_storm(pool, pytestconfig):
     """Boards lie, hang, answer late or switch the wrong host; the NFS server restarts, stalls or loses a host's locks."""

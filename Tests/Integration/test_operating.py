@@ -1,13 +1,14 @@
 """An operator's tasks on a pool of three hosts."""
 
-import os
-import signal
 import subprocess
 import time
+
 
 import pytest
 
 from lab import expect, within
+
+pytestmark = pytest.mark.pool(shared=True)
 
 # Feeds a watchdog until its input ends, and then closes it properly.
 HOLD_WATCHDOG = 'exec 9>"$0"; while read -t 0.5; [ $? -gt 128 ]; do printf . >&9; done; printf V >&9'
@@ -85,11 +86,12 @@ def test_an_import_brings_a_removed_vm_back(pool):
 
 def test_a_vm_that_shuts_down_restarts_or_stays_off(pool):
     former = pool.guests()["vm-web"]
-    os.kill(former[1], signal.SIGTERM)
+    pool.lab_vms["vm-web"].power_off_inside()
     within(20, "vm-web runs again", lambda: pool.guests().get("vm-web", former) != former)
     wait_for_vm(pool, "vm-web", "running")
     pool.holdfast("vm", "set", "vm-web", "on-guest-shutdown=stay-off")
-    os.kill(pool.guests()["vm-web"][1], signal.SIGTERM)
+    pool.lab_vms["vm-web"].counts_on()
+    pool.lab_vms["vm-web"].power_off_inside()
     wait_for_vm(pool, "vm-web", "off", 15)
     time.sleep(5)
     assert pool.vm("vm-web")["state"] == "off"
@@ -107,7 +109,6 @@ def test_protection_returns_by_itself_after_a_pause(pool):
     pool.expect_untouched(before)
 
 
-@pytest.mark.ci
 def test_a_pool_is_never_half_armed(pool):
     pool.holdfast("pool", "ha-disable", "--yes")
     wait_for_pool(pool, "disabled")
@@ -129,6 +130,7 @@ def test_a_pool_is_never_half_armed(pool):
     within(30, "all VMs run", pool.all_vms_run)
 
 
+@pytest.mark.pool(shared=False, vms=2)
 def test_a_host_in_maintenance_counts_as_the_failure_and_may_reboot(pool):
     def history():
         kinds = [entry["kind"] for entry in pool.ask("history", "--steps")["steps"]]
@@ -157,6 +159,7 @@ def test_a_host_in_maintenance_counts_as_the_failure_and_may_reboot(pool):
     pool.wait_until_whole(150)
 
 
+@pytest.mark.pool(shared=False, vms=2)
 def test_enabling_does_not_fail_on_a_report_that_is_out_of_date(pool):
     pool.wait_until_whole()
     pool.holdfast("pool", "ha-disable", "--yes")
@@ -167,6 +170,7 @@ def test_enabling_does_not_fail_on_a_report_that_is_out_of_date(pool):
     pool.holdfast("pool", "ha-enable")
 
 
+@pytest.mark.pool(shared=False, vms=2)
 def test_commands_about_a_host_work_from_another(pool):
     pool.move("vm-db", "lab2")
     assert "vm-db" in pool.holdfast("host", "maintenance", "on", "lab2", "--dry-run", on="lab1").stdout

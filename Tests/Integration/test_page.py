@@ -10,12 +10,13 @@ import pytest
 
 from lab import TREE, expect, run
 from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.pool import EmptyPool
 
 Keys = pytest.importorskip("selenium.webdriver").Keys
 from lab.browser import Browser, private_machine, wait  # noqa: E402
 
-pytestmark = [pytest.mark.page, pytest.mark.needs("chromedriver", "/usr/lib/cockpit/cockpit-ws", "sudo")]
+pytestmark = [pytest.mark.page, pytest.mark.needs("chromedriver", "/usr/lib/cockpit/cockpit-ws", "sudo"),
+              pytest.mark.pool(shared=True, readmits=True)]
 AUDIT = (TREE / "Tests/Integration/lab/audit.js").read_text()
 JARGON = re.compile(r"\b(?:[Ee]poch|[Ii]ncarnation|[Ss]lot|[Ll]iveset|[Vv]iew \d+|[A-Z]{3,}-\d)\b")
 
@@ -166,29 +167,6 @@ def test_vm_actions(page):
         page.click("Dismiss")
 
 
-def test_rules_and_more_settings(page, pool):
-    page.click("Rules")
-    page.click("Add a rule")
-    page.find("#rule-name").send_keys("split")
-    page.find("#rule-vms").send_keys("vm-web, vm-db")
-    page.look("rule")
-    page.click("Save")
-    page.closes()
-    page.sees("#rules", "On different hosts")
-    page.look("rules")
-    page.click("Remove: split")
-    page.click("Remove")
-    page.sees("#rules", "The pool has no rule")
-    page.click("VMs")
-    page.click("Edit: vm-web")
-    page.find("dialog summary").click()
-    page.find("#set-on-host-shutdown").send_keys("wait")
-    page.look("more-settings")
-    page.click("Save")
-    page.closes()
-    assert page.vms()["vm-web"]["settings"]["on-host-shutdown"] == "wait"
-
-
 def test_off_and_on_by_the_advice(page):
     page.click("Turn off: high availability")
     page.click("Turn off")
@@ -200,30 +178,6 @@ def test_off_and_on_by_the_advice(page):
     page.look("advice")
     page.click("Close")
     page.sees("#verdict h2", "Protected", 120)
-
-
-def test_reboots(page):
-    """A lab host cannot reboot, so the first one waits for that, and says why."""
-    page.click("Reboot all hosts")
-    page.sees("dialog table", "lab3")
-    page.look("reboot-plan")
-    page.click("Begin")
-    page.sees("dialog", "lab2 cannot reboot", 120)
-    page.look("reboot")
-    page.click("Reboot no further host")
-    page.sees("main > header", "Reboot all hosts")
-
-
-def test_refusal(page):
-    """A refused request shows the master's reason, and the dialog stays open for a better one."""
-    page.click("Change: failures to tolerate")
-    page.find("#failures").send_keys(Keys.BACKSPACE, "3", Keys.ENTER)
-    page.sees("dialog [role=alert]", "3 host failures")
-    page.look("refusal")
-    page.find("#failures").send_keys(Keys.BACKSPACE, "1", Keys.ENTER)
-    page.closes()
-    page.sees("#promise", "1 failure configured")
-    page.click("Dismiss")
 
 
 def test_maintenance(page):
@@ -248,47 +202,6 @@ def test_maintenance(page):
     page.sees(host_row(host), "OK", 120)
     wait(120, "the VMs come back", lambda: all(page.vms()[name]["note"] == f"runs on {host}" for name in names))
     page.click("Dismiss")
-
-
-def test_host_loss(page, pool):
-    """The page shows a loss within 3 s, and the VMs restart where the what-if said."""
-    host, names = page.busy_peer()
-    page.click(f"What if: {host} dies")
-    page.sees("dialog table", names[0])
-    page.look("what-if")
-    foretold = {name: page.text(f"dialog tr[data-name='{name}']").split("\t")[1:] for name in names}
-    page.click("Close")
-    # The page itself notes the time, so that the driver's delays do not count.
-    page.script("""const row = document.querySelector(arguments[0]);
-        new MutationObserver(() => { if (row.querySelector(".badge.bad")) window.seenAt ??= Date.now(); })
-            .observe(row, { subtree: true, attributes: true, childList: true });""", host_row(host))
-    pool.fault("power-off", host)
-    died = time.time()
-    seen = wait(30, "the page shows the loss", lambda: page.script("return window.seenAt")) / 1000 - died
-    print(f"the loss of {host} was shown after {seen:.1f} s")
-    expect(seen < 3, "that is more than 3 s")
-    page.sees("#verdict", "Protection is reduced")
-    page.look("silent")
-    page.sees(host_row(host), "Off")
-    page.sees("#incident", f"restarted on {foretold[names[0]][0]}")
-    page.sees("#incident", f"{host} stopped answering at")
-    wait(60, "the VMs run where the what-if said", lambda: all(
-        page.vms()[name]["note"] == f"runs on {foretold[name][0]}" for name in names))
-    print(f"the restarts were shown after {time.time() - died:.0f} s; the what-if said {foretold[names[-1]][2]}")
-    page.look("dead")
-    page.choose_style("Dark")
-    page.look("dead-dark")
-    page.choose_style("Light")
-    page.click(f"Why: {host}")
-    page.sees("dialog", "certified dead")
-    page.look("why-host")
-    page.click("Close")
-    page.find("//nav/a[.='History']", "xpath").click()
-    page.sees("#outages", f"{host} failed; restarted on {foretold[names[0]][0]}")
-    page.find(f"#history tr[data-name='{names[0]}'] rect.bad")
-    page.look("outage")
-    pool.fault("power-on", host)
-    page.sees("#verdict h2", "Protected", 120)
 
 
 def test_cables(page, pool):
@@ -345,8 +258,7 @@ def test_dead_daemon(page, pool):
     page.sees(host_row("lab1"), "OK", 120)
 
 
-@pytest.mark.libvirt
-@pytest.mark.pool(kind=LibvirtPool, profile="default")
+@pytest.mark.pool(kind=EmptyPool, shared=False)
 def test_one_click_protects(page, pool):
     guest = Guest(pool, "web").define("lab2")
     page.sees("#verdict", "Not protected: web")
@@ -357,3 +269,95 @@ def test_one_click_protects(page, pool):
     page.sees("body", "web is protected")
     expect(guest.entry["haRestartPriority"] == "restart", "the pool record has it")
     page.sees("#verdict", "No VM is left unprotected")
+
+
+@pytest.mark.pool(shared=False)
+def test_rules_and_more_settings(page, pool):
+    page.click("Rules")
+    page.click("Add a rule")
+    page.find("#rule-name").send_keys("split")
+    page.find("#rule-vms").send_keys("vm-web, vm-db")
+    page.look("rule")
+    page.click("Save")
+    page.closes()
+    page.sees("#rules", "On different hosts")
+    page.look("rules")
+    page.click("Remove: split")
+    page.click("Remove")
+    page.sees("#rules", "The pool has no rule")
+    page.click("VMs")
+    page.click("Edit: vm-web")
+    page.find("dialog summary").click()
+    page.find("#set-on-host-shutdown").send_keys("wait")
+    page.look("more-settings")
+    page.click("Save")
+    page.closes()
+    assert page.vms()["vm-web"]["settings"]["on-host-shutdown"] == "wait"
+
+
+@pytest.mark.pool(shared=False)
+def test_reboots(page):
+    """A lab host cannot reboot, so the first one waits for that, and says why."""
+    page.click("Reboot all hosts")
+    page.sees("dialog table", "lab3")
+    page.look("reboot-plan")
+    page.click("Begin")
+    page.sees("dialog", "lab2 cannot reboot", 120)
+    page.look("reboot")
+    page.click("Reboot no further host")
+    page.sees("main > header", "Reboot all hosts")
+
+
+@pytest.mark.pool(shared=False)
+def test_refusal(page):
+    """A refused request shows the master's reason, and the dialog stays open for a better one."""
+    page.click("Change: failures to tolerate")
+    page.find("#failures").send_keys(Keys.BACKSPACE, "3", Keys.ENTER)
+    page.sees("dialog [role=alert]", "3 host failures")
+    page.look("refusal")
+    page.find("#failures").send_keys(Keys.BACKSPACE, "1", Keys.ENTER)
+    page.closes()
+    page.sees("#promise", "1 failure configured")
+    page.click("Dismiss")
+
+
+@pytest.mark.pool(shared=False)
+def test_host_loss(page, pool):
+    """The page shows a loss within 3 s, and the VMs restart where the what-if said."""
+    host, names = page.busy_peer()
+    page.click(f"What if: {host} dies")
+    page.sees("dialog table", names[0])
+    page.look("what-if")
+    foretold = {name: page.text(f"dialog tr[data-name='{name}']").split("\t")[1:] for name in names}
+    page.click("Close")
+    # The page itself notes the time, so that the driver's delays do not count.
+    page.script("""const row = document.querySelector(arguments[0]);
+        new MutationObserver(() => { if (row.querySelector(".badge.bad")) window.seenAt ??= Date.now(); })
+            .observe(row, { subtree: true, attributes: true, childList: true });""", host_row(host))
+    pool.fault("power-off", host)
+    died = time.time()
+    seen = wait(30, "the page shows the loss", lambda: page.script("return window.seenAt")) / 1000 - died
+    print(f"the loss of {host} was shown after {seen:.1f} s")
+    expect(seen < 3, "that is more than 3 s")
+    page.sees("#verdict", "Protection is reduced")
+    page.look("silent")
+    page.sees(host_row(host), "Off")
+    page.sees("#incident", f"restarted on {foretold[names[0]][0]}")
+    page.sees("#incident", f"{host} stopped answering at")
+    wait(60, "the VMs run where the what-if said", lambda: all(
+        page.vms()[name]["note"] == f"runs on {foretold[name][0]}" for name in names))
+    print(f"the restarts were shown after {time.time() - died:.0f} s; the what-if said {foretold[names[-1]][2]}")
+    page.look("dead")
+    page.choose_style("Dark")
+    page.look("dead-dark")
+    page.choose_style("Light")
+    page.click(f"Why: {host}")
+    page.sees("dialog", "certified dead")
+    page.look("why-host")
+    page.click("Close")
+    page.find("//nav/a[.='History']", "xpath").click()
+    page.sees("#outages", f"{host} failed; restarted on {foretold[names[0]][0]}")
+    page.find(f"#history tr[data-name='{names[0]}'] rect.bad")
+    page.look("outage")
+    pool.fault("power-on", host)
+    page.sees("#verdict h2", "Protected", 120)

@@ -8,9 +8,9 @@ import pytest
 
 from lab import TREE, expect, run, within
 from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.pool import EmptyPool
 
-pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool)]
+pytestmark = pytest.mark.pool(kind=EmptyPool)
 CARD = "<interface type='bridge'><source bridge='br-lan'/><model type='virtio'/><rom enabled='no'/></interface>"
 
 

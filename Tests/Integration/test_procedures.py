@@ -1,6 +1,6 @@
 """The procedures of the operators' documents. Their commands are read from the documents, and run with VMs running.
 
-Each runs once plainly, and once with a power loss at a random step. HOLDFAST_SEED chooses the step and the host.
+Each runs once plainly, and in `make soak` once with a power loss at a random step. HOLDFAST_SEED chooses the step and the host.
 """
 import os
 import random
@@ -16,7 +16,6 @@ from lab import TREE, expect, happens, run, wait_for, within
 from lab.bare import BarePool
 from lab.boards import IPMI, SECRET, toml
 from lab.guest import Guest
-from lab.libvirt import LibvirtPool
 from lab.recovering import RecoveringPool
 
 def procedures():
@@ -46,31 +45,14 @@ def procedures():
     return found
 
 
-class MadePool(BarePool, RecoveringPool):
-    """A pool that the case makes itself, so that hosts and addresses can come and go."""
+class MadePool(RecoveringPool):
+    """It is whole only when no change of its hosts and addresses is open."""
 
-    def after_boot(self):
-        self.form(3)
-        super().after_boot()
+    is_whole = BarePool.is_whole
 
 
-class GuestPool(LibvirtPool, RecoveringPool):
-    """Real libvirt, on which the protected VM db and the ordinary VM web run."""
-
-    def after_boot(self):
-        super().after_boot()
-        Guest(self, "db").protect("lab2")
-        self.virsh("lab1", "start", Guest(self, "web").define("lab1").uuid)
-        self.second, self.definitions = "", {}
-
-    def is_whole(self):
-        return super().is_whole() and self.all_vms_run()
-
-    def check(self):
-        """The pool rewrites a libvirt definition as it runs, so only the VM is looked for, and not its text."""
-        super().check()
-        if not self.has_failed:
-            assert self.vm("db")["state"] == "running"
+def run_web(pool):
+    pool.virsh("lab1", "start", Guest(pool, "web").define("lab1").uuid)
 
 
 def name_receiver(pool):
@@ -81,11 +63,10 @@ def name_receiver(pool):
     within(60, "the mail server answers", lambda: pool.holdfast("alerts", "test"))
 
 
-def register_examples(pool):
-    """They run where the example rules allow. A new rule moves nothing, and these VMs cannot migrate."""
-    for host, names in {"lab1": "ns1 mail files firewall", "lab2": "ns2 db1 database", "lab3": "gateway hidden db2"}.items():
-        for name in names.split():
-            pool.holdfast("vm", "register", name, "--host", host, "--memory", "16", "--", "/bin/sleep", "100000")
+def define_examples(pool):
+    names = {"ns1", "mail", "files", "firewall", "ns2", "db1", "database", "gateway", "hidden", "db2"} - pool.known().keys()
+    if names:
+        pool.protect(*(Guest(pool, name).define("lab1") for name in names))
 
 
 def expect_removal(pool):
@@ -111,11 +92,6 @@ def name_addresses(pool):
 
 def add_network(pool):
     pool.holdfast("pool", "network", "add", "backup", *(f"lab{n}=10.77.1.{n}" for n in (1, 2, 3)), "--yes")
-
-
-def lose_statefile(pool):
-    pool.overwrite()
-    within(60, "the statefile is lost", lambda: not any(pool.status(host)["statefile"]["isLive"] for host in pool.hosts))
 
 
 def lose_portal(pool):
@@ -144,31 +120,31 @@ def wire_board(pool):
 # with the words that replace them, and the host on which the operator types.
 PLAYED = {
     "protect-vms: Reserve room for failures": (None, {}),
-    "networks: The gate": (None, {"gate": True}),
+    "networks: The gate": (None, {}),
     "ups: Shut down on a UPS": (None, {}),
-    "placement: Rules": (register_examples, {}),
+    "placement: Rules": (define_examples, {}),
     "placement: Racks": (None, {}),
-    "placement: Bound VMs": (register_examples, {}),
-    "protect-vms: Prove a failover": (lambda _: {" web": " db"}, {"kind": GuestPool}),
-    "upgrade-libvirt: Upgrade libvirt and QEMU": (lambda _: {"NAME": "db"}, {"kind": GuestPool}),
+    "placement: Bound VMs": (define_examples, {}),
+    "protect-vms: Prove a failover": (lambda _: {" web": " vm-db"}, {}),
+    "upgrade-libvirt: Upgrade libvirt and QEMU": (lambda _: {"NAME": "vm-db"}, {}),
     "maintenance: One host": (None, {}),
     "configure: Change a host's configuration": (None, {}),
     "maintenance: The whole pool": (None, {}),
-    "lost-statefile: Replace a lost statefile": (lose_statefile, {}),
+    "lost-statefile: Replace a lost statefile": (MadePool.wipe_statefile, {}),
     "lost-portal: Remove a dead iSCSI portal": (lose_portal, {"statefile": "iscsi"}),
     "move-statefile: Move the statefile": (None, {}),
     "review-an-outage: What happened last night": (None, {}),
-    "pool: remove a host for good": (expect_removal, {"kind": MadePool}),
-    "pool: replace a dead host": (bring_new_machine, {"kind": MadePool}),
-    "pool: change an address": (give_address, {"kind": MadePool}),
-    "pool: add a network": (name_addresses, {"kind": MadePool}),
-    "pool: drop a network": (add_network, {"kind": MadePool}),
+    "pool: remove a host for good": (expect_removal, {}),
+    "pool: replace a dead host": (bring_new_machine, {}),
+    "pool: change an address": (give_address, {}),
+    "pool: add a network": (name_addresses, {}),
+    "pool: drop a network": (add_network, {}),
     "pool: rotate the key": (None, {}),
     "pool: change the times": (None, {}),
     "pool: change heartbeat.*, policy.* or fencing.*": (None, {}),
     "pool: change alerts.*, or a key without a section": (lambda _: {"KEY=VALUE": "parallel-moves=3"}, {}),
     "review-an-outage: The support bundle": (None, {}),
-    "protect-vms: Protect a VM": (None, {"kind": GuestPool}),
+    "protect-vms: Protect a VM": (run_web, {}),
     "monitoring: Alerts by mail and webhook": (name_receiver, {}),
     "fence-agents: Set them up": (wire_board, {}),
 }
@@ -178,7 +154,6 @@ MAKING = ["pool: Make a pool", "storage: Create it", "pool: Make a pool again"]
 ELSEWHERE = ["maintenance: Patch day", "upgrade: From 2.0.0"]
 
 
-@pytest.mark.ci
 def test_no_procedure_is_forgotten():
     assert sorted(procedures()) == sorted([*PLAYED, *MAKING, *ELSEWHERE])
 
@@ -233,11 +208,36 @@ def follow_advice(pool):
             pool.power_on(command.split()[-1])
 
 
-@pytest.mark.parametrize("loses_power", [False, True], ids=["plainly", "with-a-power-loss"])
-@pytest.mark.parametrize("section", PLAYED, ids=lambda name: re.sub(r"\W+", "-", name))
-def test_procedure(new_pool, section, loses_power):
-    prepare, options = PLAYED[section]
-    pool = new_pool(**{"kind": RecoveringPool, **options})
+# These leave a pool on which the next one can be played, so they share labs.
+WALKS = {"reading": ["protect-vms: Prove a failover", "networks: The gate", "upgrade-libvirt: Upgrade libvirt and QEMU",
+                     "review-an-outage: What happened last night", "review-an-outage: The support bundle", "maintenance: One host",
+                     "monitoring: Alerts by mail and webhook", "protect-vms: Protect a VM", "protect-vms: Reserve room for failures"],
+         "changing": ["pool: rotate the key", "pool: change alerts.*, or a key without a section", "maintenance: The whole pool",
+                      "pool: change heartbeat.*, policy.* or fencing.*", "configure: Change a host's configuration",
+                      "pool: change an address", "pool: add a network", "move-statefile: Move the statefile", "pool: change the times"],
+         "placing": ["placement: Rules", "placement: Racks", "placement: Bound VMs"]}
+WALKS |= {name: [name] for name in PLAYED if name not in sum(WALKS.values(), [])}
+
+
+def short(name):
+    return re.sub(r"\W+", "-", name)
+
+
+@pytest.mark.parametrize("walk", WALKS, ids=short)
+def test_procedures(new_pool, walk):
+    pool = new_pool(kind=MadePool, **PLAYED[WALKS[walk][0]][1])
+    for section in WALKS[walk]:
+        play(pool, section, loses_power=False)
+
+
+@pytest.mark.parametrize("section", [pytest.param(name, id=short(name), marks=[pytest.mark.soak] * (name != "maintenance: One host"))
+                                     for name in PLAYED])
+def test_a_power_loss_in_a_procedure(new_pool, section):
+    play(new_pool(kind=MadePool, **PLAYED[section][1]), section, loses_power=True)
+
+
+def play(pool, section, loses_power):
+    prepare = PLAYED[section][0]
     pool.examples = prepare and prepare(pool) or {}
     pool.operator = pool.examples.pop("operator", "lab1")
     seed, commands = int(os.environ.get("HOLDFAST_SEED", 1)), procedures()[section]
@@ -295,14 +295,13 @@ def stop_services(pool):
         pool.fault(f"kill-{program}", "all")
 
 
-@pytest.mark.parametrize("loses_power", [False, True], ids=["plainly", "with-a-power-loss"])
-@pytest.mark.parametrize("section", MAKING, ids=lambda name: re.sub(r"\W+", "-", name))
+@pytest.mark.parametrize("loses_power", [False, pytest.param(True, marks=pytest.mark.soak)], ids=["plainly", "with-a-power-loss"])
+@pytest.mark.parametrize("section", MAKING, ids=short)
 def test_making_a_pool(new_pool, section, loses_power):
     """The host on which a step runs loses power. Its operator types the command again."""
     is_again, commands = "again" in section, procedures()[section]
-    pool = new_pool(kind=MadePool if is_again else BarePool)
-    pool.second = pool.place("lab1")
-    pool.examples = {"FILE": str(pool.work / "backup.json")}
+    pool = new_pool(kind=MadePool if is_again else BarePool, vms=1)
+    pool.examples = {"FILE": str(pool.work / "backup.json"), "nfs://10.88.0.10/export/pool1": pool.place("lab1")}
     steps = [(command, *step) for command in commands for step in making_steps(pool, command)]
     chance = random.Random(f"{os.environ.get('HOLDFAST_SEED', 1)} {section}")
     fatal = chance.choice([step for step in steps if step[0].startswith("holdfast")]) if loses_power else None

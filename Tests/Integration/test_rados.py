@@ -1,24 +1,15 @@
 """The statefile in RADOS: its quarantine, its child process and its commands. test_ceph.py has the faults of Ceph."""
 
 import time
-from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from lab import Pool, run, within
+from lab import run, within
 from lab.ceph import CephPool
 
 
 class RadosPool(CephPool):
-    """Its VMs are processes."""
-
-    defaults = {"statefile": "ceph", "ceph": "hosts"}
-    before_boot, is_whole = Pool.before_boot, Pool.is_whole
-
-    def after_boot(self):
-        with ThreadPoolExecutor(1) as thread:
-            thread.submit(self.connect).result()
-        self.wait_until_whole()
+    defaults = {**CephPool.defaults, "vms": 1}
 
     def clients(self, host, purpose="rounds"):
         prefix = f"client/{purpose}/{self.hosts.index(host)}/"
@@ -48,7 +39,7 @@ class RadosPool(CephPool):
         return {finding["code"] for finding in self.ask("pool", "check", check=False)["findings"]}
 
 
-pytestmark = [pytest.mark.ceph, pytest.mark.pool(kind=RadosPool)]
+pytestmark = [pytest.mark.ceph, pytest.mark.pool(kind=RadosPool, shared=True)]
 
 
 def test_each_successor_blocklists_its_predecessor(pool):
@@ -59,16 +50,6 @@ def test_each_successor_blocklists_its_predecessor(pool):
         pool.expect_succession("lab2", lambda: run("kill", signal, pool.child("lab2")))
     pool.expect_succession("lab3", lambda: pool.ceph("osd blocklist", blocklistop="add", addr=pool.clients("lab3").pop()))
     assert pool.guests() == before and not pool.resets()
-
-
-@pytest.mark.pool(ceph="separate")
-def test_a_clone_blocklists_nobody(pool):
-    before = pool.blocklist(), pool.clients("lab1")
-    pool.fault("clone", "lab1", "--storage-only")
-    within(60, "the clone has read its original's slot", lambda: pool.boot_id("lab1")[:8] in str(pool.status("lab1-clone")))
-    time.sleep(30)
-    assert (pool.blocklist(), pool.clients("lab1")) == before
-    pool.fault("end-clone", "lab1")
 
 
 def test_a_restart_waits_for_the_monitors(pool):
@@ -129,3 +110,13 @@ def test_move_and_recover(pool):
     pool.operate("pool", "recover", "--statefile", first, "--yes", "--by", "me")
     pool.wait_until_whole()
     assert pool.guests() == before and not pool.resets()
+
+
+@pytest.mark.pool(ceph="separate")
+def test_a_clone_blocklists_nobody(pool):
+    before = pool.blocklist(), pool.clients("lab1")
+    pool.fault("clone", "lab1", "--storage-only")
+    within(60, "the clone has read its original's slot", lambda: pool.boot_id("lab1")[:8] in str(pool.status("lab1-clone")))
+    time.sleep(30)
+    assert (pool.blocklist(), pool.clients("lab1")) == before
+    pool.fault("end-clone", "lab1")

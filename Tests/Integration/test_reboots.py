@@ -4,7 +4,6 @@ import os
 import signal
 import time
 
-import pytest
 
 from lab import expect, happens, within
 
@@ -47,8 +46,6 @@ def test_vms_return_after_a_shutdown_and_after_maintenance(pool):
     assert "lab3" not in places(pool).values()
 
 
-@pytest.mark.ci
-@pytest.mark.pool(profile="fast")
 def test_all_hosts_reboot(pool):
     before = spread(pool)
     assert "vm-web goes to" in pool.holdfast("pool", "reboot", "--dry-run").stdout
@@ -62,7 +59,6 @@ def test_all_hosts_reboot(pool):
     assert places(pool) == before and not pool.ask("history")["outages"]
 
 
-@pytest.mark.pool(profile="fast")
 def test_the_reboots_stop_at_a_power_loss(pool):
     spread(pool)
     job = pool.begin(pool.command("lab1", "pool", "reboot", "--yes"))
@@ -102,7 +98,6 @@ def test_the_reboots_end_when_high_availability_is_switched_off(pool):
     assert not happens(20, lambda: is_told_to_reboot(pool, "lab3"))
 
 
-@pytest.mark.pool(profile="fast")
 def test_no_reboots_without_the_statefile_or_high_availability(pool):
     pool.holdfast("pool", "ha-disable", "--yes")
     within(30, "it is off", lambda: not pool.status("lab1")["fencing"]["isArmed"])

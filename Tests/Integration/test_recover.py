@@ -7,11 +7,13 @@ from pathlib import Path
 import pytest
 
 from lab import expect, run, within
+from lab.guest import FileGuest
 from lab.recovering import RecoveringPool
 
-pytestmark = pytest.mark.pool(kind=RecoveringPool)
+pytestmark = pytest.mark.pool(kind=RecoveringPool, vms=2)
 
 
+@pytest.mark.pool(statefile="file", why="the kernel counts the reads of a file")
 def test_a_wiped_statefile_is_not_read_without_pause(pool):
     """The storage thread has real-time priority, so it could starve the host."""
     thread, = (task for task in Path(f"/proc/{pool.pid('lab1', 'holdfastd')}/task").iterdir()
@@ -19,7 +21,7 @@ def test_a_wiped_statefile_is_not_read_without_pause(pool):
 
     def reads():
         return int(re.search(r"syscr: (\d+)", (thread / "io").read_text())[1])
-    pool.overwrite()
+    pool.wipe_statefile()
     time.sleep(15)
     before = reads()
     time.sleep(3)
@@ -28,13 +30,11 @@ def test_a_wiped_statefile_is_not_read_without_pause(pool):
     pool.expect_recovered()
 
 
-@pytest.mark.ci
 def test_a_running_pool_is_recovered(pool):
     """The statefile is wiped and the managers restart. No VM stops, and a failover works afterwards."""
     pool.refuses_recovery("the statefile works")
     before = pool.guests()
-    pool.overwrite()
-    within(60, "no host has the statefile", lambda: not any(pool.status(host)["statefile"]["isLive"] for host in pool.hosts))
+    pool.wipe_statefile()
     pool.fault("kill-manager", "all")
     for host in pool.hosts:
         within(30, f"{host} still has the definitions", lambda: pool.known(host) == pool.definitions)
@@ -72,8 +72,8 @@ def test_on_a_server(new_pool, kind):
     assert set(pool.guests()) == set(before)
 
 
-@pytest.mark.parametrize("change", [pytest.param("tokens new", marks=pytest.mark.ci), "key rotate --yes"])
-@pytest.mark.pool(profile="fast")
+@pytest.mark.parametrize("change", ["tokens new", "key rotate --yes"])
+@pytest.mark.pool(statefile="file", why="the case copies it as one file")
 def test_a_restored_statefile(pool, change):
     """All hosts boot on a snapshot that is one change old. They say so, and a recovery at the same address ends it."""
     snapshot = pool.work / "snapshot"
@@ -82,7 +82,7 @@ def test_a_restored_statefile(pool, change):
     pool.holdfast("vm", "set", "vm-web", "order=7")
     time.sleep(6)
     pool.fault("power-off", "all")
-    pool.overwrite(snapshot)
+    run("dd", f"if={snapshot}", f"of={pool.root}/disks/statefile", "bs=1M", "conv=notrunc,fsync")
     pool.fault("heal")
     within(60, "status says what has happened", lambda: pool.refuses("restored from a snapshot", "status"))
     pool.wait_for_alert("pool recover")
@@ -93,6 +93,7 @@ def test_a_restored_statefile(pool, change):
     assert pool.vm("vm-web")["order"] == 7
 
 
+@pytest.mark.pool(statefile="file", why="only requests through the kernel can hang")
 def test_a_slow_statefile_does_not_hang(pool):
     pool.fault("slow-storage", "all", "--delay", 2500)
     within(60, "no host has the statefile", lambda: not any(pool.status(host)["statefile"]["isLive"] for host in pool.hosts))
@@ -100,6 +101,7 @@ def test_a_slow_statefile_does_not_hang(pool):
     pool.heal()
 
 
+@pytest.mark.pool(statefile="file", why="only requests through the kernel can hang", vms=3, guest=FileGuest)
 def test_a_host_that_is_off(pool):
     """A silent host stops the command. Confirmed off, it finds the pool later, although the old statefile is back."""
     before = pool.guests()
@@ -120,11 +122,9 @@ def test_a_host_that_is_off(pool):
 
 
 @pytest.mark.parametrize("step", ["the hosts abandon", "is formatted", "the hosts follow"])
-@pytest.mark.pool(profile="fast")
 def test_the_plug_is_pulled(pool, step):
     """The command and its host die at a step. Running it again on another host is enough."""
-    pool.overwrite()
-    within(60, "the statefile is lost", lambda: not any(pool.status(host)["statefile"]["isLive"] for host in pool.hosts))
+    pool.wipe_statefile()
     job = pool.begin(pool.recover_command())
     for line in job.stdout:
         if step in line:
@@ -137,12 +137,10 @@ def test_the_plug_is_pulled(pool, step):
     pool.expect_recovered()
 
 
-@pytest.mark.pool(profile="fast")
 def test_two_commands_at_once(pool):
     before = pool.guests()
-    pool.overwrite()
-    within(60, "the statefile is lost", lambda: not any(pool.status(host)["statefile"]["isLive"] for host in pool.hosts))
-    jobs = [pool.begin(pool.recover_command(place=f"{pool.second}-{host}", on=host)) for host in ("lab1", "lab2")]
+    pool.wipe_statefile()
+    jobs = [pool.begin(pool.recover_command(place=f"{pool.root}/disks/of-{host}", on=host)) for host in ("lab1", "lab2")]
     print(*(job.communicate(timeout=300)[0] for job in jobs))
     if all(job.returncode for job in jobs):
         within(200, "a third command succeeds", lambda: any(not pool.recover(on=host, check=False).returncode for host in pool.hosts))
@@ -150,7 +148,7 @@ def test_two_commands_at_once(pool):
     pool.expect_untouched(before)
 
 
-@pytest.mark.pool(statefile="iscsi")
+@pytest.mark.pool(statefile="iscsi", vms=3, why="only iSCSI has portals")
 def test_a_change_waits_for_a_dead_portal(pool):
     """Nothing restarts while a portal is down, so a failover still works. The change goes on once it is back."""
     pool.fault("server", "portal")
@@ -192,8 +190,6 @@ def test_a_death_during_a_change(pool):
     pool.heal()
 
 
-@pytest.mark.ci
-@pytest.mark.pool(profile="fast")
 def test_unknown_is_not_empty(pool):
     """No answer of a manager that has just started claims that the pool has no VMs, with or without its copy."""
     for loses_copy in (False, True):
@@ -210,7 +206,6 @@ def test_unknown_is_not_empty(pool):
         pool.wait_until_whole()
 
 
-@pytest.mark.pool(profile="fast")
 def test_a_pool_that_waits_for_confirm_dead_alerts(pool):
     pool.holdfast("host", "emergency-ha-disable", "--yes", "--by", "me", on="lab3")
     within(30, "lab3 is unguarded", lambda: not pool.status("lab3")["fencing"]["isArmed"])
@@ -223,7 +218,6 @@ def test_a_pool_that_waits_for_confirm_dead_alerts(pool):
     pool.heal()
 
 
-@pytest.mark.pool(profile="fast")
 def test_a_pool_without_daemons_alerts(pool):
     """After a cold start no daemon answers. Without storage none has armed its watchdog, so no host resets."""
     pool.fault("power-off", "all")
@@ -239,7 +233,6 @@ def test_a_pool_without_daemons_alerts(pool):
     pool.expect_recovered()
 
 
-@pytest.mark.pool(profile="fast")
 def test_an_import_waits_for_the_hosts_of_its_export(pool):
     backup = pool.ask_plain("pool", "export", "-")
     backup["hosts"].append("former")
@@ -254,7 +247,6 @@ def test_an_import_waits_for_the_hosts_of_its_export(pool):
     pool.expect_recovered()
 
 
-@pytest.mark.pool(profile="fast")
 def test_host_fence_waits_for_the_certificate(pool):
     pool.may_reset("lab3")
     pool.fault("stop-daemon", "lab3", "--seconds", 60)

@@ -14,8 +14,8 @@ import pytest
 from lab import run, within
 from lab.bare import setup_words
 from lab.crowd import MixedBuilds
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest, Guest
+from lab.pool import EmptyPool
 
 RELEASES = Path(__file__).parent / "releases"
 # The hosts' copies of the pool record are left out, so the VMs can only come from the statefile.
@@ -53,15 +53,15 @@ def restore(pool, version):
     pool.fault("power-on", "all")
 
 
-class KeptPool(LibvirtPool):
+class KeptPool(EmptyPool):
     """Its definitions name their disks, so these have the same path in every lab."""
-    defaults = {**LibvirtPool.defaults, "hosts": 2, "profile": "default"}
+    defaults = {**EmptyPool.defaults, "hosts": 2}
     shared = Path("/var/tmp/holdfast-release-disks")
 
     def before_boot(self):
         run("sh", "-c", f"umount -l {self.shared}; rmdir {self.shared}", check=False)
         super().before_boot()
-        self.guests_by_name = {name: Guest(self, name, disk=self.shared / name) for name in ("db", "web", "spare")}
+        self.guests_by_name = {name: FileGuest(self, name, disk=self.shared / name) for name in ("db", "web", "spare")}
         for guest in self.guests_by_name.values():
             guest.disk.write_bytes(bytes(512 << 10))
 
@@ -72,9 +72,7 @@ def expect_refusal(pool):
         assert not pool.status(host)["fencing"]["isArmed"]
 
 
-@pytest.mark.ci
-@pytest.mark.libvirt
-@pytest.mark.pool(kind=KeptPool)
+@pytest.mark.pool(kind=KeptPool, statefile="file", why="the archive holds a file")
 def test_the_statefile_of_version_2_is_refused(pool):
     restore(pool, "2.0.0")
     expect_refusal(pool)
@@ -83,7 +81,7 @@ def test_the_statefile_of_version_2_is_refused(pool):
 
 
 def keep_release(programs):
-    with KeptPool(programs, "relmaker") as pool:
+    with KeptPool(programs, "relmaker", statefile="file") as pool:
         db, web, spare = pool.guests_by_name.values()
         db.at_work("lab1")
         web.at_work("lab2")
@@ -107,7 +105,7 @@ if __name__ == "__main__":
     keep_release(sys.argv[1])
 
 
-class FormerPool(MixedBuilds, LibvirtPool):
+class FormerPool(MixedBuilds, EmptyPool):
     def stop_services(self, programs):
         """The lab has no systemctl. Its services now wait until a command has replaced their file, and then run `programs`."""
         for name in "holdfastd", "holdfast-manager":
@@ -128,15 +126,14 @@ class FormerPool(MixedBuilds, LibvirtPool):
         return run(*self.command(host, "pool", *words, place, "--force", *setup_words(own, self.configuration(host)))).stdout
 
 
-@pytest.mark.libvirt
 def test_the_way_from_version_2_stops_no_vm(new_pool, programs, former_programs):
     """The former build runs without a hook, because the tree has only the new one."""
-    pool = new_pool(kind=FormerPool, product=former_programs, profile="default")
+    pool = new_pool(kind=FormerPool, product=former_programs)
     hook = pool.hook("lab1").read_text()
     for host in pool.hosts:
         pool.hook(host).write_text("#!/bin/sh\n")
-    db, web = Guest(pool, "db").on_nbd().at_work("lab2"), Guest(pool, "web").at_work("lab1")
-    spare = Guest(pool, "spare").define("lab3")
+    db, web = Guest(pool, "db").at_work("lab2"), FileGuest(pool, "web").at_work("lab1")
+    spare = FileGuest(pool, "spare").define("lab3")
     pool.protect(spare)
     pool.holdfast("vm", "set", "web", "order=2")
     pool.set("stop-grace=10min")

@@ -7,6 +7,9 @@ import time
 import pytest
 
 from lab import expect, run, wait_for, within
+from lab.guest import Guest
+
+pytestmark = pytest.mark.pool(vms=1)
 
 MAIL = ["alerts.receivers.ops.type=mail", "alerts.receivers.ops.from=pool@lab.example",
         "alerts.receivers.ops.url=smtp://127.0.0.1:2525", "alerts.receivers.ops.to=old@lab.example"]
@@ -17,8 +20,8 @@ def settings(pool, on=None):
 
 
 def test_settings_change_whole_and_come_back_from_a_backup(pool):
-    pool.holdfast("vm", "register", "extra", "--memory", "64", "--order", "-1", "--set", "devices=wan", "--no-start",
-                  "--", "/bin/sleep", "600")
+    Guest(pool, "extra", memory=64).enter()
+    pool.holdfast("vm", "set", "extra", "order=-1", "devices=wan")
     changes = [pool.begin(pool.command(host, "vm", "set", "extra", one))
                for host, one in (("lab2", "restart-budget=5"), ("lab3", "ready-timeout=1min"))]
     assert [change.wait() for change in changes] == [0, 0]
@@ -26,7 +29,7 @@ def test_settings_change_whole_and_come_back_from_a_backup(pool):
     pool.refuses("there is no setting", "vm", "set", "extra", "order=1", "affinity=lab3")
     pool.holdfast("rule", "add", "third", "extra", "--hosts", "lab3:2,lab1", "--required")
     rules = pool.ask("rule", "list")
-    spec = {"memory": "64MiB", "order": "-1", "devices": "wan", "restart-budget": "5", "ready-timeout": "60s"}
+    spec = {"ha-restart-priority": "restart", "memory": "64MiB", "order": "-1", "devices": "wan", "restart-budget": "5", "ready-timeout": "60s"}
     within(30, "the VM has its settings", lambda: pool.vm("extra")["settings"] == spec)
 
     before = settings(pool)
@@ -85,6 +88,7 @@ def test_a_new_mail_address_restarts_nothing_and_outlasts_the_statefile(pool):
     pool.refuses("unknown", "pool", "get", "stop-grace", on="lab2")
 
 
+@pytest.mark.pool(shared=True)
 def test_an_export_without_the_daemon_saves_the_vms(pool):
     backup = pool.work / "backup.json"
     (pool.work / "manager.sock").symlink_to(pool.root / "lab1/run/manager.sock")
@@ -92,3 +96,14 @@ def test_an_export_without_the_daemon_saves_the_vms(pool):
     assert "not the daemons' settings" in result.stdout
     saved = json.loads(backup.read_text())
     assert "configuration" not in saved and len(saved["vms"]) == len(pool.vms()) > 0
+
+
+@pytest.mark.pool(shared=True)
+def test_wrong_input(pool):
+    pool.wait_until_whole()
+    pool.refuses("is not today, yesterday", "history", "--since", "2026-02-30")
+    pool.refuses("there is no VM 'none'", "history", "none")
+    pool.refuses("this host has no folder /none", *pool.set_words("guest-state-directory=/none"))
+    said = pool.set("alerts.receivers.ops.type=webhook", "alerts.receivers.ops.url=http://127.0.0.1:9/hook").stdout
+    assert "127.0.0.1 does not answer on port 9" in said
+    assert "no program /none" in pool.holdfast("vm", "set", "vm-db", "ready=program:/none").stdout

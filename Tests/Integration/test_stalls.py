@@ -4,10 +4,10 @@ import time
 
 import pytest
 
-from lab import expect, run, within
+from lab import expect, happens, run, within
 from lab.bare import BarePool
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest
+from lab.pool import EmptyPool
 
 # The default place is outside the folders that each host has for itself.
 SOCKET = "/run/gluster/glusterd.socket"
@@ -16,7 +16,7 @@ SOCKET = "/run/gluster/glusterd.socket"
 class GlusterPool(BarePool):
     """Each host runs its own glusterd, brick and FUSE client on the network `stor`. They end with the host."""
 
-    needs = ("glusterd", "glusterfs")
+    needs = (*BarePool.needs, "glusterd", "glusterfs")
 
     def on_network(self, host):
         # The launcher is the first process with that name, and the host's own first process is its child.
@@ -46,29 +46,43 @@ class GlusterPool(BarePool):
         for host in self.machines:
             run(*self.on_network(host), "glusterfs", "--volfile-server", addresses[host], "--volfile-id", "ha", self.work / "mount")
             within(60, f"{host} can write", lambda: run(*self.on_network(host), "touch", self.work / "mount" / host))
+            # libvirtd has its own mounts, and gets the new one at its next start.
+            run("kill", self.pid(host, "libvirtd"))
+        super().after_boot()
 
     def check_statefile(self):
         return run(*self.command("lab1", "statefile", "check", "--config", self.root / "lab1/holdfast.toml"), check=False)
 
 
-@pytest.mark.parametrize("statefile", ["iscsi", "nfs"])
-def test_an_outage_of_the_server_stops_no_host(play, statefile):
-    play("outages", "--statefile", statefile, "--profile", "default", "--kind", "stopped", "--seconds", 10, minutes=6)
+@pytest.mark.parametrize("statefile, faults", [("nfs", "stopped killed removed"), ("iscsi", "stopped wrong-unit wrong-secret")],
+                         ids=["nfs", "iscsi"])
+def test_an_outage_of_the_server_stops_no_host(new_pool, statefile, faults):
+    pool = new_pool(statefile=statefile)
+    before = pool.guests()
+    for fault in faults.split():
+        pool.fault("server", fault)
+        within(60, "all live on by their heartbeats", lambda: {pool.status(host)["lease"]["ground"] for host in pool.hosts} == {"all-lost"})
+        assert not happens(10, pool.resets)
+        pool.heal()
+    pool.expect_untouched(before)
 
 
-@pytest.mark.ci
-def test_a_death_that_stalls_the_storage_costs_no_other_host(play):
-    play("outages", "--statefile", "nfs", "--profile", "default", "--kind", "death", "--seconds", 20, minutes=6)
+@pytest.mark.pool(readmits=True)
+@pytest.mark.parametrize("statefile, stalls", [("nfs", [20]), *(
+    pytest.param(kind, [30, 70, 110] * 3 + [30], marks=pytest.mark.soak) for kind in ("nfs", "iscsi"))], ids=["once", "nfs", "iscsi"])
+def test_a_death_that_stalls_the_storage_costs_no_other_host(new_pool, statefile, stalls):
+    """Every second victim is the master [LEASE-Q]."""
+    pool = new_pool(statefile=statefile)
+    for number, seconds in enumerate(stalls):
+        victim = next(host for host in pool.hosts if (host == pool.master()) == (number % 2 == 0))
+        pool.move("vm-db", victim)
+        pool.fault("stalling-death", victim, "--seconds", seconds)
+        pool.away.add(victim)
+        took = pool.lab_vms["vm-db"].wait_until_running(besides=victim, seconds=seconds + 90)
+        print(f"vm-db ran {took - seconds:.1f} s after a stall of {seconds} s")
+        pool.heal()
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("statefile", ["iscsi", "nfs"])
-def test_vms_run_soon_after_each_of_ten_long_stalls(play, statefile):
-    play("outages", "--statefile", statefile, "--profile", "default", "--kind", "death", "--timed",
-         "--seconds", *[30, 70, 110] * 3, 30, minutes=40)
-
-
-@pytest.mark.slow
 @pytest.mark.pool(kind=GlusterPool)
 def test_a_death_on_a_real_glusterfs(pool):
     """The master loses power with its GlusterFS brick, and nobody else is reset. As a pool of two, it was warned."""
@@ -103,25 +117,17 @@ def test_a_death_on_a_real_glusterfs(pool):
     expect("storage-stall" not in audit and of_three.returncode == 0 and "GlusterFS" in of_three.stdout, "a pool of three is not")
 
 
-class GlusterGuestPool(LibvirtPool):
-    needs = LibvirtPool.needs + GlusterPool.needs
-    on_network = GlusterPool.on_network
+class GlusterGuestPool(EmptyPool, GlusterPool):
+    """Its statefile is on NFS."""
 
-    def after_boot(self):
-        GlusterPool.after_boot(self)
-        # These two have their own mounts, and get the new one at their next start.
-        for host in self.hosts:
-            run("kill", self.pid(host, "libvirtd"), self.pid(host, "holdfast-manager"))
-        super().after_boot()
+    place = EmptyPool.place
 
 
-@pytest.mark.slow
-@pytest.mark.libvirt
-@pytest.mark.pool(kind=GlusterGuestPool, profile="default")
+@pytest.mark.pool(kind=GlusterGuestPool)
 def test_guests_on_a_real_glusterfs(pool):
     """The other hosts probe the disk, and the guest still migrates, fails over and loses nothing."""
     run(*pool.on_network("lab1"), "dd", "if=/dev/zero", f"of={pool.work}/mount/db", "bs=512k", "count=1")
-    guest = Guest(pool, "db", disk=pool.work / "mount/db")
+    guest = FileGuest(pool, "db", disk=pool.work / "mount/db")
     # This machine has no client, so it reads a brick.
     guest.disk = pool.work / "lab1/brick/db"
     guest.at_work("lab2").ask("migrate", "--host", "lab3")

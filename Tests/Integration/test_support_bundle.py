@@ -9,13 +9,15 @@ from pathlib import Path
 import pytest
 
 from lab import TREE, Broken, expect, run
+from lab.guest import Guest
 
 PLUGINS = Path(pytest.importorskip("sos.report.plugins").__file__).parent
 private_machine = pytest.importorskip("lab.browser").private_machine
 
-pytestmark = [pytest.mark.page, pytest.mark.needs("sos", "/usr/lib/cockpit/cockpit-ws"), pytest.mark.pool(statefile="iscsi")]
+pytestmark = [pytest.mark.page, pytest.mark.needs("sos", "/usr/lib/cockpit/cockpit-ws"),
+              pytest.mark.pool(statefile="iscsi", vms=0, why="it has a CHAP secret")]
 CONFIGURATION = Path("/etc/holdfast/holdfast.toml")
-PASSWORD = secrets.token_hex(12)
+PASSWORD = secrets.token_hex(4)
 
 
 def unpack(archive, hidden):
@@ -40,7 +42,7 @@ def expect_complete(files):
 @pytest.fixture
 def work(pool):
     """The folder of a private machine that has lab1's configuration, with a password in a comment and in a VM."""
-    pool.holdfast("vm", "register", "vm-secret", "--memory", "16MiB", "--", "/usr/bin/env", f"KEY={PASSWORD}", "sleep", "1d")
+    Guest(pool, "vm-secret", f"<graphics type='vnc' passwd='{PASSWORD}'/>").enter()
     with private_machine(pool.programs, pool.root / "lab1/run") as work:
         CONFIGURATION.parent.mkdir(exist_ok=True)
         CONFIGURATION.write_text(f"{pool.configuration('lab1').read_text()}\n# {PASSWORD}\n")

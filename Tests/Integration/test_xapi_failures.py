@@ -14,7 +14,6 @@ from lab.xapi.shared import snapshot, uuid_of
 pytestmark = [pytest.mark.xapi, pytest.mark.pool(kind=XAPIPool)]
 
 
-@pytest.mark.ci
 def test_failover(pool):
     """A supporter dies, then the coordinator, then all. The statefile has XAPI's smallest size and old content."""
     (pool.root / "disks/statefile").write_bytes(os.urandom(266_240))

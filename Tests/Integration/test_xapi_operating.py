@@ -132,7 +132,6 @@ def test_rolling_update(pool):
     pool.expect_messages("HOST_FENCED")
 
 
-@pytest.mark.ci
 def test_emergency(pool):
     """An emergency disable restarts no running VM, and raises an alarm when XAPI then drops HA."""
     pool.enable()
@@ -163,7 +162,6 @@ def test_emergency(pool):
     expect(pool.boots() == boots, "no host was reset")
 
 
-@pytest.mark.ci
 def test_disarmed_coordinator(pool):
     """Only a starting XAPI may join a disarmed coordinator again. By hand, that would make a second coordinator."""
     pool.enable()

@@ -8,7 +8,7 @@ from lab import within
 from lab.storm import storm
 from lab.xapi.pool import XAPIPool
 
-pytestmark = [pytest.mark.xapi, pytest.mark.slow, pytest.mark.pool(kind=XAPIPool)]
+pytestmark = [pytest.mark.xapi, pytest.mark.soak, pytest.mark.pool(kind=XAPIPool)]
 
 
 def test_storm(pool, pytestconfig):

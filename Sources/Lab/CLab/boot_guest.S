@@ -1,8 +1,8 @@
 // The whole operating system of a lab guest under libvirt: one boot sector, in 16-bit code of the PC's BIOS.
 //
-// Disk 0x80 belongs to the host. Sector 0 is this code, and sector 1 is a record that names the VM, host and
+// Disk 0x80 belongs to the host. Sector 0 is this code, and sector 1 is a record that names the host and its
 // boot. Disk 0x81 is the VM's disk on the lab's shared storage: 1,024 records of one sector each. The guest
-// finds the highest number there and writes the next one on every timer tick, about 18 per second. It retries
+// finds the highest number there and writes the next one on every ninth timer tick, twice a second. It retries
 // a failed write with the same number. It rereads the host's sector for each record, so a migrated guest
 // names its new host. The power button shuts it down.
 //
@@ -18,11 +18,13 @@ clab_boot_guest:
 #define COUNTER 0x8019 // after "holdfast-guest/1 counter="
 #define RUN 0x8028     // after ten digits and " run="
 
+#define WAITED 0x8200  // timer ticks since the guest last did something
     xorw %ax, %ax
     movw %ax, %ds
     movw %ax, %es
     movw %ax, %ss
     movw $0x7000, %sp
+    movl $AT(timer), 8 * 4
     sti
 
     // The run's name: the time of day and the processor's clock.
@@ -102,6 +104,7 @@ next_number:
 again:
     movzbw AT(ticks), %cx
 pause:
+    movb %ch, WAITED
     hlt
     loop pause
     movw $0x600, %dx
@@ -146,10 +149,28 @@ power_off:
 machine_disk:
     movb $0x81, %dl
 disk:
+    movb $0, WAITED
     movw $AT(packet), %si
     int $0x13
     ret
 
+// The BIOS spins while it waits for a disk. After 0.3 s, this lets it run only one tick in 20.
+timer:
+    pushw %ax
+    movb $0x20, %al
+    outb %al, $0x20
+    popw %ax
+    incb %cs:WAITED
+    cmpb $7, %cs:WAITED
+    jne awake
+    sti
+asleep:
+    hlt
+    cmpb $26, %cs:WAITED
+    jb asleep
+    movb $6, %cs:WAITED
+awake:
+    iret
 // EAX as eight digits at DI, which moves on.
 hexadecimal:
     movw $8, %cx
@@ -179,7 +200,7 @@ packet_block: .long 0, 0
 
     // Timer ticks per record. A test with many guests raises it in its copy of the sector.
     .org clab_boot_guest + 509, 0
-ticks: .byte 1
+ticks: .byte 9
     .byte 0x55, 0xAA
 #else
 // Other processors have no PC BIOS. The lab detects the empty sector and reports it.

@@ -43,7 +43,6 @@ static void become(const struct clab_spawn *options, pid_t parent) {
         if (group < 0 || write(group, "0", 1) != 1) return;
         close(group);
     }
-    if (options->drop_reboot && prctl(PR_CAPBSET_DROP, CAP_SYS_BOOT) < 0 && errno != EPERM) return;
     if (options->directory && chdir(options->directory) < 0) return;
     if (place(options->input, 0, O_RDONLY) < 0) return;
     if (place(options->output, 1, O_WRONLY) < 0) return;
@@ -112,11 +111,6 @@ int clab_bind(const char *source, const char *target) {
     return result(mount(source, target, NULL, MS_BIND | MS_REC, NULL));
 }
 int clab_detach(const char *target) { return result(umount2(target, MNT_DETACH | UMOUNT_NOFOLLOW)); }
-int clab_become_subreaper(void) { return result(prctl(PR_SET_CHILD_SUBREAPER, 1)); }
-int clab_die_with_parent(pid_t parent) {
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0) return -errno;
-    return getppid() == parent ? 0 : -ESRCH;
-}
 int clab_realtime(int priority) {
     struct sched_param parameter = {.sched_priority = priority};
     return result(sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &parameter));
@@ -164,7 +158,6 @@ int64_t clab_boottime(void) {
     while (boot - monotonic > known && !atomic_compare_exchange_weak(&slept, &known, boot - monotonic)) {}
     return raw + (boot - monotonic > known ? boot - monotonic : known);
 }
-int64_t clab_walltime(void) { return now(CLOCK_REALTIME); }
 int clab_ioctl_int(int descriptor, unsigned long command, int *value) {
     return result(ioctl(descriptor, command, value));
 }

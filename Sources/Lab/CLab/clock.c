@@ -2,7 +2,6 @@
 #include "clab_clock.h"
 #include <errno.h>
 #include <fcntl.h>
-#include <stddef.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -31,13 +30,4 @@ int clab_clock_set(const char *path, int64_t parts_per_billion) {
     __atomic_fetch_add(&page->version, 1, __ATOMIC_RELEASE);
     munmap(page, sizeof *page);
     return 0;
-}
-
-int clab_loss_set(const char *path, int link, int host, uint8_t percent) {
-    int descriptor = open(path, O_WRONLY | O_CLOEXEC);
-    if (descriptor < 0) return -errno;
-    off_t offset = (off_t)offsetof(struct clab_clock_page, loss) + link * 16 + host % 16;
-    int error = pwrite(descriptor, &percent, 1, offset) == 1 ? 0 : -errno;
-    close(descriptor);
-    return error;
 }

@@ -1,16 +1,12 @@
 // A drifting clock for the programs of one lab host. CLOCK_MONOTONIC_RAW runs at the rate in the page that
 // HOLDFAST_LAB_CLOCK names. All other clocks and all timers are the machine's.
-// The same page says which datagrams the host loses in loopback mode.
 #define _GNU_SOURCE
 #include "clab_clock.h"
 #include "clab_clock_shim.h"
 #include <dlfcn.h>
 #include <fcntl.h>
-#include <netinet/in.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/random.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 static const struct clab_clock_page *shared;
@@ -51,20 +47,4 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
         *time = (struct timespec){.tv_sec = shown / 1000000000, .tv_nsec = shown % 1000000000};
     }
     return result;
-}
-
-ssize_t sendto(int socket, const void *bytes, size_t count, int flags, __CONST_SOCKADDR_ARG to,
-               socklen_t length) {
-    const struct sockaddr_in *peer = to.__sockaddr_in__;
-    if (shared && peer && length >= sizeof *peer && peer->sin_family == AF_INET) {
-        const uint8_t *address = (const uint8_t *)&peer->sin_addr;
-        if (address[0] == 127 && (address[1] == 10 || address[1] == 11)) {
-            uint8_t percent =
-                __atomic_load_n(&shared->loss[address[1] - 10][address[3] % 16], __ATOMIC_RELAXED);
-            uint32_t draw = 0;
-            if (percent && getrandom(&draw, sizeof draw, 0) >= 0 && draw % 100 < percent)
-                return (ssize_t)count;
-        }
-    }
-    return syscall(SYS_sendto, socket, bytes, count, flags, peer, length);
 }

@@ -12,12 +12,6 @@ package enum FileTree {
         unsafe access(path, X_OK) == 0
     }
 
-    /// Whether this user may write it.
-    package static func isWritable(_ path: String) -> Bool {
-        // SAFETY: as above.
-        unsafe access(path, W_OK) == 0
-    }
-
     package static func isBlockDevice(_ path: String) -> Bool {
         var facts = stat()
         // SAFETY: stat(2) fills the struct that is passed during the call.

@@ -7,9 +7,6 @@ package enum LabClock {
     /// Nanoseconds since the machine's boot, time slept included; never slewed.
     package static var now: Int64 { clab_boottime() }
 
-    /// Nanoseconds since 1970, for display only.
-    package static var wallTime: Int64 { clab_walltime() }
-
     /// Nanoseconds in a second.
     package static let second: Int64 = 1_000_000_000
 

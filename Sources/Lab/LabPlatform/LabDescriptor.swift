@@ -51,11 +51,6 @@ package final class LabDescriptor {
         return (LabDescriptor(owning: ends.0), LabDescriptor(owning: ends.1))
     }
 
-    /// Lets read return at once when there is nothing.
-    package func setNonBlocking() {
-        _ = fcntl(number, F_SETFL, fcntl(number, F_GETFL) | O_NONBLOCK)
-    }
-
     /// Reads once.
     ///
     /// Returns nil if no data is available yet, and no bytes at end of file or on an error.

@@ -40,16 +40,6 @@ package enum Namespaces {
         unsafe clab_detach(target) == 0
     }
 
-    /// Orphans among the descendants become children of this process.
-    package static func becomeSubreaper() throws(LabError) {
-        try check(clab_become_subreaper(), "become the reaper of all descendants")
-    }
-
-    /// Ends this process with the one that started it.
-    package static func dieWithParent(_ parent: Int32) throws(LabError) {
-        try check(clab_die_with_parent(parent), "end with the parent process \(parent)")
-    }
-
     /// Real-time scheduling for this process, not for its children; false where not permitted.
     package static func becomeRealtime(priority: Int32) -> Bool {
         clab_realtime(priority) == 0

@@ -17,8 +17,6 @@ package struct ProgramStart: Sendable {
     package var hasOwnSession = false
     /// It ends when the thread that started it ends.
     package var diesWithParent = true
-    /// reboot(2) fails for it and for all its children.
-    package var losesReboot = false
 
     package init(_ path: String, _ arguments: [String]) {
         self.path = path
@@ -57,7 +55,6 @@ package enum Processes {
         unsafe options.error = errors?.number ?? -1
         unsafe options.new_session = start.hasOwnSession
         unsafe options.die_with_parent = start.diesWithParent
-        unsafe options.drop_reboot = start.losesReboot
         // SAFETY: every text is copied to memory that is freed only after clab_spawn returned; both lists end
         // with nil; the child runs on its own copy of the memory.
         let texts = unsafe ([start.path] + start.arguments).map { unsafe strdup($0) }
@@ -170,18 +167,9 @@ package enum Processes {
     @discardableResult
     package static func askToEnd(_ pid: Int32) -> Int32 { signal(pid, SIGTERM) }
 
-    /// SIGHUP to one process.
-    @discardableResult
-    package static func hangUp(_ pid: Int32) -> Int32 { signal(pid, SIGHUP) }
-
     package static var ownPid: Int32 { getpid() }
 
-    package static var parentPid: Int32 { getppid() }
-
     package static var isRoot: Bool { geteuid() == 0 }
-
-    /// The effective user id.
-    package static var userNumber: UInt32 { geteuid() }
 
     /// When a process started, in clock ticks since boot; nil if there is no such process.
     ///
@@ -201,14 +189,5 @@ package enum Processes {
             return nil
         }
         return first.split(separator: "/").last.map(String.init)
-    }
-
-    /// The children of a process.
-    package static func children(of pid: Int32) -> [Int32] {
-        FileTree.names(in: "/proc/\(pid)/task").flatMap { thread in
-            FileTree.text("/proc/\(pid)/task/\(thread)/children")?.split(separator: " ").compactMap {
-                Int32($0)
-            } ?? []
-        }
     }
 }

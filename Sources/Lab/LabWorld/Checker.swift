@@ -40,7 +40,7 @@ package struct CheckReport: Codable, Sendable {
 package final class Checker {
     private let directory: String
     private let paths: LabPaths
-    private let hostsHaveOwnClocks: Bool
+    private let guestsAreEmulated: Bool
     private var tail: WriteLogTail
     private var check: DoubleWriterCheck
     /// How often everything was read from the beginning because a line came out of order.
@@ -52,9 +52,9 @@ package final class Checker {
     package init(directory: String) {
         self.directory = directory
         paths = LabPaths(root: directory)
-        hostsHaveOwnClocks = (try? LabPlan.load(directory: directory))?.hostsHaveOwnClocks ?? false
+        guestsAreEmulated = (try? LabPlan.load(directory: directory))?.guestsAreEmulated ?? false
         tail = WriteLogTail(directory: directory)
-        check = DoubleWriterCheck(hostsHaveOwnClocks: hostsHaveOwnClocks)
+        check = DoubleWriterCheck(guestsAreEmulated: guestsAreEmulated)
     }
 
     /// Reads all logs of the lab in this folder and returns the verdict.
@@ -101,7 +101,7 @@ package final class Checker {
         guard !check.take(tail.rest()) else { return }
         rereadingCount += 1
         tail = WriteLogTail(directory: directory)
-        check = DoubleWriterCheck(tail.rest(), hostsHaveOwnClocks: hostsHaveOwnClocks)
+        check = DoubleWriterCheck(tail.rest(), guestsAreEmulated: guestsAreEmulated)
     }
 
     private func records(on path: String) -> [GuestRecord] {

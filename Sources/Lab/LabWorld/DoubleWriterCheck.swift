@@ -48,15 +48,15 @@ package struct CheckFinding: Equatable, Sendable, Codable {
 /// The check is pure. Its result does not depend on how the writes are split into batches.
 package struct DoubleWriterCheck: Sendable {
     private var trails: [String: VMTrail] = [:]
-    private let hostsHaveOwnClocks: Bool
+    private let guestsAreEmulated: Bool
     package private(set) var writeCount = 0
 
     /// Starts a check with these writes.
     ///
     /// If hosts have their own clocks (virtual machines), the guests' timestamps cannot be compared. A write
     /// then counts as issued when it reached the disk service, which is later by its transit time.
-    package init(_ writes: [LoggedWrite] = [], hostsHaveOwnClocks: Bool = false) {
-        self.hostsHaveOwnClocks = hostsHaveOwnClocks
+    package init(_ writes: [LoggedWrite] = [], guestsAreEmulated: Bool = false) {
+        self.guestsAreEmulated = guestsAreEmulated
         _ = take(writes)
     }
 
@@ -73,7 +73,7 @@ package struct DoubleWriterCheck: Sendable {
             let vm = vm(of: write)
             trails[
                 vm,
-                default: VMTrail(vm: vm, hostsHaveOwnClocks: hostsHaveOwnClocks)
+                default: VMTrail(vm: vm, guestsAreEmulated: guestsAreEmulated)
             ].take(write)
         }
         writeCount += writes.count
@@ -143,7 +143,7 @@ package struct DoubleWriterCheck: Sendable {
 
     /// Compares the VM's disk contents at `takenAt` with the logged writes.
     package func compare(disk records: [GuestRecord], of vm: String, takenAt: Int64) -> [CheckFinding] {
-        let trail = trails[vm] ?? VMTrail(vm: vm, hostsHaveOwnClocks: hostsHaveOwnClocks)
+        let trail = trails[vm] ?? VMTrail(vm: vm, guestsAreEmulated: guestsAreEmulated)
         return trail.compare(disk: records, takenAt: takenAt).map { [$0] } ?? []
     }
 }

@@ -20,19 +20,16 @@ package struct HostService: Codable, Sendable, Equatable {
 /// The supervisor writes them. The launcher and the host's first process read them.
 package struct HostBoot: Codable, Sendable, Equatable {
     package var host: String
-    /// How the host is isolated.
-    package var mode: LabMode
     /// The host's folder.
     package var folder: String
     /// For a clone, the original's folder, over which the clone's folder is mounted.
     package var standsFor: String?
     /// Further folders that the host sees, by the place where it sees them.
     package var mounts: [String: String]?
-    /// The network namespace, in netns mode.
-    package var networkNamespace: String?
+    package var networkNamespace: String
     /// The machine's /proc/self/ns/pid.
     ///
-    /// In netns mode, the host's first process refuses to run in this namespace.
+    /// The host's first process refuses to run in this namespace.
     package var machinePidNamespace: String
     /// The daemon and the manager.
     package var services: [HostService]

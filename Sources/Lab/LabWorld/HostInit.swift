@@ -2,7 +2,7 @@ package import LabPlatform
 
 /// The first process of a host, which starts the daemon and the manager and restarts them when they exit.
 ///
-/// In netns mode it is PID 1 of its own PID namespace, so reboot(2) there ends only this host. It refuses to
+/// It is PID 1 of its own PID namespace, so reboot(2) there ends only this host. It refuses to
 /// start anything without that isolation.
 package struct HostInit {
     private let boot: HostBoot
@@ -24,10 +24,6 @@ package struct HostInit {
     }
 
     private func fenceIn() throws(LabError) {
-        guard boot.mode == .netns else {
-            try Namespaces.becomeSubreaper()
-            return
-        }
         // Check before /proc is remounted. A pid other than 1 already shows that the host is not isolated.
         guard Processes.ownPid == 1 else {
             throw LabError(

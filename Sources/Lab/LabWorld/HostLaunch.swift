@@ -10,27 +10,20 @@ package enum HostLaunch {
             throw LabError("there is no \(folder)/boot.json: the supervisor writes it before each boot")
         }
         let boot = try LabJSON.decode(HostBoot.self, from: text)
-        if let namespace = boot.networkNamespace { try Namespaces.enterNetwork(namespace) }
-        if boot.mode == .netns {
+        try Namespaces.enterNetwork(boot.networkNamespace)
             try Namespaces.separateMountsAndPids()
             try Namespaces.renewSys(stage: folder + "/sys")
             if let other = boot.standsFor { try Namespaces.bind(folder, over: other) }
             for (place, source) in boot.mounts ?? [:] {
                 try FileTree.makeFolder(place)
                 try Namespaces.bind(source, over: place)
-            }
         }
         guard let program = FileTree.link("/proc/self/exe") else {
             throw LabError("cannot read /proc/self/exe")
         }
-        var start = ProgramStart(program, ["init", folder])
-        start.losesReboot = boot.mode == .loopback
+        let start = ProgramStart(program, ["init", folder])
         let log = try LabDescriptor(path: folder + "/log/init.log", flags: OpenFlags.appendToLog)
         let pid = try Processes.start(start, output: log, errors: log)
-        if boot.mode == .loopback {
-            let ticks = Processes.startTicks(pid) ?? 0
-            try FileTree.write("\(pid) \(ticks)\n", to: folder + "/pid")
-        }
         switch Processes.waitForEnd(of: pid) {
         case .exited(let status): return status
         case .signalled(let signal): return 128 + signal

@@ -10,9 +10,7 @@ package enum LabCleanup {
         if let cgroup = plan.cgroup { removeGroup(cgroup) }
         LoopDevices.detach(below: plan.directory)
         detachMounts(below: plan.directory)
-        if plan.mode == .netns {
-            Topology.removeAll(prefix: NetworkPlan(id: plan.id, hostCount: 0).namespacePrefix)
-        }
+        Topology.removeAll(prefix: NetworkPlan(plan).namespacePrefix)
         FileTree.remove(LabPaths(root: plan.directory).control)
     }
 
@@ -62,20 +60,18 @@ package enum LabCleanup {
         }
     }
 
-    /// Kills the processes that name the lab's folder in their environment or arguments.
+    /// Kills the processes that name the lab's folder in their arguments.
     ///
-    /// Loopback mode has no cgroup to identify them.
+    /// The supervisor is in none of its cgroups.
     private static func endMarked(directory: String) {
         let own = Processes.ownPid
         for pid in FileTree.names(in: "/proc").compactMap({ Int32($0) }) where pid != own && pid > 1 {
-            let isMarked =
-                FileTree.text("/proc/\(pid)/environ")?.contains("HOLDFAST_LAB_SELF=\(directory)/") ?? false
             let words = FileTree.text("/proc/\(pid)/cmdline")?.split(separator: "\0").map(String.init) ?? []
             let program = words.first?.split(separator: "/").last ?? ""
             let isBench =
                 (program == "holdfast-lab-host" || program == "holdfast-lab-guest")
                 && words.dropFirst(2).contains { $0 == directory || $0.hasPrefix(directory + "/") }
-            if isMarked || isBench { Processes.end(pid) }
+            if isBench { Processes.end(pid) }
         }
     }
 }

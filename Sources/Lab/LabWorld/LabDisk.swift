@@ -27,6 +27,11 @@ package final class LabDisk: FuseFiles {
         static let firstDisk: UInt64 = 16
     }
 
+    /// The name of the service behind the NBD servers.
+    ///
+    /// Only a record shows there which host has sent it.
+    static let array = "array"
+
     private let host: String
     private let paths: LabPaths
     private let log: LabDescriptor
@@ -170,7 +175,8 @@ package final class LabDisk: FuseFiles {
             if end <= before.count, bytes[start..<end] == before[start..<end] { continue }
             let text = String(decoding: bytes[start..<end].prefix { $0 != 0 && $0 != 10 }, as: UTF8.self)
             let offset = request.offset + Int64(start)
-            log.write(text: "\(request.arrived) \(LabClock.now) \(host) \(file) \(offset) \(text)\n")
+            let sender = host == LabDisk.array ? GuestRecord(text: text[...])?.host ?? host : host
+            log.write(text: "\(request.arrived) \(LabClock.now) \(sender) \(file) \(offset) \(text)\n")
         }
     }
 

@@ -44,20 +44,16 @@ package enum LabFault: Codable, Equatable, Sendable {
     case endClone(hosts: [Int])
     /// The state directory is lost, and the daemon or the whole host restarts.
     case loseState(hosts: [Int], withReset: Bool)
-    /// The pool gets this timing profile, for which it restarts its daemons in turn.
-    case changeTiming(profile: String)
-    /// The pool is changed by commands on this member.
-    case change(LabChange, via: Int)
     /// The hosts' boot clocks drift at this rate: positive is fast, negative is slow and 0 is exact.
     case driftClock(hosts: [Int], partsPerMillion: Int)
     /// Adds a fault to the statefile's server.
     case breakServer(ServerFault)
     /// Repairs one server fault, or all of them if nil.
     case mendServer(ServerFault?)
-    /// Repairs everything except clock drift, powers on every host, and restores hosts, addresses and times.
+    /// Repairs everything except clock drift, and powers on every host.
     case heal
 
-    /// The description for logs and timelines.
+    /// The description for logs.
     package var sentence: String {
         func names(_ hosts: [Int]) -> String { hosts.map { "lab\($0)" }.joined(separator: ", ") }
         return switch self {
@@ -93,8 +89,6 @@ package enum LabFault: Codable, Equatable, Sendable {
         case .endClone(let hosts): "clone of \(names(hosts)) switched off"
         case .loseState(let hosts, let withReset):
             "state directory of \(names(hosts)) gone, \(withReset ? "host reset" : "daemon restarted")"
-        case .changeTiming(let profile): "timing profile \(profile) is set, daemons restart in turn"
-        case .change(let change, let member): "\(change.sentence) from lab\(member)"
         case .driftClock(let hosts, 0): "clock of \(names(hosts)) runs at the correct rate"
         case .driftClock(let hosts, let rate):
             "clock of \(names(hosts)) runs \(abs(rate)) ppm too \(rate > 0 ? "fast" : "slow")"
@@ -140,9 +134,6 @@ extension LabPlan {
         }
         return .stallingDeath(host: victim, stalls: stalls)
     }
-
-    /// Whether the survivors of such a death must live on, which takes a majority ([LEASE-Q]).
-    package var survivesStallingDeath: Bool { hostCount >= 3 && onStorageLoss == "stay" }
 }
 
 /// A request to a lab's supervisor.
@@ -168,10 +159,6 @@ package struct LabReply: Codable, Sendable {
 /// The state of a lab.
 package struct LabStatus: Codable, Sendable {
     package var id: String
-    /// How hosts are isolated.
-    package var mode: LabMode
-    /// The timing profile.
-    package var profile: String
     /// The lab's folder.
     package var directory: String
     package var hosts: [LabHostStatus]
@@ -179,8 +166,6 @@ package struct LabStatus: Codable, Sendable {
     package var networkFaults: [String]
     /// What is wrong with the real server of the statefile.
     package var serverFaults: [String]
-    /// The changes of the pool whose commands have not ended yet.
-    package var openChanges: [String]
     /// Failures of the lab itself.
     ///
     /// If there are any, its verdicts are invalid.

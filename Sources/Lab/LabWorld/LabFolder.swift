@@ -5,7 +5,7 @@ enum LabFolder {
     /// Makes the folder of a plan with its disks.
     static func make(_ plan: LabPlan) throws(LabError) {
         let paths = LabPaths(root: plan.directory)
-        for folder in [paths.root, paths.guestDisks, paths.writeLogs] {
+        for folder in [paths.root, paths.guestDisks, paths.writeLogs, paths.host(LabDisk.array).shared] {
             try FileTree.makeFolder(folder)
         }
         try FileTree.write(LabJSON.pretty(plan) + "\n", to: paths.plan)
@@ -29,9 +29,7 @@ enum LabFolder {
             }
             try FileTree.write("lab\(index)\n", to: host.root + "/name")
             try SkewedClock.drift(host.clock, partsPerMillion: 0)
-            if plan.isBare {
-                try FileTree.write(LabSetup(plan, host: index).sample, to: host.configuration + ".sample")
-            }
+            try FileTree.write(plan.sample(host: index), to: host.configuration + ".sample")
         }
     }
 

@@ -14,10 +14,6 @@ package struct LabPaths: Sendable {
     package var incidents: String { root + "/incidents.log" }
     /// The supervisor's output.
     package var supervisorLog: String { root + "/supervisor.log" }
-    /// Why commands that change the pool had to be repeated.
-    package var changeLog: String { root + "/changes.log" }
-    /// Pids of the lab's processes with their start ticks, for cleaning up after a crash.
-    package var processes: String { root + "/processes" }
     /// The folder of the backing files that all hosts share.
     package var disks: String { root + "/disks" }
     /// The statefile's backing file.
@@ -71,16 +67,14 @@ package struct HostPaths: Sendable {
     package var statefile: String { shared + "/statefile" }
     /// A link to the loop device over that path, if the lab has them.
     package var statefileDevice: String { root + "/statefile-device" }
-    /// How its boot clock runs (`SkewedClock`), and which datagrams it loses (`LoopbackLoss`).
+    /// How its boot clock runs (`SkewedClock`).
     package var clock: String { root + "/clock" }
     /// Kept across boots.
     package var state: String { root + "/state" }
+    /// libvirt's folders of /etc, /var/lib and /var/log.
+    var libvirt: String { root + "/libvirt" }
     /// Emptied by each boot; holds the control sockets.
     package var run: String { root + "/run" }
-    /// The daemon's control socket.
-    package var daemonSocket: String { run + "/holdfastd.sock" }
-    /// The manager's control socket.
-    package var managerSocket: String { run + "/manager.sock" }
     /// What the programs of the host print.
     package var logs: String { root + "/log" }
 }

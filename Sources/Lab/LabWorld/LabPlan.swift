@@ -1,23 +1,7 @@
 import FoundationEssentials
 package import LabPlatform
 
-/// How the hosts of a lab are isolated.
-package enum LabMode: String, Codable, Sendable, CaseIterable {
-    /// Each host has network and PID namespaces, a cgroup and links that can be unplugged; needs root.
-    case netns
-    /// Hosts are plain processes on 127.0.x.y addresses; needs /dev/fuse but not root.
-    case loopback
-}
-
-/// What runs the guests of a lab.
-package enum GuestDriver: String, Codable, Sendable, CaseIterable {
-    /// Processes, started by the process driver.
-    case process
-    /// QEMU guests, started by a libvirtd on each host.
-    case libvirt
-}
-
-/// One guest of the lab: a process that writes its identity and a rising counter to its shared disk.
+/// One guest of the lab. It writes its identity and a rising counter to its shared disk.
 package struct GuestPlan: Codable, Equatable, Sendable {
     package var name: String
     /// `restart`, `best-effort` or empty.
@@ -33,8 +17,8 @@ package struct GuestPlan: Codable, Equatable, Sendable {
         self.memoryMebibytes = memoryMebibytes
     }
 
-    /// The three guests of the demo.
-    package static let demonstration = [
+    /// The guests whose disks each lab has from its start.
+    package static let usual = [
         GuestPlan(name: "vm-db", restartPriority: "restart", order: 1),
         GuestPlan(name: "vm-web", restartPriority: "restart", order: 2),
         GuestPlan(name: "vm-batch", restartPriority: "best-effort"),
@@ -45,58 +29,28 @@ package struct GuestPlan: Codable, Equatable, Sendable {
 package struct LabPlan: Codable, Equatable, Sendable {
     /// The lab's unique name on this machine: 1 to 12 lower-case letters and digits.
     package var id: String
-    /// How hosts are isolated.
-    package var mode = LabMode.netns
-    /// What runs the guests.
-    package var driver = GuestDriver.process
-    /// 2 to 8.
+    /// 2 to 64.
     package var hostCount = 3
-    /// `fast`, `default` or `conservative`.
-    package var profile = "fast"
-    /// How many networks carry heartbeats: 1 (mgmt) or 2 (mgmt and stor).
-    package var heartbeatNetworkCount = 1
-    /// Heartbeats over IPv6 (netns mode).
-    package var usesIPv6 = false
-    /// The switch is each host's ping target (netns mode).
-    package var hasPingTarget = false
     /// From a reset to the start of the next boot.
     package var bootDelayMilliseconds = 1000
-    /// `stay` or `fence`.
-    package var onStorageLoss = "stay"
-    /// `hold` or `tie-break`.
-    package var onEvenPartition = "hold"
-    /// FAULT-7 and FAULT-8 are turned off in a lab unless this is set.
-    package var keepsLimits = false
-    /// The hosts may use the gate, and the lab's guests claim to pass it; nil for false.
-    package var usesGate: Bool?
-    /// Weight of each host for the choice of the master; hosts beyond the list weigh 100.
-    package var weights: [Int] = []
     /// How long after a reset in-flight writes may still land; zero drops them.
     package var lateWriteMilliseconds = 0
-    /// The hosts are virtual machines, whose clocks cannot be compared.
-    package var hostsHaveOwnClocks = false
+    /// The guests are emulated PCs: their records have no time, and they migrate while they run.
+    package var guestsAreEmulated = false
     /// The folder with holdfastd, holdfast-manager, holdfast and the lab's own programs.
     package var binaries: String
     /// The lab's folder.
     package var directory: String
-    /// The cgroup v2 folder of the lab; nil in loopback mode.
+    /// The cgroup v2 folder of the lab; nil in unit tests, which boot no host.
     package var cgroup: String?
-    package var guests = GuestPlan.demonstration
+    package var guests = GuestPlan.usual
 
     /// Where the statefile is.
-    package var statefile = LabStatefile.file
+    package var statefile = LabStatefile.nfs
     /// With a Ceph cluster, the disks of libvirt guests are RBD images.
     package var ceph: CephLayout?
     /// The program that plays dom0 and XAPI on each host, in place of daemon and manager.
     package var xapiStandIn: String?
-    /// The hosts have no configuration and the statefile is empty, for `holdfast pool create`.
-    package var isBare = false
-    /// Further settings of the pool, as KEY=VALUE.
-    package var poolSettings: [String]?
-    /// Further settings of each host's own file, as KEY=VALUE, or HOST:KEY=VALUE for one host.
-    package var hostSettings: [String]?
-
-    static let profiles = ["fast", "default", "conservative"]
 
     package init(id: String, binaries: String, directory: String? = nil) {
         self.id = id
@@ -108,7 +62,7 @@ package struct LabPlan: Codable, Equatable, Sendable {
     ///
     /// It is short because socket paths have a length limit.
     package static func usualDirectory(id: String) -> String {
-        Processes.isRoot ? "/run/holdfast-lab/\(id)" : "/tmp/holdfast-lab-\(Processes.userNumber)/\(id)"
+        "/run/holdfast-lab/\(id)"
     }
 
     /// The hosts' names: lab1, lab2, ...
@@ -116,16 +70,6 @@ package struct LabPlan: Codable, Equatable, Sendable {
 
     /// How many hosts the statefile has room for; one row stays vacant, as in most real pools.
     var room: Int { hostCount + 1 }
-
-    var heartbeatLinks: [LabLink] { Array(LabLink.allCases.prefix(heartbeatNetworkCount)) }
-
-    /// A host's address for heartbeats.
-    func address(_ host: Int, on link: LabLink) -> String {
-        guard mode == .loopback else { return NetworkPlan(self).address(host, on: link) }
-        // Two labs usually get different third bytes. If they collide, binding fails with a clear error.
-        let third = 1 + id.utf8.reduce(UInt32(7)) { ($0 &* 31 &+ UInt32($1)) % 247 }
-        return "127.\(10 + link.number).\(third).\(host)"
-    }
 
     /// Throws if this plan cannot be built.
     ///
@@ -137,26 +81,11 @@ package struct LabPlan: Codable, Equatable, Sendable {
                 "lab id '\(id)': it must be 1 to 12 lower-case letters and digits; it names namespaces"
             )
         }
-        guard (2...(xapiStandIn == nil && !isBare ? 8 : 64)).contains(hostCount) else {
-            throw LabError("--hosts \(hostCount): a lab has 2 to 8 hosts, or up to 64 with --xapi or --bare")
+        guard (2...64).contains(hostCount) else {
+            throw LabError("--hosts \(hostCount): a lab has 2 to 64 hosts")
         }
-        guard (1...2).contains(heartbeatNetworkCount) else {
-            throw LabError("--heartbeat-networks \(heartbeatNetworkCount): 1 (mgmt) or 2 (mgmt and stor)")
-        }
-        if driver == .libvirt {
-            guard mode == .netns else {
-                throw LabError("--driver libvirt needs a network and a cgroup per host: use --mode netns")
-            }
-            if let obstacle = LibvirtHome.obstacle { throw LabError("--driver libvirt: \(obstacle)") }
-        }
-        guard mode == .netns || !(usesIPv6 || hasPingTarget) else {
-            throw LabError("--ipv6 and --ping-target need cables and a switch of their own: --mode netns")
-        }
-        guard mode == .netns || statefile == .file else {
-            throw LabError(
-                "--statefile \(statefile.rawValue): loopback mode has no storage network and cannot "
-                    + "attach devices; use --mode netns (root)"
-            )
+        guard xapiStandIn == nil || !statefile.hasServer else {
+            throw LabError("--xapi needs --statefile file or block")
         }
         guard lateWriteMilliseconds == 0 || !statefile.hasServer else {
             throw LabError(
@@ -164,20 +93,8 @@ package struct LabPlan: Codable, Equatable, Sendable {
                     + "the lab cannot hold writes back"
             )
         }
-        guard statefile != .ceph || ceph != nil else {
-            throw LabError("--statefile ceph: this kind of lab has no Ceph cluster; use 'holdfast-lab up'")
-        }
-        guard ceph == nil || (mode == .netns && !usesIPv6 && lateWriteMilliseconds == 0 && xapiStandIn == nil)
-        else {
-            throw LabError(
-                "a lab with Ceph needs --mode netns, and takes none of --ipv6, --late-writes and --xapi"
-            )
-        }
-        guard LabPlan.profiles.contains(profile) else {
-            throw LabError("--profile \(profile): choose fast, default or conservative")
-        }
-        guard ["stay", "fence"].contains(onStorageLoss) else {
-            throw LabError("--on-storage-loss \(onStorageLoss): choose stay or fence")
+        guard ceph == nil || (lateWriteMilliseconds == 0 && xapiStandIn == nil) else {
+            throw LabError("a lab with Ceph takes neither --late-writes nor --xapi")
         }
     }
 

@@ -5,22 +5,12 @@ package final class LabSession {
     package let plan: LabPlan
     package let paths: LabPaths
     private let connection: LineConnection
-    /// A pipe that ends the lab when this process exits.
-    private let leash: LabDescriptor?
 
     /// Connects to the lab that runs in this folder.
     package init(directory: String) throws(LabError) {
         plan = try LabPlan.load(directory: directory)
         paths = LabPaths(root: directory)
         connection = try LabSession.connect(paths, directory)
-        leash = nil
-    }
-
-    private init(plan: LabPlan, connection: LineConnection, leash: LabDescriptor?) {
-        self.plan = plan
-        paths = LabPaths(root: plan.directory)
-        self.connection = connection
-        self.leash = leash
     }
 
     private static func connect(_ paths: LabPaths, _ directory: String) throws(LabError) -> LineConnection {
@@ -45,21 +35,9 @@ package final class LabSession {
         return reply
     }
 
-    /// Applies a fault and returns the time at which it was applied.
-    @discardableResult
-    package func apply(_ fault: LabFault) throws(LabError) -> Int64 {
-        try ask(.fault(fault)).at
-    }
-
     package func status() throws(LabError) -> LabStatus {
         guard let status = try ask(.status).status else { throw LabError("the supervisor gave no status") }
         return status
-    }
-
-    /// Stops the lab and removes it, including its folder unless `keepsFolder` is set.
-    package func down(keepsFolder: Bool) {
-        LabSession.down(directory: plan.directory, keepsFolder: keepsFolder)
-        leash?.close()
     }
 
     /// Stops the lab in a folder, even if its supervisor is dead.
@@ -70,10 +48,8 @@ package final class LabSession {
         LabCleanup.sweep(directory: directory, keepsFolder: keepsFolder)
     }
 
-    /// Builds and starts a lab, and makes its pool unless the hosts are bare or belong to XAPI.
-    ///
-    /// If `isLeashed` is set, the lab ends when this process exits.
-    package static func up(_ wanted: LabPlan, isLeashed: Bool) throws(LabError) -> LabSession {
+    /// Builds and starts a lab, whose hosts are in no pool yet.
+    package static func up(_ wanted: LabPlan) throws(LabError) {
         var plan = wanted
         try plan.check()
         try checkMachine(plan)
@@ -84,7 +60,7 @@ package final class LabSession {
             )
         }
         down(directory: plan.directory, keepsFolder: false)
-        if plan.mode == .netns { plan.cgroup = try LabCgroup.folder(id: plan.id) }
+        plan.cgroup = try LabCgroup.folder(id: plan.id)
         try LabFolder.make(plan)
         do {
             try LabCeph(plan)?.format()
@@ -96,37 +72,20 @@ package final class LabSession {
         let log = try LabDescriptor(path: paths.supervisorLog, flags: OpenFlags.appendToLog)
         var start = ProgramStart(
             plan.binaries + "/holdfast-lab-host",
-            [isLeashed ? "supervise-leashed" : "supervise", plan.directory]
+            ["supervise", plan.directory]
         )
         start.hasOwnSession = true
         start.diesWithParent = false
-        let pipe = try LabDescriptor.pipe()
-        let pid = try Processes.start(start, input: isLeashed ? pipe.reading : nil, output: log, errors: log)
-        pipe.reading.close()
-        let session = try wait(for: plan, supervisor: pid, leash: isLeashed ? pipe.writing : nil)
-        do {
-            try LabCeph(plan)?.populate()
-            if !plan.isBare, plan.xapiStandIn == nil { try LabOperator(plan).makePool() }
-        } catch {
-            session.down(keepsFolder: true)
-            throw LabError("the pool was not made; the lab's folder \(plan.directory) is kept: \(error)")
-        }
-        return session
+        try wait(for: plan, supervisor: Processes.start(start, output: log, errors: log))
+        try LabCeph(plan)?.populate()
     }
 
-    private static func wait(
-        for plan: LabPlan,
-        supervisor: Int32,
-        leash: LabDescriptor?
-    ) throws(LabError) -> LabSession {
+    private static func wait(for plan: LabPlan, supervisor: Int32) throws(LabError) {
         let paths = LabPaths(root: plan.directory)
         for _ in 0..<1500 {
             if Processes.endIfOver(supervisor) != nil { break }
-            if let connection = try? LineConnection(path: paths.control) {
-                let session = LabSession(plan: plan, connection: connection, leash: leash)
-                // The supervisor answers only once everything is built.
-                if (try? session.status()) != nil { return session }
-            }
+            // The supervisor answers only once everything is built.
+            if (try? LabSession(directory: plan.directory).status()) != nil { return }
             LabPoller.wait(for: 20)
         }
         let words = FileTree.text(paths.supervisorLog) ?? "its log is missing"
@@ -154,17 +113,8 @@ package final class LabSession {
                 "/dev/fuse is missing: the lab's watchdog and shared disk are FUSE files; try 'modprobe fuse'"
             )
         }
-        guard FileTree.isWritable("/dev/fuse") else {
-            throw LabError(
-                "user \(Processes.userNumber) may not open /dev/fuse, which the lab's watchdog and shared "
-                    + "disk need:"
-                    + " use sudo, or permit it ('chmod 666 /dev/fuse')"
-            )
-        }
-        guard plan.mode == .netns else { return }
-        guard Processes.isRoot else {
-            throw LabError("netns mode needs root, for namespaces and cgroups: use sudo, or --mode loopback")
-        }
+        guard Processes.isRoot else { throw LabError("a lab needs root, for namespaces and cgroups") }
+        if plan.xapiStandIn == nil, let obstacle = LibvirtHome.obstacle { throw LabError(obstacle) }
         _ = try Topology(NetworkPlan(plan))
         try StorageServer.checkMachine(plan.statefile)
     }

@@ -65,13 +65,6 @@ package struct NetworkFaults: Equatable, Codable, Sendable {
         loss[port] = nil
     }
 
-    /// The share of datagrams that are lost on one way, for loopback mode.
-    func lossPercent(_ way: LabDirection, on link: LabLink) -> Int {
-        let ports = [LabPort(way.from, link), LabPort(way.to, link)]
-        if oneWay.contains(way) || !silent.union(pulled).isDisjoint(with: ports) { return 100 }
-        return 100 - ports.reduce(100) { $0 * (100 - (loss[$1] ?? 0)) / 100 }
-    }
-
     /// For `nft -f -` in the switch's namespace: the whole table, replaced in one step.
     package var ruleset: String {
         var rules: [String] = []

@@ -6,8 +6,6 @@ package enum LabLink: String, Codable, Sendable, CaseIterable {
     case stor
 
     var number: Int { self == .mgmt ? 0 : 1 }
-    /// The name that `pool create` gives it.
-    var poolName: String { "net\(number + 1)" }
     var bridge: String { "br-\(rawValue)" }
     /// The host's end of its cable.
     package var interface: String { rawValue }
@@ -22,17 +20,14 @@ package struct NetworkPlan: Sendable {
     package let id: String
     package let hostCount: Int
 
-    /// Heartbeats go over IPv6; the IPv4 addresses are there as well.
-    package let usesIPv6: Bool
 
-    package init(id: String, hostCount: Int, usesIPv6: Bool = false) {
+    package init(id: String, hostCount: Int) {
         self.id = id
         self.hostCount = hostCount
-        self.usesIPv6 = usesIPv6
     }
 
     package init(_ plan: LabPlan) {
-        self.init(id: plan.id, hostCount: plan.hostCount, usesIPv6: plan.usesIPv6)
+        self.init(id: plan.id, hostCount: plan.hostCount)
     }
 
     /// The namespace with both bridges.
@@ -46,21 +41,13 @@ package struct NetworkPlan: Sendable {
 
     /// The address for heartbeats of a host on a network, or of the switch (254).
     package func address(_ host: Int, on link: LabLink) -> String {
-        usesIPv6 ? "fd00:77:0:\(link.number)::\(host)" : "10.77.\(link.number).\(host)"
+        "10.77.\(link.number).\(host)"
     }
 
-    /// The number of a host's second address, to which it can move.
-    ///
-    /// It is the same modulo 16, by which loopback mode tells the hosts apart.
-    static func spare(_ host: Int) -> Int { host + 96 }
-
-    /// The address for ip(8), without duplicate address detection, which would block it for a second.
+    /// The address for ip(8).
     func added(_ host: Int, on link: LabLink) -> String {
-        address(host, on: link) + (usesIPv6 ? "/64 nodad" : "/24")
+        address(host, on: link) + "/24"
     }
-
-    /// The switch's address on a network, which answers pings.
-    package func pingTarget(on link: LabLink) -> String { address(254, on: link) }
 
     /// The MAC address stays the same across boots.
     ///

@@ -3,10 +3,7 @@ struct StatefilePlace {
     let plan: LabPlan
     /// The host number, from 1.
     let host: Int
-    /// Where the host finds the CHAP secrets; nil for the lab's own file.
-    var secretsOnHost: String?
 
-    private var secrets: String { secretsOnHost ?? paths.lab.chapSecrets }
     private var paths: HostPaths { LabPaths(root: plan.directory).host("lab\(host)") }
     private var storage: StorageNetwork { StorageNetwork(plan: NetworkPlan(plan)) }
 
@@ -39,7 +36,7 @@ struct StatefilePlace {
     var settings: [String: String] {
         switch plan.statefile {
         case .file, .block: ["statefile.late-write-wait": lateWriteWait]
-        case .iscsi: ["statefile.chap-file": secrets, "statefile.initiator-name": initiatorName]
+        case .iscsi: ["statefile.chap-file": paths.lab.chapSecrets, "statefile.initiator-name": initiatorName]
         case .nfs, .ceph: [:]
         }
     }

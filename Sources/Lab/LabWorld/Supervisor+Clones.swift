@@ -21,11 +21,7 @@ extension Supervisor {
         try FileTree.write(identity ?? UUID().uuidString + "\n", to: clone.paths.hardwareId)
         try copyConfiguration(of: original, to: clone)
         network.mend(host: number)
-        if kind.reachesOnlyStorage {
-            network.silent.insert(LabPort(number, .mgmt))
-            // A real statefile server must stay reachable over the storage link.
-            if !plan.statefile.hasServer, plan.ceph == nil { network.silent.insert(LabPort(number, .stor)) }
-        }
+        if kind.reachesOnlyStorage { network.silent.insert(LabPort(number, .mgmt)) }
         try applyNetwork()
         clone.power = .booting(due: LabClock.now)
     }
@@ -56,13 +52,14 @@ extension Supervisor {
         return clone
     }
 
-    /// Copies the state directory, as a disk image would.
+    /// Copies the state directory and libvirt's files, as a disk image would.
     private func copyState(of original: LabHost, to clone: LabHost) throws(LabError) {
         var error = ""
         // A file that is replaced while it is copied fails the copy.
         for _ in 0..<5 {
-            FileTree.removeAll(clone.paths.state)
-            let copy = ProgramStart("/bin/cp", ["-a", original.paths.state, clone.paths.state])
+            for folder in [clone.paths.state, clone.paths.libvirt] { FileTree.removeAll(folder) }
+            let folders = [original.paths.state, original.paths.libvirt].filter(FileTree.exists)
+            let copy = ProgramStart("/bin/cp", ["-a"] + folders + [clone.paths.root])
             let (end, output) = try Processes.outcome(copy)
             if end == .exited(0) { return }
             error = output

@@ -1,4 +1,3 @@
-import Glibc
 import LabPlatform
 
 /// Fault injection.
@@ -50,8 +49,6 @@ extension Supervisor {
             try applyNetwork()
         case .loseState(let list, let withReset):
             for host in chosen(list) { try loseState(of: host, withReset: withReset) }
-        case .changeTiming(let profile): try request(.set("timing.profile=\(profile)"))
-        case .change(let change, let member): try request(change, via: member)
         case .driftClock(let list, let rate):
             for host in chosen(list) { try SkewedClock.drift(host.paths.clock, partsPerMillion: rate) }
         case .breakServer(let fault): try server?.apply((server?.faults ?? []).union([fault]))
@@ -67,15 +64,6 @@ extension Supervisor {
         if case .breakServer(let fault) = fault, !fault.isPossible(on: plan.statefile) {
             return "'\(fault.rawValue)' is not possible with a statefile on \(plan.statefile.rawValue)"
         }
-        if case .changeTiming(let profile) = fault, !LabPlan.profiles.contains(profile) {
-            return "there is no profile '\(profile)': conservative, default or fast"
-        }
-        if case .changeTiming = fault, plan.xapiStandIn != nil {
-            return "XAPI sets the times of this lab's pool: disable HA, and enable it with another timeout"
-        }
-        if case .clone = fault, plan.driver == .libvirt {
-            return "a host with a libvirtd cannot be cloned: use a lab with --driver process"
-        }
         if plan.ceph != nil {
             if case .clone = fault, plan.ceph == .hosts {
                 return "a host that runs Ceph cannot be cloned: use a lab with --ceph separate"
@@ -84,21 +72,7 @@ extension Supervisor {
             if case .slowStorage = fault { return advice }
             if case .cutStorage(_, true) = fault { return advice }
         }
-        guard plan.mode == .loopback else { return nil }
-        return switch fault {
-        case .cutNetwork:
-            "loopback mode has no cables to pull: use --silent, or a lab in netns mode (root)"
-        case .clone, .endClone:
-            "a clone needs a mount namespace, which loopback mode lacks: use --mode netns (root)"
-        case .freeze, .suspend, .thaw, .powerOff, .powerOn, .reset, .cutStorage, .slowStorage,
-            .restoreStorage, .stallingDeath,
-            .silenceNetwork,
-            .restoreNetwork, .loseFrames, .cutOneWay, .kill, .stop, .loseState, .changeTiming, .change,
-            .driftClock,
-            .breakServer,
-            .mendServer, .heal:
-            nil
-        }
+        return nil
     }
 
     private func die(_ victims: [LabHost], stalling stalls: [LabStall]) {
@@ -144,10 +118,9 @@ extension Supervisor {
         try treatStoragePaths()
     }
 
-    /// Also pulls or plugs in the storage network's cable, if it carries the statefile or heartbeats.
+    /// Also pulls or plugs in the storage network's cable.
     private func pullStorageCables(_ list: [Int], out: Bool, unless isNoCable: Bool) throws(LabError) {
-        guard plan.heartbeatNetworkCount > 1 || plan.statefile.hasServer || plan.ceph != nil, !isNoCable
-        else { return }
+        guard !isNoCable else { return }
         for host in list {
             let port = LabPort(host, .stor)
             if out { network.pulled.insert(port) } else { network.mend(port: port) }
@@ -156,26 +129,7 @@ extension Supervisor {
     }
 
     func applyNetwork() throws(LabError) {
-        if let topology {
-            try topology.apply(network, hosts: hosts.filter { isOn($0) }.map(\.index))
-        } else {
-            for link in plan.heartbeatLinks {
-                for from in hosts {
-                    for to in hosts where to !== from {
-                        let percent = network.lossPercent(
-                            LabDirection(from: from.index, to: to.index),
-                            on: link
-                        )
-                        try LoopbackLoss.set(
-                            from.paths.clock,
-                            link: link.number,
-                            to: to.index,
-                            percent: percent
-                        )
-                    }
-                }
-            }
-        }
+        try topology.apply(network, hosts: hosts.filter { isOn($0) }.map(\.index))
     }
 
     private func setFrozen(_ host: LabHost, _ frozen: Bool) {
@@ -183,8 +137,6 @@ extension Supervisor {
         if !frozen { _ = host.hardware.command("wake") }
         if let cgroup = plan.cgroup {
             FileTree.poke("\(cgroup)/\(host.name)/cgroup.freeze", frozen ? "1" : "0")
-        } else {
-            for pid in host.stop.processes { Processes.signal(pid, frozen ? SIGSTOP : SIGCONT) }
         }
         host.isFrozen = frozen
     }
@@ -210,6 +162,5 @@ extension Supervisor {
             setFrozen(host, false)
             if host.power == .off { powerOn(host) }
         }
-        try undoChanges()
     }
 }

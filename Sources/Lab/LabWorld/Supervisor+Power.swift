@@ -28,21 +28,17 @@ extension Supervisor {
         for folder in [host.paths.run, host.paths.run + "/guests", host.paths.state, host.paths.logs] {
             try FileTree.makeFolder(folder, mode: 0o700)
         }
-        if plan.driver == .libvirt {
-            try LibvirtHome(plan: plan, host: host.index).prepare(plan, boot: host.boot)
-        }
-        if let topology { try topology.connect(host.index, faults: network) }
-        if changes.withSpareAddress.contains(host.index) { try topology?.addSpareAddress(host.index) }
+        if plan.xapiStandIn == nil { try libvirt(of: host).prepare(plan, boot: host.boot) }
+        try topology.connect(host.index, faults: network)
         try connectStorage(of: host)
         _ = host.disk.command(host.storage.words)
         _ = host.hardware.command(host.lastEnd == "watchdog" ? "power-cycle watchdog" : "power-cycle")
         let boot = HostBoot(
             host: host.name,
-            mode: plan.mode,
             folder: host.paths.root,
             standsFor: host.standsFor,
             mounts: LabCeph(plan)?.mounts(host: host.index),
-            networkNamespace: topology?.plan.namespace(host.index),
+            networkNamespace: topology.plan.namespace(host.index),
             machinePidNamespace: FileTree.link("/proc/self/ns/pid") ?? "",
             services: (LabCeph(plan)?.services(host: host.index) ?? []) + services(of: host),
             clockLibrary: plan.binaries + "/" + SkewedClock.library,
@@ -57,6 +53,10 @@ extension Supervisor {
         note(host.name, "boot", "\(host.name) boots (boot \(host.bootCount), id \(host.boot.prefix(8)))")
     }
 
+    private func libvirt(of host: LabHost) -> LibvirtHome {
+        LibvirtHome(plan: plan, name: host.name, number: host.index)
+    }
+
     private func services(of host: LabHost) -> [HostService] {
         if let path = plan.xapiStandIn {
             return [HostService(name: "dom0", path: path, arguments: [host.paths.root])]
@@ -69,8 +69,7 @@ extension Supervisor {
                 condition: host.paths.configuration
             )
         }
-        guard plan.driver == .libvirt else { return product }
-        let home = LibvirtHome(plan: plan, host: host.index)
+        let home = libvirt(of: host)
         var manager = product[1]
         (manager.path, manager.arguments) = home.beside([manager.path] + manager.arguments)
         return [
@@ -89,7 +88,7 @@ extension Supervisor {
         }
         let at = LabClock.now
         // A power loss closes no connection. Ceph would notice a closed one at once, and spare us the stall.
-        if plan.ceph != nil { topology?.disconnect(host.index) }
+        if plan.ceph != nil { topology.disconnect(host.index) }
         host.stop.now()
         _ = host.disk.command("drop")
         var waited = 0
@@ -99,7 +98,7 @@ extension Supervisor {
             if waited % 20 == 0 { host.stop.now() }
         }
         if waited >= 1000 { broken.append("processes of \(host.name) survived its reset for 5 s") }
-        topology?.disconnect(host.index)
+        topology.disconnect(host.index)
         if let cgroup = plan.cgroup {
             // Remove the guests' cgroups, as a real reset would.
             for folder in FileTree.folders(below: "\(cgroup)/\(host.name)/guests").dropLast() {

@@ -4,10 +4,10 @@ import LabPlatform
 extension Supervisor {
     /// Starts the server or attaches the devices.
     func buildStatefile() throws(LabError) {
-        if plan.statefile.hasServer, let topology {
+        if plan.statefile.hasServer {
             server = try StorageServer(plan: plan, topology: topology)
         }
-        if let ceph = LabCeph(plan), let topology { cephProcesses = try ceph.startAtSwitch(topology) }
+        if let ceph = LabCeph(plan) { cephProcesses = try ceph.startAtSwitch(topology) }
         if plan.statefile == .block {
             for host in hosts { try LoopDevices.attach(host.paths.statefile, as: host.paths.statefileDevice) }
         }
@@ -15,7 +15,7 @@ extension Supervisor {
 
     /// Sets up a host's side of the path to the server at each boot.
     func connectStorage(of host: LabHost) throws(LabError) {
-        guard server != nil, let topology else { return }
+        guard server != nil else { return }
         try topology.connectStorage(host.index, StorageNetwork(plan: topology.plan))
         // The host's switch port is new and has no rate limit.
         slowed.remove(host.index)
@@ -26,7 +26,7 @@ extension Supervisor {
     ///
     /// A powered-off host has no cable, but a booting host has one.
     func treatStoragePaths(besides booting: LabHost? = nil) throws(LabError) {
-        guard let server, let topology else { return }
+        guard let server else { return }
         try server.refuse(Set(hosts.filter { $0.storage == .failing }.map(\.index)))
         for host in hosts where isOn(host) || host === booting {
             if case .slow(let milliseconds, _) = host.storage {

@@ -11,12 +11,13 @@ package final class Supervisor {
     var hosts: [LabHost] = []
     /// All clones, whether on or off.
     var clones: [LabHost] = []
-    var changes = LabChangeQueue()
+    /// The disk service behind the NBD servers.
+    private var array: BenchProcess?
     /// The scheduled actions.
     var duties: [(due: Int64, duty: Duty)] = []
     var network = NetworkFaults()
     var broken: [String] = []
-    let topology: Topology?
+    let topology: Topology
     /// The real server of the statefile, if the lab has one.
     var server: StorageServer?
     /// The names of Ceph's processes that run on no host, by pid.
@@ -27,13 +28,12 @@ package final class Supervisor {
     private let control: LineSocket
     private var clients: [LineConnection] = []
     private let signals: Signals
-    private let leash: LineConnection?
     private var isEnding = false
 
-    /// Runs the lab in this folder until it is asked to stop or, if `isLeashed`, until its input closes.
-    package static func run(directory: String, isLeashed: Bool) throws(LabError) {
+    /// Runs the lab in this folder until it is asked to stop.
+    package static func run(directory: String) throws(LabError) {
         let plan = try LabPlan.load(directory: directory)
-        let supervisor = try Supervisor(plan: plan, isLeashed: isLeashed)
+        let supervisor = try Supervisor(plan: plan)
         do {
             try supervisor.build()
             supervisor.loop()
@@ -45,15 +45,13 @@ package final class Supervisor {
         supervisor.tearDown()
     }
 
-    private init(plan: LabPlan, isLeashed: Bool) throws(LabError) {
+    private init(plan: LabPlan) throws(LabError) {
         self.plan = plan
         paths = LabPaths(root: plan.directory)
         signals = try Signals()
-        topology =
-            plan.mode == .netns ? try Topology(NetworkPlan(plan)) : nil
+        topology = try Topology(NetworkPlan(plan))
         incidents = try LabDescriptor(path: paths.incidents, flags: OpenFlags.appendToLog)
         control = try LineSocket(listeningAt: paths.control)
-        leash = isLeashed ? LineConnection(LabDescriptor(owning: 0)) : nil
     }
 
     /// Appends to the incident log.
@@ -64,7 +62,8 @@ package final class Supervisor {
 
     private func build() throws(LabError) {
         if let cgroup = plan.cgroup { try FileTree.makeFolder(cgroup + "/bench") }
-        if let topology { try topology.buildSwitch() }
+        try topology.buildSwitch()
+        array = try startBench("disk", of: LabDisk.array)
         for index in 1...plan.hostCount {
             hosts.append(try makeHost(index, name: "lab\(index)"))
         }
@@ -74,24 +73,19 @@ package final class Supervisor {
 
     /// Starts a host's bench processes: its hardware and its disk service.
     func makeHost(_ index: Int, name: String) throws(LabError) -> LabHost {
-        let program = plan.binaries + "/holdfast-lab-host"
-        let bench = plan.cgroup.map { $0 + "/bench" }
         if let cgroup = plan.cgroup { try FileTree.makeFolder("\(cgroup)/\(name)/guests") }
-        let hardware = try BenchProcess(
-            "hardware of \(name)",
-            program: program,
-            arguments: ["hardware", plan.directory, name],
-            cgroup: bench,
-            log: paths.supervisorLog
-        )
-        let disk = try BenchProcess(
-            "disk of \(name)",
-            program: program,
-            arguments: ["disk", plan.directory, name],
-            cgroup: bench,
-            log: paths.supervisorLog
-        )
+        let (hardware, disk) = (try startBench("hardware", of: name), try startBench("disk", of: name))
         return LabHost(index: index, name: name, plan: plan, hardware: hardware, disk: disk)
+    }
+
+    private func startBench(_ role: String, of name: String) throws(LabError) -> BenchProcess {
+        try BenchProcess(
+            "\(role) of \(name)",
+            program: plan.binaries + "/holdfast-lab-host",
+            arguments: [role, plan.directory, name],
+            cgroup: plan.cgroup.map { $0 + "/bench" },
+            log: paths.supervisorLog
+        )
     }
 
     private func loop() {
@@ -104,7 +98,7 @@ package final class Supervisor {
             let next = (boots + duties.map(\.due)).min()
             let wait = next.map { max(0, ($0 - LabClock.now) / LabClock.millisecond + 1) } ?? 1000
             let benches = machines.flatMap { [$0.hardware, $0.disk] }
-            let fixed = [signals.number, control.number] + (leash.map { [$0.number] } ?? [])
+            let fixed = [signals.number, control.number]
             let watched = fixed + benches.map(\.number) + clients.map(\.number)
             let ready = Set(LabPoller.readable(watched, milliseconds: Int(min(wait, 1000))))
             for host in machines { heed(host) }
@@ -112,10 +106,6 @@ package final class Supervisor {
             if ready.contains(control.number), let client = control.accept() { clients.append(client) }
             for client in clients where ready.contains(client.number) { serve(client) }
             clients.removeAll { $0.isClosed }
-            if let leash, ready.contains(leash.number) {
-                _ = leash.receive()
-                if leash.isClosed { isEnding = true }
-            }
         }
     }
 
@@ -126,8 +116,6 @@ package final class Supervisor {
         while let (pid, end) = Processes.reap() {
             if let host = machines.first(where: { $0.power == .on(launcher: pid) }) {
                 firstProcessEnded(host, end)
-            } else if pid == changes.process {
-                changeEnded(end)
             } else if let bench = machines.flatMap({ [$0.hardware, $0.disk] }).first(where: { $0.pid == pid }
             ),
                 !isEnding
@@ -200,13 +188,10 @@ package final class Supervisor {
     private var status: LabStatus {
         LabStatus(
             id: plan.id,
-            mode: plan.mode,
-            profile: plan.profile,
             directory: plan.directory,
             hosts: hosts.map(\.status) + clones.filter { $0.power != .off }.map(\.status),
             networkFaults: network.sentences,
             serverFaults: server?.faults.map(\.sentence).sorted() ?? [],
-            openChanges: changes.open.map(\.change.sentence),
             broken: broken
         )
     }
@@ -215,7 +200,6 @@ package final class Supervisor {
     ///
     /// `LabCleanup` removes the rest.
     private func tearDown() {
-        if let process = changes.process { Processes.end(process) }
         for host in machines {
             host.stop.now()
             _ = host.disk.command("drop")
@@ -225,6 +209,7 @@ package final class Supervisor {
             LabPoller.wait(for: 10)
         }
         server?.end()
+        array?.finish()
         for pid in cephProcesses.keys { Processes.end(pid) }
         LoopDevices.detach(below: plan.directory)
         for bench in machines.flatMap({ [$0.hardware, $0.disk] }) {

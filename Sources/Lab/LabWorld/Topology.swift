@@ -1,6 +1,6 @@
 import LabPlatform
 
-/// The namespaces of a lab in netns mode, built with ip(8) and nft(8).
+/// The namespaces of a lab, built with ip(8) and nft(8).
 struct Topology {
     let plan: NetworkPlan
     let ip: String
@@ -18,7 +18,7 @@ struct Topology {
         where FileTree.isExecutable("\(folder)/\(name)") {
             return "\(folder)/\(name)"
         }
-        throw LabError("\(name) is not installed: netns mode needs it; 'apt-get install \(package)'")
+        throw LabError("\(name) is not installed: the lab needs it; 'apt-get install \(package)'")
     }
 
     func batch(_ namespace: String, _ commands: String) throws(LabError) {
@@ -37,23 +37,6 @@ struct Topology {
         try Processes.run(ip, ["netns", "add", plan.namespace(host)])
         try batch(plan.switchNamespace, plan.cableBatch(host, pulled: faults.pulled(of: host)))
         try batch(plan.namespace(host), plan.hostBatch(host))
-    }
-
-    func addSpareAddress(_ host: Int) throws(LabError) {
-        let address = plan.added(NetworkPlan.spare(host), on: .mgmt)
-        try batch(plan.namespace(host), "addr add \(address) dev \(LabLink.mgmt.interface)\n")
-    }
-
-    /// Creates the tap devices for an emulated host.
-    func addTaps(_ host: Int, _ links: [LabLink]) throws(LabError) {
-        let commands = links.flatMap { link in
-            [
-                "tuntap add dev \(link.port(host)) mode tap",
-                "link set \(link.port(host)) master \(link.bridge)",
-                "link set \(link.port(host)) up",
-            ]
-        }
-        try batch(plan.switchNamespace, commands.joined(separator: "\n") + "\n")
     }
 
     /// Removes a host's cables and namespace, and with them every socket and packet of its last life.

@@ -3,7 +3,7 @@
 /// The summary is enough to find every violation, so each write is read only once.
 struct VMTrail: Sendable {
     private let vm: String
-    private let hostsHaveOwnClocks: Bool
+    private let guestsAreEmulated: Bool
     /// The landing time of the newest added write.
     private(set) var lastLanded = Int64.min
     /// The violations in counters and in writer identities.
@@ -30,8 +30,8 @@ struct VMTrail: Sendable {
     /// More than a disk holds, and than a guest writes while the disks are read.
     private static let recentCount = 4 * Int(GuestRecord.slotCount)
 
-    init(vm: String, hostsHaveOwnClocks: Bool) {
-        (self.vm, self.hostsHaveOwnClocks) = (vm, hostsHaveOwnClocks)
+    init(vm: String, guestsAreEmulated: Bool) {
+        (self.vm, self.guestsAreEmulated) = (vm, guestsAreEmulated)
     }
 
     /// The runs in the order in which they began.
@@ -56,14 +56,14 @@ struct VMTrail: Sendable {
 
     /// The issue time that the guest recorded, capped at the arrival time at the service.
     private func issued(_ write: LoggedWrite) -> Int64 {
-        hostsHaveOwnClocks ? write.arrived : min(write.record.issued, write.arrived)
+        guestsAreEmulated ? write.arrived : min(write.record.issued, write.arrived)
     }
 
     /// A live-migrated VM keeps its run id and may return, so each stay on a host counts as a run.
     private mutating func follow(_ write: LoggedWrite) {
         let record = write.record
         var stay = stays[record.run] ?? (write.path, 0)
-        if hostsHaveOwnClocks, stay.path != write.path { stay = (write.path, stay.count + 1) }
+        if guestsAreEmulated, stay.path != write.path { stay = (write.path, stay.count + 1) }
         stays[record.run] = stay
         let key = write.path + " " + record.boot + " " + record.run + " \(stay.count)"
         var run =
@@ -115,7 +115,7 @@ struct VMTrail: Sendable {
                     )
                 )
             }
-        } else if let former, hostsHaveOwnClocks, former.path != present.path,
+        } else if let former, guestsAreEmulated, former.path != present.path,
             clashes.insert(record.run).inserted
         {
             counterFindings.append(
@@ -147,8 +147,9 @@ struct VMTrail: Sendable {
     /// A guest may build a record before a live migration and write it afterwards.
     private mutating func checkIdentity(_ write: LoggedWrite) {
         let record = write.record
-        let hasJustMoved = hostsHaveOwnClocks && stays[record.run]?.path == record.host
-        guard record.vm != vm || (record.host != write.path && !hasJustMoved) else { return }
+        let hasJustMoved = guestsAreEmulated && stays[record.run]?.path == record.host
+        // The emulated PCs share one boot sector, which names no VM.
+        guard ![vm, ""].contains(record.vm) || (record.host != write.path && !hasJustMoved) else { return }
         identityFindings.append(
             finding(
                 .identity,

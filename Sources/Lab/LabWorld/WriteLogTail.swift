@@ -4,8 +4,6 @@ import LabPlatform
 package final class WriteLogTail {
     private let paths: LabPaths
     private var offsets: [String: Int64] = [:]
-    /// The newest write of each VM.
-    package private(set) var newest: [String: LoggedWrite] = [:]
     /// The number of lines that could not be parsed; must stay zero.
     package private(set) var unreadableLineCount = 0
 
@@ -40,9 +38,6 @@ package final class WriteLogTail {
                     unreadableLineCount += 1
                 }
             }
-        }
-        for write in writes where write.landed > (newest[write.record.vm]?.landed ?? 0) {
-            newest[write.record.vm] = write
         }
         return writes
     }

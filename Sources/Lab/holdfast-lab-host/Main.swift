@@ -16,13 +16,9 @@ struct HostMain {
 
     private static func run(_ words: [String]) throws(LabError) -> Int32 {
         switch (words.first, words.count) {
-        case ("supervise", 2): try Supervisor.run(directory: words[1], isLeashed: false)
-        case ("supervise-leashed", 2): try Supervisor.run(directory: words[1], isLeashed: true)
+        case ("supervise", 2): try Supervisor.run(directory: words[1])
         case ("hardware", 3): try Hardware.run(directory: words[1], host: words[2])
         case ("disk", 3): try LabDisk.run(directory: words[1], host: words[2])
-        case ("change", 4):
-            let change = try LabJSON.decode(LabChange.self, from: words[2])
-            try LabOperator(LabPlan.load(directory: words[1])).make(change, via: Int(words[3]) ?? 1)
         case ("launch", 2): return try HostLaunch.run(folder: words[1])
         case ("init", 2): try HostInit.run(folder: words[1])
         case ("clock", 1): LabDescriptor(duplicating: 1).write(text: "\(LabClock.now)\n")

@@ -16,7 +16,7 @@ struct Fault: ParsableCommand {
             KillDaemon.self,
             KillManager.self, StopDaemon.self, StopManager.self, StartClone.self, EndClone.self,
             LoseState.self,
-            ChangeTiming.self, ClockRate.self, BreakServer.self, RestoreServer.self, Heal.self,
+            ClockRate.self, BreakServer.self, RestoreServer.self, Heal.self,
         ]
     )
 }

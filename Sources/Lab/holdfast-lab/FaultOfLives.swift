@@ -8,7 +8,7 @@ struct StopDaemon: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Pause holdfastd for a while (SIGSTOP). The watchdog keeps running.",
         discussion:
-            "Example, with --profile default (W = 4 s): holdfast-lab fault stop-daemon lab1 --seconds 2.5"
+            "Example: holdfast-lab fault stop-daemon lab1 --seconds 2.5"
     )
     @OptionGroup var host: HostChoice
     @Option(help: "Duration of the pause.") var seconds = 2.5
@@ -72,24 +72,4 @@ struct LoseState: ParsableCommand {
     @OptionGroup var host: HostChoice
     @Flag(help: "The host is reset, and boots without the directory.") var reset = false
     func run() throws { try host.apply { .loseState(hosts: $0, withReset: reset) } }
-}
-
-struct ChangeTiming: ParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "timing",
-        abstract: "Give the pool another timing profile; it restarts one daemon after the other.",
-        discussion: """
-            The change goes on after this command has returned. 'heal' changes the profile back.
-
-            Example: holdfast-lab fault timing fast
-            """
-    )
-    @OptionGroup var choice: LabChoice
-    @Argument(help: "conservative, default or fast.") var profile: String
-    @Flag(help: "Print the answer as JSON.") var json = false
-    func run() throws {
-        try orExplain { () throws(LabError) in
-            try Answer.report(choice.session().ask(.fault(.changeTiming(profile: profile))), json: json)
-        }
-    }
 }

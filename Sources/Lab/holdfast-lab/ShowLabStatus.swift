@@ -15,10 +15,7 @@ struct ShowLabStatus: ParsableCommand {
         try orExplain { () throws(LabError) in
             let status = try choice.session().status()
             if json { return Terminal.say(LabJSON.pretty(status)) }
-            Terminal.say(
-                "lab '\(status.id)' (\(status.mode.rawValue), profile \(status.profile)) in "
-                    + "\(status.directory)"
-            )
+            Terminal.say("lab '\(status.id)' in \(status.directory)")
             for host in status.hosts { Terminal.say(line(host)) }
             for fault in status.networkFaults { Terminal.say("network: \(fault)") }
             for fault in status.serverFaults { Terminal.say("server: \(fault)") }

@@ -1,12 +1,17 @@
 """A lab of bare hosts, from which the commands of an operator make a pool."""
 
 import json
+import re
 import shutil
 import time
 import tomllib
 
 from lab.commands import expect, run, within
-from lab.pool import Pool
+from lab.guest import Guest
+from lab.libvirt import LibvirtLab
+
+# The lab's usual VMs, with their settings. Each begins on another host.
+VMS = {"vm-db": "order=1", "vm-web": "order=2", "vm-batch": "ha-restart-priority=best-effort"}
 
 
 def setup_words(settings, file):
@@ -16,17 +21,20 @@ def setup_words(settings, file):
         for key, value in settings[section].items():
             if key not in ("name", "url", "path"):
                 words += ["--set", f"{section}.{key}={json.dumps(value)}"]
-    return words
+    return words + ["--driver=libvirt", f'--set=manager.guest-directory="{settings["paths"]["run-directory"]}/guests"'] * ("OLD" in __import__("os").environ)  # TEMP
 
 
-class BarePool(Pool):
-    defaults = {"bare": True, "vms": 3}
+class BarePool(LibvirtLab):
+    defaults = {"vms": 3, "guest": Guest}
+    # The networks of the heartbeats.
+    networks = ["10.77.0.0/24"]
 
     def __init__(self, *words, **options):
         super().__init__(*words, **options)
         self.hosts = []
         # The addresses that each machine has besides those of the lab.
         self.extra = {}
+        self.lab_vms = {}
 
     def sample(self, host):
         return tomllib.loads((self.root / host / "holdfast.toml.sample").read_text())
@@ -35,20 +43,28 @@ class BarePool(Pool):
         statefile = self.sample(host)["statefile"]
         return statefile.get("url") or statefile["path"]
 
+    @property
+    def second(self):
+        """Another place for the statefile."""
+        first = self.place("lab1")
+        places = {"nfs": first.replace("statefile?", "statefile/second?"), "iscsi": first.removesuffix("/1") + "/2"}
+        return places.get(self.options["statefile"], f"{self.root}/disks/second-statefile")
+
     def setup(self, host):
         return setup_words(self.sample(host), self.configuration(host))
 
     def create_command(self, *words):
-        limits = [f"--set=policy.{limit}-limit=0" for limit in ("removal", "self-fence", "crash")]
-        words = ["--statefile", self.place("lab1"), "--network", "10.77.0.0/24", "--profile", self.profile,
-                 "--uses", 64, *words]
-        return self.command("lab1", "pool", "create", *self.setup("lab1"), *limits, *words)
+        usual = ["--statefile", self.place("lab1"), "--uses", len(self.machines), *(f"--network={one}" for one in self.networks)]
+        if "profile" in self.options:
+            usual += ["--profile", self.options["profile"]]
+        settings = [f"--set={one}" for one in self.options.get("set", [])]
+        return self.command("lab1", "pool", "create", *self.setup("lab1"), *usual, *settings, *words)
 
     def create(self, *words):
         """Makes a pool of lab1, and returns the token for further hosts."""
         text = run(*self.create_command(*words)).stdout
         self.hosts = ["lab1"]
-        return text.split("--token ")[1].split()[0]
+        return re.search(r'(--token |"token" ?: ?")([^\s"]+)', text)[2]
 
     def token(self, *words):
         return self.ask("pool", "tokens", "new", *words)
@@ -63,18 +79,27 @@ class BarePool(Pool):
 
     def form(self, count, *words):
         """Makes a pool of `count` hosts, and starts the VMs. `words` are further options of `pool create`."""
-        token = self.create(*words)
+        # With --json, no check of the whole pool follows.
+        token = self.create("--json", *words)
         for host in self.machines[1:count]:
-            self.join(host, token)
+            self.join(host, token, "--json")
         self.start_vms()
         return token
 
     def start_vms(self):
-        for guest in json.loads((self.root / "lab.json").read_text())["guests"]:
-            self.holdfast("vm", "register", guest["name"], "--memory", "64MiB", "--ha-restart-priority", "restart",
-                          "--wait", "0", "--", self.programs / "holdfast-lab-guest", "{guest}", self.root / "{host}")
         self.wait_until_whole()
-        self.has_lab_vms = True
+        for name, host in zip(list(VMS)[:int(self.options["vms"])], self.hosts + self.hosts[-1:] * 2):
+            self.lab_vms[name] = self.options["guest"].of_the_lab(self, name).protect(host, "--set", VMS[name])
+        for guest in self.lab_vms.values():
+            guest.wait_until_running()
+            within(120, f"{guest.name} writes", guest.count)
+            self.has_lab_vms = guest.is_logged
+
+    def check(self):
+        super().check()
+        for guest in self.lab_vms.values():
+            if not guest.is_logged:
+                guest.count()
 
     def bury(self, host):
         self.power_off(host)
@@ -87,6 +112,8 @@ class BarePool(Pool):
             (self.root / host / name).unlink(missing_ok=True)
         shutil.rmtree(self.root / host / "state")
         (self.root / host / "state").mkdir()
+        for folder in "etc/qemu", "lib/holdfast":
+            shutil.rmtree(self.root / host / "libvirt" / folder, ignore_errors=True)
         self.extra.pop(host, None)
         self.power_on(host)
         within(20, f"{host} has its network", lambda: "UP" in self.ip(host, "link", "show", "mgmt").stdout)
@@ -110,11 +137,12 @@ class BarePool(Pool):
 
     def is_whole(self):
         self.restore_addresses()
+        expect(super().is_whole(), "every VM runs")
         shown = [self.shown(host) for host in self.hosts]
         expect(all(sorted(one["hosts"]) == sorted(self.hosts) for one in shown), f"the hosts are {self.hosts}: {shown}")
         expect(not any(one.get("changing") or one["waitingFor"] for one in shown), "no change is open")
         expect(len({one["configurationEpoch"] for one in shown}) == 1, "all hosts have one configuration")
-        return super().is_whole() and len(self.guests()) == len(self.vms())
+        return {vm["name"] for vm in self.vms() if vm["isWantedOn"]} <= self.guests().keys()
 
     def sleep(self, seconds):
         end = time.monotonic() + seconds

@@ -1,6 +1,5 @@
 """Pools on the layouts of cables that Benchmarks/disturbances.py names, made by an operator's commands."""
 
-import json
 import re
 import sys
 import time
@@ -9,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from lab.bare import BarePool
 from lab.commands import expect, happens, run, within
+from lab.pool import Pool
 
 # Carries frames between the taps `near` and `far`, each so many seconds late. Not every kernel has netem.
 RELAY = """
@@ -29,16 +28,16 @@ while True:
 """
 
 
-class OneCable(BarePool):
-    """The README's quick start: the cable `stor` carries the heartbeats and NFS. Each host has a small root disk of its own."""
+class OneCable(Pool):
+    """The README's quick start: the cable `stor` carries the heartbeats, NFS and the disks. Each host has a small root disk of its own."""
 
-    defaults = {**BarePool.defaults, "statefile": "nfs"}
     networks = ["10.77.1.0/24"]
-    needs = ("mke2fs", "fsfreeze")
+    needs = (*Pool.needs, "mke2fs", "fsfreeze")
 
     def before_boot(self):
+        super().before_boot()
         for host in self.machines:
-            run("mke2fs", "-q", "-t", "ext4", "-b", 4096, "-m", 0, self.work / f"{host}.img", "16M")
+            run(*Pool.needs, "mke2fs", "-q", "-t", "ext4", "-b", 4096, "-m", 0, self.work / f"{host}.img", "16M")
             run("mount", "--mkdir", "-o", "loop", self.work / f"{host}.img", self.work / host)
             (self.work / host).chmod(0o700)
 
@@ -46,14 +45,6 @@ class OneCable(BarePool):
         sample = super().sample(host)
         sample["paths"]["state-directory"] = str(self.work / host)
         return sample
-
-    def create_command(self, *words):
-        command = super().create_command(*words)
-        at = command.index("--network")
-        return command[:at] + [f"--network={network}" for network in self.networks] + command[at + 2:]
-
-    def after_boot(self):
-        self.form(len(self.machines))
 
     def unplug(self, seconds, *ports):
         for state, pause in ("down", seconds), ("up", 0):
@@ -153,19 +144,15 @@ class StorageApart(OneCable):
 
 
 class GatedCable(OneCable):
-    """The same with the gate. Its only VM is lab/chatter.py, whose frames the switch counts."""
+    """The same with one VM. It is whole only while every host uses the gate."""
 
-    def start_vms(self):
-        self.register("chatter", sys.executable, "-I", Path(__file__).with_name("chatter.py"), self.root / "{host}")
-        self.wait_until_whole()
+    defaults = {**OneCable.defaults, "vms": 1}
 
-    def register(self, name, *command):
-        self.holdfast("vm", "register", name, "--memory", "64MiB", "--ha-restart-priority", "restart", "--definition", "-",
-                      input=json.dumps({"command": list(map(str, command)), "passesGate": True}))
-
-    def guests(self):
-        """By host, because a host behind its gate may still run a copy."""
-        return {words[-1].split("/")[-1]: pid for pid, words in self.processes(f"chatter.py {self.root}/")}
+    def chatter(self, host):
+        """Runs lab/chatter.py in the cgroup of the host's guest, so that it ends with it."""
+        emulator = next(pid for *_, place, pid in self.emulators() if place == host)
+        group = next(file for file in self.cgroup.rglob("cgroup.procs") if str(emulator) in file.read_text().split())
+        group.write_text(str(self.spawn(*self.on_network(host), sys.executable, "-I", Path(__file__).with_name("chatter.py")).pid))
 
     def is_whole(self):
         return super().is_whole() and are_gated(self)

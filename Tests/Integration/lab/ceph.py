@@ -9,16 +9,44 @@ from concurrent.futures import ThreadPoolExecutor
 
 from lab import expect, run, wait_for, within
 from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.pool import EmptyPool
 
 IMAGE_BYTES = 512 * 1024
 
 
-class CephPool(LibvirtPool):
-    """With `no_guests=False`, the lab's three VMs run on RBD, and the checker judges them by their images."""
+class RbdGuest(Guest):
+    """Its disk is the image `rbd/DISK` with default features, which it opens as `client.libvirt`."""
 
-    defaults = {**LibvirtPool.defaults, "statefile": "ceph", "ceph": "hosts", "profile": "default"}
-    needs = (*LibvirtPool.needs, "ceph-mon", "ceph-mgr", "ceph-osd")
+    @classmethod
+    def of_the_lab(cls, pool, name):
+        return cls(pool, name, disk=name)
+
+    def serve_disk(self):
+        pool = self.pool
+        monitors = re.findall(r"v2:([\d.]+):(\d+)", pool.conf.read_text())
+        self.secret = re.search(r"(\S+) +ceph client.libvirt", pool.virsh("lab1", "secret-list"))[1]
+        self.set_source("network", f"<source protocol='rbd' name='rbd/{self.disk}'>"
+                        + "".join(f"<host name='{address}' port='{port}'/>" for address, port in monitors)
+                        + f"<auth username='libvirt'><secret type='ceph' uuid='{self.secret}'/></auth></source>")
+
+    def new_disk(self):
+        import rbd
+        name = uuid.uuid4().hex[:8]
+        rbd.RBD().create(self.pool.objects, name, IMAGE_BYTES)
+        return name
+
+    def content(self):
+        import rbd
+        # A client that only reads is no watcher of the image.
+        with rbd.Image(self.pool.objects, self.disk, read_only=True) as image:
+            return image.read(0, IMAGE_BYTES)
+
+
+class CephPool(EmptyPool):
+    """With `vms=3`, the lab's three VMs run on RBD, and the checker judges them by their images."""
+
+    defaults = {**EmptyPool.defaults, "statefile": "ceph", "ceph": "hosts", "guest": RbdGuest}
+    needs = (*EmptyPool.needs, "ceph-mon", "ceph-mgr", "ceph-osd")
     # An administrator's client at the switch, and its handle of the pool `rbd`.
     cluster = objects = None
 
@@ -30,8 +58,7 @@ class CephPool(LibvirtPool):
         # Ceph's threads inherit the network namespace of the thread that connects.
         with ThreadPoolExecutor(1) as thread:
             thread.submit(self.connect).result()
-        if not self.options.get("bare"):
-            super().after_boot()
+        super().after_boot()
 
     def connect(self):
         import rados
@@ -100,27 +127,3 @@ class CephPool(LibvirtPool):
 
     def signal(self, host, program, name):
         run("kill", f"-{name}", wait_for(30, f"{program} runs on {host}", lambda: self.pid(host, program)))
-
-
-class RbdGuest(Guest):
-    """Its disk is the image `rbd/DISK` with default features, which it opens as `client.libvirt`."""
-
-    def __init__(self, pool, name, **options):
-        super().__init__(pool, name, **options)
-        monitors = re.findall(r"v2:([\d.]+):(\d+)", pool.conf.read_text())
-        self.secret = re.search(r"(\S+) +ceph client.libvirt", pool.virsh("lab1", "secret-list"))[1]
-        self.set_source("network", f"<source protocol='rbd' name='rbd/{self.disk}'>"
-                        + "".join(f"<host name='{address}' port='{port}'/>" for address, port in monitors)
-                        + f"<auth username='libvirt'><secret type='ceph' uuid='{self.secret}'/></auth></source>")
-
-    def new_disk(self):
-        import rbd
-        name = uuid.uuid4().hex[:8]
-        rbd.RBD().create(self.pool.objects, name, IMAGE_BYTES)
-        return name
-
-    def content(self):
-        import rbd
-        # A client that only reads is no watcher of the image.
-        with rbd.Image(self.pool.objects, self.disk, read_only=True) as image:
-            return image.read(0, IMAGE_BYTES)

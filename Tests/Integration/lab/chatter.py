@@ -1,4 +1,4 @@
-"""A guest for the process driver that sends all the time: datagrams through its host, and frames through a tap on br0."""
+"""Stands in for a guest with a network driver. It sends all the time: datagrams through its host, and frames through a tap on br0."""
 
 import fcntl
 import os

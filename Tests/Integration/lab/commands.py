@@ -3,6 +3,7 @@
 Every failure is final: no case is repeated. A wait takes `Failed` for "not yet", but never `Broken` or a plain `assert`.
 """
 
+import os
 import subprocess
 import time
 from pathlib import Path
@@ -46,18 +47,23 @@ def expect(condition, sentence):
         raise Failed(sentence)
 
 
-def wait_for(seconds, sentence, condition, every=0.5, ignoring=()):
-    """Waits until the condition gives a true value, and returns it. `Failed` and `ignoring` count as false."""
+def wait_for(seconds, sentence, condition, every=None, ignoring=()):
+    """Waits until the condition gives a true value, and returns it. `Failed` and `ignoring` count as false.
+
+    Without `every`, a condition that takes much processor time is tried less often.
+    """
     __tracebackhide__ = True
     deadline, problem = time.monotonic() + seconds, ""
-    while time.monotonic() < deadline:
+    while True:
+        used = sum(os.times()[:4])
         try:
             if value := condition():
                 return value
         except (Failed, *ignoring) as error:
             problem = f" ({error})"
-        time.sleep(every)
-    raise Failed(f"not within {seconds} s: {sentence}{problem}")
+        if (left := deadline - time.monotonic()) <= 0:
+            raise Failed(f"not within {seconds} s: {sentence}{problem}")
+        time.sleep(min(left, every or min(2, 0.3 + 20 * (sum(os.times()[:4]) - used))))
 
 
 def within(seconds, sentence, condition, **options):

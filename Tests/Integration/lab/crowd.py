@@ -1,8 +1,7 @@
 """A created pool with many VMs, and what it costs its iSCSI target."""
 
-import json
-import os
 import re
+import uuid
 from collections import Counter
 from pathlib import Path
 
@@ -10,17 +9,15 @@ from lab.bare import BarePool
 from lab.commands import run, within
 
 
-def crowd(names, **fields):
-    """A backup of VMs that sleep. Each definition has the size of a small domain XML, and a part that does not compress."""
-    def definition():
-        return json.dumps({"command": ["/bin/sleep", "999999"], "environment": {"ID": os.urandom(16).hex(), "REST": "option " * 200}})
-    return {"vms": [{"name": name, "memoryMiB": 1, "priority": "restart", "order": 0, "startDelaySeconds": 0, "isStarted": True,
-                     "definition": definition(), **fields} for name in names], "settings": {}}
-
-
 def add_crowd(pool, names, **fields):
-    (pool.work / "crowd.json").write_text(json.dumps(crowd(names, **fields)))
-    pool.holdfast("pool", "import", pool.work / "crowd.json", "--wait", 600, timeout=1800)
+    """Imports VMs without disks, which are off. A part of each definition does not compress."""
+    def definition(name):
+        return (f"<domain type='qemu'><name>{name}</name><uuid>{uuid.uuid4()}</uuid><memory unit='MiB'>8</memory>"
+                f"<description>{'option ' * 100}</description><os><type arch='x86_64' machine='pc'>hvm</type></os>"
+                "<devices><controller type='usb' model='none'/><memballoon model='none'/></devices></domain>")
+
+    pool.restore([{"name": name, "memoryMiB": 8, "priority": "restart", "order": 0, "startDelaySeconds": 0, "isStarted": False,
+                   "definition": definition(name), **fields} for name in names])
 
 
 class MixedBuilds:
@@ -34,8 +31,7 @@ class MixedBuilds:
         super().before_boot()
         if self.product:
             lab, self.programs = self.programs, self.work
-            # Otherwise the lab turns the gate off, with a setting that earlier builds refuse.
-            self.options.update(binaries=self.work, gate=True)
+            self.options.update(binaries=self.work)
             self.install(lab, "*holdfast-lab*")
             self.install(self.product, "holdfast", "holdfastd", "holdfast-manager")
 
@@ -46,7 +42,9 @@ class MixedBuilds:
 
 
 class CrowdedPool(MixedBuilds, BarePool):
-    defaults = {"bare": True, "vms": 3, "statefile": "iscsi"}
+    """Its statefile is on iSCSI, because tgt counts requests."""
+
+    defaults = {**BarePool.defaults, "statefile": "iscsi"}
 
     def grow(self, count, *words):
         if not self.hosts:
@@ -57,8 +55,7 @@ class CrowdedPool(MixedBuilds, BarePool):
 
     def sleepers(self, host):
         """How many of the VMs run on a host, without asking Holdfast."""
-        pids = run("ip", "netns", "pids", f"hfl-{self.name}-{host}").stdout.split()
-        return run("ps", "-o", "comm=", "-p", ",".join(pids)).stdout.split().count("sleep")
+        return sum(place == host for place, _ in self.guests().values())
 
     def wait_for_sleepers(self, count, seconds=900):
         def are_there():

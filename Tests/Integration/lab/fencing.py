@@ -15,8 +15,6 @@ class FencingPool(Pool):
     def after_boot(self):
         self.work.chmod(0o700)
         self.write_secret("secret", SECRET)
-        # A bridge borrows a port's MAC address, and changes it when that host loses power. The boards need a fixed one.
-        run("ip", "-n", self.switch, "link", "set", "br-mgmt", "address", "02:77:00:00:00:fe")
         super().after_boot()
 
     def other(self, host=None):
@@ -107,8 +105,8 @@ class FencingPool(Pool):
 
     def first_write(self, name, besides, since):
         """When another host first wrote to the VM's disk, in seconds of the lab's clock after `since`."""
-        logs = [self.root / "writes" / f"{host}.log" for host in self.hosts if host != besides]
-        writes = [int(line.split()[0]) / 1e9 for log in logs if log.exists() for line in log.read_text().splitlines() if name in line]
+        lines = [line.split() for line in (self.root / "writes/array.log").read_text().split("\n")[:-1]]
+        writes = [int(words[0]) / 1e9 for words in lines if words[2] != besides and words[3] == f"{name}.disk"]
         later = [at - since for at in writes if at > since]
         if not later:
             raise Failed(f"no other host has written the disk of {name}")

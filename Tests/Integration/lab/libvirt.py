@@ -1,26 +1,27 @@
-"""A pool of libvirt hosts, for cases that treat guests as operators and backup tools do.
+"""The libvirt of a lab's hosts.
 
-The guests' disks are in one folder that all hosts share. It is a FUSE mount (bindfs), because libvirt migrates a guest only
+Disks that are files lie in one folder that all hosts share. It is a FUSE mount (bindfs), because libvirt migrates a guest only
 if its disks are on a file system that it knows as shared.
 """
 
+import json
 import os
 import re
 import shutil
+import subprocess
 import time
 
-from lab import TREE, Pool, expect, run, within
-from lab.commands import shared_mount
+from lab.base import Lab
+from lab.commands import TREE, expect, run, shared_mount, within
 
 # The user and group of the emulators: Debian's libvirt-qemu.
 EMULATOR = 64055
 
 
-class LibvirtPool(Pool):
-    defaults = {"driver": "libvirt", "no_guests": True, "profile": "fast"}
-    needs = ("bindfs", "qemu-img")
-    # The guests' pause between two records, in ticks of 55 ms.
-    ticks = 6
+class LibvirtLab(Lab):
+    needs = ("libvirtd", "virsh", "qemu-system-x86_64", "bindfs", "qemu-img")
+    # The pause between two records of a `FileGuest`, in ticks of 55 ms.
+    ticks = 9
 
     @property
     def shared(self):
@@ -41,32 +42,37 @@ class LibvirtPool(Pool):
         within(10, "bindfs is mounted", self.shared.is_mount)
 
     def after_boot(self):
-        for host in self.hosts:
+        for host in self.machines:
             within(120, "libvirtd answers", lambda: self.virsh(host, "uri"))
             self.hook(host).parent.mkdir(parents=True)
             shutil.copy(TREE / "integrations/libvirt/holdfast", self.hook(host))
             run("kill", "-HUP", self.pid(host, "libvirtd"))
-        self.wait_until_whole()
-        self.holdfast("pool", "set-master", "lab1")
-        sector = bytearray((self.root / "lab1/run/boot/vm-db.img").read_bytes())
+        sector = bytearray((self.root / "lab1/run/boot/guest.img").read_bytes())
         sector[509] = self.ticks
         (self.shared / "boot.img").write_bytes(sector)
 
     def hook(self, host):
-        return self.root / host / "state/libvirt/etc/hooks/qemu.d/holdfast"
+        return self.root / host / "libvirt/etc/hooks/qemu.d/holdfast"
 
     def keep_logs(self):
         if self.away < set(self.hosts):
-            print(self.holdfast("vm", "list", check=False).stdout)
+            print(*(self.holdfast(*words, check=False).stdout for words in (["status"], ["vm", "list"])))
         super().keep_logs()
 
-    def is_whole(self):
-        """Many cases have a VM that must stay down, so this asks only about the hosts."""
-        for host in self.hosts:
-            self.finds_hosts_well(host)
-            self.virsh(host, "uri")
-        expect('"obstacle"' not in self.holdfast("host", "list", "--json").stdout, "every host takes VMs")
-        return True
+    def emulators(self):
+        """The name, UUID, host and process of each guest's emulator, oldest first."""
+        return [(re.match("guest=(.*),debug", words[words.index("-name") + 1])[1], words[words.index("-uuid") + 1], host, pid)
+                for host, pid, words in self.running("qemu-system-x86_64") if "-uuid" in words]
+
+    def guests(self):
+        """The host and the process of each VM's newest emulator. A host behind its gate may still have an older one."""
+        return {name: (host, pid) for name, _, host, pid in self.emulators() if name != "holdfast-stand-in"}
+
+    def expect_untouched(self, before, besides=()):
+        """`before` is a former answer of `guests`. The VMs of the hosts in `besides` may have restarted."""
+        after = self.guests()
+        restarted = [vm for vm, (host, _) in before.items() if host not in besides and after.get(vm) != before[vm]]
+        expect(not restarted, f"no VM restarts without need: {restarted}")
 
     def uri(self, host):
         return f"qemu+unix:///system?socket={self.root / host}/run/libvirt/libvirt-sock"
@@ -84,6 +90,13 @@ class LibvirtPool(Pool):
         """Exit status 3 says that no other host could start one of them, which many cases intend."""
         result = self.holdfast("vm", "protect", *(guest.uuid for guest in guests), check=False)
         expect(result.returncode in (0, 3), f"vm protect: exit status {result.returncode}: {result.stdout}")
+        return result.stdout
+
+    def restore(self, vms, **options):
+        """Imports a backup of this pool that has just these VMs."""
+        backup = json.loads(self.holdfast("pool", "export", "-", stderr=subprocess.DEVNULL).stdout)
+        (self.work / "restored.json").write_text(json.dumps({**backup, "vms": vms}))
+        return self.holdfast("pool", "import", self.work / "restored.json", "--yes", "--wait", 600, timeout=1800, **options)
 
     def disable(self):
         self.holdfast("pool", "ha-disable", "--yes")
@@ -139,9 +152,5 @@ class LibvirtPool(Pool):
             f"add rule ip hide out ip daddr {peers} tcp sport {port} tcp flags & rst == 0 drop")
 
     def heal(self):
-        self.fault("heal")
-        for host in self.away:
-            within(30, "the manager runs", lambda: run("kill", "-CONT", self.pid(host, "holdfast-manager")))
-        self.away.clear()
-        self.wait_until_whole()
-        self.forbid_resets()
+        run("kill", "-CONT", *(pid for host, pid, _ in self.running("holdfast-manager") if host in self.away), check=False)
+        super().heal()

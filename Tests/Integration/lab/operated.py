@@ -5,17 +5,16 @@ VM is released (docs/reference/assumptions.md).
 Each action takes a drawn host and a drawn number, and returns whether it has worked, or None if it was not tried.
 """
 
-import re
 import time
 import uuid
 from contextlib import suppress
 from pathlib import Path
 
 from lab import Broken, Failed, within
-from lab.guest import Guest
+from lab.guest import FileGuest
 
 
-class OperatedGuest(Guest):
+class OperatedGuest(FileGuest):
     def __init__(self, pool, name, host):
         super().__init__(pool, name)
         self.without_locks().define(host)
@@ -35,16 +34,7 @@ class OperatedGuest(Guest):
     # --- What is true
 
     def hosts_with_emulator(self):
-        hosts = []
-        for pid in self.emulators():
-            with suppress(OSError):
-                hosts += re.findall(r"^0::.*/(lab\d)\b", Path(f"/proc/{pid}/cgroup").read_text(), re.M)
-        return hosts
-
-    def content(self):
-        """A raw disk is read directly, which is faster."""
-        content = self.disk.read_bytes()
-        return super().content() if content.startswith(b"QFI") else content
+        return [host for _, identity, host, _ in self.pool.emulators() if identity == self.uuid]
 
     def text(self, host, *options):
         return self.pool.virsh(host, "dumpxml", self.uuid, *options, check=False)
@@ -89,7 +79,7 @@ class OperatedGuest(Guest):
         """An edit that a failover has overtaken may be only in a saved copy (docs/reference/libvirt.md)."""
         texts = [text for host in self.pool.machines if "<domain" in (text := self.text(host, "--inactive"))]
         assert texts, f"lost definition: no host has {self.name}"
-        texts += [file.read_text() for file in self.pool.root.glob(f"lab?/state/libvirt/lib/holdfast/saved/{self.uuid}.*")]
+        texts += [file.read_text() for file in self.pool.root.glob(f"lab?/libvirt/lib/holdfast/saved/{self.uuid}.*")]
         assert self.title in "".join(texts), f"lost definition: no host has the edit {self.title} of {self.name}"
         return True
 
@@ -140,7 +130,7 @@ class OperatedGuest(Guest):
 
     def actions(self):
         is_on = self.look()
-        always = [self.start_anywhere, self.create_anywhere, self.clone] + [self.restore] * bool(self.saved)
+        always = [self.start_anywhere, self.create_anywhere, self.clone] + [self.restore_memory] * bool(self.saved)
         if self.place in self.pool.dark:
             return always
         always += [self.edit]
@@ -193,7 +183,7 @@ class OperatedGuest(Guest):
             self.saved = file, self.disk, self.count()
         return has_worked
 
-    def restore(self, host, _):
+    def restore_memory(self, host, _):
         """Old memory would harm the disk even as the only copy. So it is tried only beside a running copy, and paused."""
         file, *moment = self.saved
         if self.look():
@@ -205,7 +195,7 @@ class OperatedGuest(Guest):
     def clone(self, host, _):
         """The clone shares the disk with which the VM was protected, or gets one of its own."""
         shares = self.disk == self.first_disk and self.is_guarded_on(host)
-        clone = Guest(self.pool, f"clone-{uuid.uuid4().hex[:8]}", disk=self.disk if shares else None).without_locks()
+        clone = FileGuest(self.pool, f"clone-{uuid.uuid4().hex[:8]}", disk=self.disk if shares else None).without_locks()
         return self.intrude(host, clone.uuid, "create", "/dev/stdin", input=clone.xml, shares=shares)
 
     def intrude(self, host, domain, *words, shares=True, **options):
@@ -290,5 +280,5 @@ class OperatedGuest(Guest):
         return has_worked
 
     def is_known_everywhere(self):
-        lists = [self.pool.root / host / "state/libvirt/lib/holdfast/vms" for host in self.pool.hosts]
+        lists = [self.pool.root / host / "libvirt/lib/holdfast/vms" for host in self.pool.hosts]
         return all(file.exists() and self.uuid in file.read_text() for file in lists)

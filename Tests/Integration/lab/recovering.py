@@ -1,5 +1,6 @@
 """A pool whose statefile is lost or restored, and the commands of an operator who recovers it."""
 import json
+import re
 import subprocess
 
 from lab import Pool, expect, run, within
@@ -7,28 +8,17 @@ from lab import Pool, expect, run, within
 
 class RecoveringPool(Pool):
     def after_boot(self):
-        self.wait_until_whole()
-        self.first = self.status("lab1")["statefile"]["path"]
-        kind = self.options.get("statefile", "file")
-        if kind == "nfs":
-            self.second = self.first.replace("statefile?", "statefile/second?")
-        elif kind == "iscsi":
-            self.second = self.first.removesuffix("/1") + "/2"
-        else:
-            self.second = f"{self.root}/disks/second-statefile"
+        super().after_boot()
+        self.first = self.place("lab1")
         self.definitions = self.known()
 
     def known(self, on=None):
-        """The definition of each VM, as a host has it."""
-        return {vm["name"]: vm["definition"] for vm in self.ask_plain("pool", "export", "-", on=on)["vms"]}
+        """The name, UUID and disks in each definition, as a host has it. The pool rewrites the rest as a VM runs."""
+        return {vm["name"]: re.findall(r"<uuid>.*</uuid>|<source [^>]*?(?:file|name)='[^']*'", vm["definition"])
+                for vm in self.ask_plain("pool", "export", "-", on=on)["vms"]}
 
     def ask_plain(self, *words, on=None):
         return json.loads(self.holdfast(*words, on=on, stderr=subprocess.DEVNULL).stdout)
-
-    def overwrite(self, source="/dev/zero"):
-        """Overwrites the lab's file; without `source`, it is wiped."""
-        target = self.root / "disks/statefile"
-        run("dd", f"if={source}", f"of={target}", "bs=64K", f"count={target.stat().st_size >> 16}", "conv=notrunc,fsync")
 
     def recover_command(self, *words, place=None, on="lab1"):
         return self.command(on, "pool", "recover", "--statefile", place or self.second, *words, "--yes", "--by", "me",

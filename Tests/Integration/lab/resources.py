@@ -11,7 +11,7 @@ import socket
 import uuid
 
 from lab import run, within
-from lab.guest import Guest, disk_xml
+from lab.guest import FileGuest, disk_xml
 
 NUMBERS = itertools.count(1)
 CARD = "<model type='virtio'/><rom enabled='no'/>"
@@ -201,7 +201,7 @@ RESOURCES = {
 
 def guest_with(pool, name, *resources):
     """Returns a guest, and the flaws of its resources."""
-    guest = Guest(pool, name)
+    guest = FileGuest(pool, name)
     return guest, {key: flaw for resource in resources for key, flaw in resource(guest).items()}
 
 

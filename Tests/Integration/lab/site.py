@@ -3,16 +3,16 @@
 import os
 from pathlib import Path
 
-from .libvirt import LibvirtPool
+from .pool import EmptyPool
 
 
-class Site(LibvirtPool):
+class Site(EmptyPool):
     ticks = 36
 
     def own(self, host, path):
         """Where this machine keeps a file that one host has below /var/lib/libvirt or /var/log/libvirt."""
         _, _, kind, _, *rest = Path(path).parts
-        place = self.root.joinpath(host, "state/libvirt", kind, *rest)
+        place = self.root.joinpath(host, "libvirt", kind, *rest)
         place.parent.mkdir(parents=True, exist_ok=True)
         return place
 

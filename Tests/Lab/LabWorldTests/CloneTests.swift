@@ -8,15 +8,13 @@ struct CloneTests {
     func configuration() {
         var plan = LabPlan(id: "t", binaries: "/b", directory: "/d")
         plan.cgroup = "/sys/fs/cgroup/holdfast-lab-t"
-        let original = LabSetup(plan, host: 1).sample
+        let original = plan.sample(host: 1)
         let copy = LabClone.adapting(original, of: 1, in: plan)
         let lines = zip(original.split(separator: "\n"), copy.split(separator: "\n"))
         let changed = lines.filter { $0 != $1 }.map { String($1) }
         #expect(changed == [#"fencing.guest-cgroup="/sys/fs/cgroup/holdfast-lab-t/lab1-clone/guests""#])
         let addresses = #"["10.77.0.1","10.77.0.2","10.77.1.1"]"#
         #expect(LabClone.adapting(addresses, of: 1, in: plan) == #"["10.77.0.11","10.77.0.2","10.77.1.11"]"#)
-        plan.usesIPv6 = true
-        #expect(LabClone.adapting(#""fd00:77:0:0:0:0:0:1""#, of: 1, in: plan) == #""fd00:77:0:0:0:0:0:11""#)
     }
 
     @Test("its ports, addresses and cards are nobody else's")

@@ -62,15 +62,15 @@ struct DoubleWriterCheckTests {
             write("lab1", 1, at: 100), write("lab1", 4, at: 400), write("lab2", 2, at: 200),
             write("lab2", 3, at: 300),
         ]
-        #expect(DoubleWriterCheck(moved, hostsHaveOwnClocks: true).findings().isEmpty)
+        #expect(DoubleWriterCheck(moved, guestsAreEmulated: true).findings().isEmpty)
         #expect(
-            DoubleWriterCheck(moved, hostsHaveOwnClocks: true).runs(of: "vm-web").map(\.host) == [
+            DoubleWriterCheck(moved, guestsAreEmulated: true).runs(of: "vm-web").map(\.host) == [
                 "lab1", "lab2", "lab1",
             ]
         )
         let split = moved + [write("lab2", 4, at: 410)]
         #expect(
-            DoubleWriterCheck(split, hostsHaveOwnClocks: true).findings().map(\.kind).contains(.twoWriters)
+            DoubleWriterCheck(split, guestsAreEmulated: true).findings().map(\.kind).contains(.twoWriters)
         )
     }
 

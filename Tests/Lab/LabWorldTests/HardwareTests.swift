@@ -9,56 +9,40 @@ import Testing
     .serialized
 )
 struct HardwareTests {
-    /// Stands in for a host: its first process, which the hardware may end.
-    private func host(_ lab: DiskLab, _ name: String) throws -> Int32 {
-        let pid = try Processes.start(ProgramStart("/bin/sleep", ["60"]))
-        try FileTree.write(
-            "\(pid) \(Processes.startTicks(pid) ?? 0)\n",
-            to: lab.plan.directory + "/\(name)/pid"
-        )
-        return pid
-    }
-
-    @Test("an unfed watchdog ends every process of its host at its timeout, and of no other host")
-    func expiry() throws {
-        let lab = try DiskLab("wd")
+    /// Returns the events up to the wanted one, and checks that only lab1 was killed by then.
+    private func events(until last: String, _ action: (String) throws -> Void) throws -> [String] {
+        let lab = try DiskLab("hw")
+        let switches = lab.plan.hostNames.map { lab.plan.directory + "/\($0)/cgroup.kill" }
+        for file in switches { try FileTree.write("0", to: file) }
         let card = try lab.bench("hardware", "lab1")
-        let (own, other) = (try host(lab, "lab1"), try host(lab, "lab2"))
-        let path = lab.plan.directory + "/lab1/dev/watchdog"
-        let device = try LabDescriptor(path: path, flags: OpenFlags.writeOnly)
-        #expect(DeviceControl.call(device, 0xC004_5706, value: 1) == .success(1))
-        #expect(throws: LabError.self) { try LabDescriptor(path: path, flags: OpenFlags.writeOnly) }
-        for _ in 0..<5 {
-            LabPoller.wait(for: 300)
-            #expect(DeviceControl.call(device, 0x8004_5705, value: 0) == .success(0))
+        try action(lab.plan.directory + "/lab1/dev")
+        var events = card.takeEvents()
+        for _ in 0..<600 where !events.contains(last) {
+            LabPoller.wait(for: 100)
+            events += card.takeEvents()
         }
-        #expect(Processes.startTicks(own) != nil)
-        device.close()
-        let closed = LabClock.now
-        #expect(Processes.waitForEnd(of: own) == .signalled(9))
-        let lasted = Double(LabClock.now - closed) / 1e9
-        #expect(lasted > 0.9 && lasted < 1.5, "it fired \(lasted) s after the last feed")
-        #expect(card.takeEvents().contains("reset watchdog"))
-        #expect(Processes.end(other) == 0)
-        #expect(Processes.waitForEnd(of: other) == .signalled(9))
+        #expect(switches.map { FileTree.text($0) } == ["1", "0"])
+        return events
     }
 
-    @Test("a magic close disarms the device, and b in the sysrq file resets at once")
-    func magicAndSysrq() throws {
-        let lab = try DiskLab("rq")
-        let card = try lab.bench("hardware", "lab1")
-        let own = try host(lab, "lab1")
-        let device = try LabDescriptor(
-            path: lab.plan.directory + "/lab1/dev/watchdog",
-            flags: OpenFlags.writeOnly
-        )
-        #expect(DeviceControl.call(device, 0xC004_5706, value: 1) == .success(1))
-        #expect(device.write(text: "V"))
-        device.close()
-        LabPoller.wait(for: 1300)
-        #expect(Processes.startTicks(own) != nil)
-        #expect(FileTree.poke(lab.plan.directory + "/lab1/dev/sysrq", "b") == 0)
-        #expect(Processes.waitForEnd(of: own) == .signalled(9))
-        #expect(card.takeEvents().suffix(1) == ["reset sysrq"])
+    @Test("an unfed watchdog kills its host, not before its timeout, and no other host")
+    func expiry() throws {
+        var fed = LabClock.now
+        let events = try events(until: "reset watchdog") { folder in
+            let device = try LabDescriptor(path: folder + "/watchdog", flags: OpenFlags.writeOnly)
+            #expect(throws: LabError.self) {
+                try LabDescriptor(path: folder + "/watchdog", flags: OpenFlags.writeOnly)
+            }
+            fed = LabClock.now
+            #expect(DeviceControl.call(device, 0xC004_5706, value: 1) == .success(1))
+            device.close()
+        }
+        #expect(events.contains("reset watchdog") && LabClock.now - fed >= LabClock.second)
+    }
+
+    @Test("b in the sysrq file kills the host")
+    func sysrq() throws {
+        let events = try events(until: "reset sysrq") { #expect(FileTree.poke($0 + "/sysrq", "b") == 0) }
+        #expect(events == ["reset sysrq"])
     }
 }

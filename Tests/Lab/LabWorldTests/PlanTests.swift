@@ -28,11 +28,8 @@ struct PlanTests {
     @Test("what cannot be built is refused with the value and the range")
     func badPlans() {
         for (change, word) in [
-            ({ $0.hostCount = 9 }, "2 to 8"), ({ $0.id = "Lab 1" }, "lower-case"),
-            ({ $0.profile = "slow" }, "fast"),
-            ({ $0.heartbeatNetworkCount = 3 }, "mgmt and stor"),
-            ({ $0.onStorageLoss = "die" }, "stay or fence"),
-            ({ ($0.mode, $0.statefile) = (.loopback, .iscsi) }, "--mode netns"),
+            ({ $0.hostCount = 65 }, "2 to 64"), ({ $0.id = "Lab 1" }, "lower-case"),
+            ({ $0.xapiStandIn = "/x" }, "file or block"),
             ({ ($0.lateWriteMilliseconds, $0.statefile) = (50, .nfs) }, "--late-writes"),
         ] as [((inout LabPlan) -> Void, String)] {
             do {
@@ -57,7 +54,7 @@ struct PlanTests {
             .thaw(hosts: [1]), .kill(hosts: [1], program: "holdfastd"), .heal, .mendServer(nil),
             .stop(hosts: [1], program: "holdfastd", milliseconds: 9), .endClone(hosts: [1]),
             .clone(hosts: [1], LabClone(sharesHardwareId: true, reachesOnlyStorage: true)),
-            .loseState(hosts: [2], withReset: true), .changeTiming(profile: "fast"),
+            .loseState(hosts: [2], withReset: true),
         ]
         let ofServer = ServerFault.allCases.flatMap { [LabFault.breakServer($0), .mendServer($0)] }
         for fault in faults + ofServer {

@@ -35,8 +35,9 @@ final class DiskLab {
             binaries: Programs.folder,
             directory: "/tmp/holdfast-lab-test-\(Processes.ownPid)-\(id)"
         )
-        plan.mode = .loopback
         plan.hostCount = 2
+        // A plain folder stands in for it.
+        plan.cgroup = plan.directory
         self.plan = plan
         try LabFolder.make(plan)
         for name in plan.hostNames {
@@ -54,6 +55,21 @@ final class DiskLab {
         )
         benches.append(bench)
         return bench
+    }
+
+    /// Waits for an event, for up to a minute.
+    func wait(until isSo: () -> Bool) {
+        for _ in 0..<1200 {
+            if isSo() { return }
+            LabPoller.wait(for: 50)
+        }
+        Issue.record("the disk service has not done it within a minute")
+    }
+
+    func waitForWrite(through host: String) {
+        let log = LabPaths(root: plan.directory).writeLog(host)
+        let before = FileTree.text(log)
+        wait { FileTree.text(log) != before }
     }
 
     func guest(_ host: String) throws -> Int32 {
@@ -88,7 +104,7 @@ struct SharedDiskTests {
         _ = try lab.bench("disk", "lab1")
         _ = try lab.bench("disk", "lab2")
         let guests = [try lab.guest("lab1"), try lab.guest("lab2")]
-        LabPoller.wait(for: 600)
+        for host in ["lab1", "lab2", "lab1", "lab2"] { lab.waitForWrite(through: host) }
         for guest in guests { lab.end(guest) }
         let report = Checker.report(directory: lab.plan.directory)
         #expect(!report.isClean)
@@ -102,7 +118,7 @@ struct SharedDiskTests {
         _ = try lab.bench("disk", "lab2")
         for host in ["lab1", "lab2"] {
             let guest = try lab.guest(host)
-            LabPoller.wait(for: 400)
+            lab.waitForWrite(through: host)
             lab.end(guest)
         }
         let report = Checker.report(directory: lab.plan.directory)
@@ -117,13 +133,12 @@ struct SharedDiskTests {
         let disk = try lab.bench("disk", "lab1")
         #expect(disk.command("stalled") == "ok 0")
         let guest = try lab.guest("lab1")
-        LabPoller.wait(for: 300)
+        lab.wait { disk.command("stalled") == "ok 1" }
         #expect(Checker.report(directory: lab.plan.directory).writeCount == 0)
         #expect(disk.command("heal in-order")?.hasPrefix("ok") == true)
-        LabPoller.wait(for: 300)
+        lab.waitForWrite(through: "lab1")
         #expect(Checker.report(directory: lab.plan.directory).writeCount > 0)
-        #expect(disk.command("stalled")?.hasPrefix("ok") == true)
-        LabPoller.wait(for: 200)
+        lab.wait { disk.command("stalled") == "ok 1" }
         let before = Checker.report(directory: lab.plan.directory).writeCount
         Processes.end(guest)
         #expect(disk.command("drop") == "ok 0")

@@ -51,8 +51,7 @@ final class LibvirtGround: DriverGround {
                 )
                 _ = disk.resize(to: GuestRecord.diskBytes)
             }
-            let guest = LibvirtGuest(name: "contract", number: 1)
-            try guest.writeBootImage(in: boot, host: "contract\(number)", boot: "test")
+            try LibvirtHome.writeBootImage(in: boot, host: "contract\(number)", boot: "test")
             try home.prepare(shared: disks, boot: boot)
             try start()
         }

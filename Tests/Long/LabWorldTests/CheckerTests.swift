@@ -10,14 +10,14 @@ private final class WrittenLab {
     let paths: LabPaths
     private var logs: [String: LabDescriptor] = [:]
 
-    init(_ name: String, hostsHaveOwnClocks: Bool = false) throws {
+    init(_ name: String, guestsAreEmulated: Bool = false) throws {
         directory = "/tmp/holdfast-checker-\(Processes.ownPid)-\(name)"
         paths = LabPaths(root: directory)
         FileTree.removeAll(directory)
         try FileTree.makeFolder(paths.writeLogs)
         try FileTree.makeFolder(paths.guestDisks)
         var plan = LabPlan(id: "checker", binaries: "/nowhere", directory: directory)
-        plan.hostsHaveOwnClocks = hostsHaveOwnClocks
+        plan.guestsAreEmulated = guestsAreEmulated
         try FileTree.write(LabJSON.line(plan), to: paths.plan)
     }
 
@@ -36,7 +36,7 @@ private struct Writers {
     private var clock: Int64 = 1_000_000
     private var vms: [(name: String, host: Int, run: Int, counter: UInt64)]
     private var runCount = 0
-    private let hostsHaveOwnClocks: Bool
+    private let guestsAreEmulated: Bool
 
     struct SeededRandom: RandomNumberGenerator {
         var state: UInt64
@@ -49,9 +49,9 @@ private struct Writers {
         }
     }
 
-    init(seed: UInt64, hostsHaveOwnClocks: Bool) {
+    init(seed: UInt64, guestsAreEmulated: Bool) {
         random = SeededRandom(state: seed &* 0x9E37_79B9_7F4A_7C15 | 1)
-        self.hostsHaveOwnClocks = hostsHaveOwnClocks
+        self.guestsAreEmulated = guestsAreEmulated
         vms = (0..<3).map { ("vm\($0)", $0, $0, 0) }
         runCount = 3
     }
@@ -61,7 +61,7 @@ private struct Writers {
         let index = Int.random(in: 0..<vms.count, using: &random)
         if Int.random(in: 0..<40, using: &random) == 0 {
             vms[index].host = Int.random(in: 0..<3, using: &random)
-            if !hostsHaveOwnClocks {
+            if !guestsAreEmulated {
                 vms[index].run = runCount
                 runCount += 1
             }
@@ -70,7 +70,7 @@ private struct Writers {
         var (host, run) = (vm.host, vm.run)
         // A second copy, a number left out, a foreign name: seldom, so that most stretches are clean.
         let error = Int.random(in: 0..<300, using: &random)
-        if error == 0 { (host, run) = ((host + 1) % 3, hostsHaveOwnClocks ? run : 1000 + run) }
+        if error == 0 { (host, run) = ((host + 1) % 3, guestsAreEmulated ? run : 1000 + run) }
         vms[index].counter += error == 1 ? 2 : 1
         clock += Int64.random(in: 10...2000, using: &random)
         let record = GuestRecord(
@@ -100,9 +100,9 @@ struct CheckerTests {
 
     @Test("in pieces of any size, over logs of several hosts, with and without trouble", arguments: 1...12)
     func pieces(seed: UInt64) throws {
-        let hostsHaveOwnClocks = seed % 2 == 0
-        let lab = try WrittenLab("\(seed)", hostsHaveOwnClocks: hostsHaveOwnClocks)
-        var writers = Writers(seed: seed, hostsHaveOwnClocks: hostsHaveOwnClocks)
+        let guestsAreEmulated = seed % 2 == 0
+        let lab = try WrittenLab("\(seed)", guestsAreEmulated: guestsAreEmulated)
+        var writers = Writers(seed: seed, guestsAreEmulated: guestsAreEmulated)
         let checker = Checker(directory: lab.directory)
         var findingCount = 0
         for piece in 1...25 {

@@ -18,7 +18,6 @@ struct clab_spawn {
     int error;                    // becomes descriptor 2; -1: /dev/null
     bool new_session;             // setsid
     bool die_with_parent;         // SIGKILL when the parent thread ends
-    bool drop_reboot;             // no CAP_SYS_BOOT: reboot(2) fails for it and its children
 };
 
 /// Forks and executes; the pid, or a negated errno when fork or exec failed.
@@ -38,10 +37,6 @@ int clab_renew_sys(const char *stage);
 int clab_bind(const char *source, const char *target);
 /// umount2(2) with MNT_DETACH.
 int clab_detach(const char *target);
-/// prctl(PR_SET_CHILD_SUBREAPER).
-int clab_become_subreaper(void);
-/// prctl(PR_SET_PDEATHSIG, SIGKILL); fails if `parent` is no longer the parent.
-int clab_die_with_parent(pid_t parent);
 /// SCHED_RR with `priority`, not inherited by children.
 int clab_realtime(int priority);
 /// Blocks SIGCHLD, SIGTERM, SIGINT, SIGHUP and ignores SIGPIPE; a non-blocking signalfd for them.
@@ -56,7 +51,5 @@ int64_t clab_boottime(void);
 int clab_direct_flags(void);
 /// The boot sector of a libvirt guest (boot_guest.S), 512 bytes that live for ever.
 const uint8_t *clab_boot_guest_code(void);
-/// Nanoseconds of CLOCK_REALTIME.
-int64_t clab_walltime(void);
 /// The ioctl(2) of one int, as the watchdog's test needs it.
 int clab_ioctl_int(int descriptor, unsigned long command, int *value);

@@ -1,5 +1,5 @@
-// The page that holds a lab host's clock rate and its loss of datagrams, one file per host. The supervisor
-// writes it. The host's programs read it through CLabClock whenever they read the clock or send a datagram.
+// The page that holds a lab host's clock rate, one file per host. The supervisor
+// writes it. The host's programs read it through CLabClock whenever they read the clock.
 #pragma once
 #include <stdint.h>
 #include <time.h>
@@ -11,8 +11,6 @@ struct clab_clock_page {
     int64_t real_anchor;   // nanoseconds of the machine's clock
     int64_t shown_anchor;  // what the host's clock showed then
     int64_t parts_per_billion;
-    // Loopback mode: the percentage of datagrams to 127.(10 + link).x.y that are lost, by y % 16.
-    uint8_t loss[2][16];
 };
 
 /// Converts the machine's time to the host's time.
@@ -25,6 +23,3 @@ static inline int64_t clab_clock_shown(const struct clab_clock_page *page, int64
 ///
 /// Creates the file if it is missing. Returns 0 or a negated errno.
 int clab_clock_set(const char *path, int64_t parts_per_billion);
-
-/// Sets one entry of `loss` in an existing page. Returns 0 or a negated errno.
-int clab_loss_set(const char *path, int link, int host, uint8_t percent);

@@ -39,17 +39,17 @@ struct LabCeph {
         case nil: return nil
         case .hosts:
             nodes = (1...plan.hostCount).map {
-                Node(name: "lab\($0)", address: plan.address($0, on: .stor), port: 3300)
+                Node(name: "lab\($0)", address: NetworkPlan(plan).address($0, on: .stor), port: 3300)
             }
         case .separate:
-            let address = NetworkPlan(plan).pingTarget(on: .stor)
+            let address = NetworkPlan(plan).address(254, on: .stor)
             nodes = (1...3).map { Node(name: "ceph\($0)", address: address, port: 3300 + $0) }
         }
     }
 
     private var paths: LabPaths { LabPaths(root: plan.directory) }
     private var folder: String { paths.ceph }
-    private var images: [String] { plan.driver == .libvirt ? plan.guests.map(\.name) : [] }
+    private var images: [String] { plan.guests.map(\.name) }
     /// An OSD cannot start before this file says that the monitors know it.
     private var registered: String { folder + "/registered" }
 
@@ -130,13 +130,6 @@ struct LabCeph {
             names[try Processes.start(start, output: log, errors: log)] = service.name
         }
         return names
-    }
-
-    /// The `source` element of a disk in a VM's definition.
-    func source(image: String) -> String {
-        "<source protocol='rbd' name='rbd/\(image)'>"
-            + nodes.map { "<host name='\($0.address)' port='\($0.port)'/>" }.joined()
-            + "<auth username='libvirt'><secret type='ceph' uuid='\(LabCeph.secretUUID)'/></auth></source>"
     }
 
     /// Gives a libvirtd that has not started yet the key of `client.libvirt`.

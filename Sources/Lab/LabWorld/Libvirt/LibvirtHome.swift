@@ -76,7 +76,7 @@ package struct LibvirtHome: Sendable {
         try FileTree.write(script(shared: shared, boot: boot), to: run + "/start.sh")
     }
 
-    private static var cache: String { VMKernel.cache + "/libvirt" }
+    private static let cache = "/var/cache/holdfast-lab/libvirt"
 
     private var daemonConfiguration: String {
         let digits = (0..<32).map { _ in String(Int.random(in: 0..<16), radix: 16) }.joined()

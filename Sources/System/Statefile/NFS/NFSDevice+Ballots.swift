@@ -99,7 +99,7 @@ extension RunFolder {
         deadline: MonotonicInstant
     ) throws(NFSError) {
         buffer.withMutableBytes(in: 0..<rowCount * fileBytes) { bytes in
-            for index in bytes.indices { bytes[index] = 0 }
+            bytes.update(repeating: 0)
         }
         var candidates = (0..<rowCount).map { listing.files(of: $0) }
         // The loop repeats only if a newest file has no intact record.

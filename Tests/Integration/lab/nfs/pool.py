@@ -13,8 +13,8 @@ from pathlib import Path
 
 from lab import Broken, Failed, expect, run, within
 from lab.boards import ADDRESS
-from lab.guest import Guest
-from lab.libvirt import LibvirtPool
+from lab.guest import FileGuest
+from lab.pool import EmptyPool
 from lab.nfs.client import Session, enter_network
 from lab.nfs.server import ganesha
 from lab.fencing import FencingPool
@@ -24,8 +24,7 @@ DISKS = "/var/lib/libvirt/nfs"
 ALL_FRAMES = 3
 
 
-class NFSPool(FencingPool, LibvirtPool):
-    defaults = {**LibvirtPool.defaults, "profile": "default"}
+class NFSPool(FencingPool, EmptyPool):
     needs = ("ganesha.nfsd", "as", "objcopy")
     storage, server, ticks = "NFSv4.2 on nfs-ganesha", ADDRESS, 2
 
@@ -34,7 +33,7 @@ class NFSPool(FencingPool, LibvirtPool):
         self.export = self.work / "export"
         for folder in (self.export, self.shared):
             folder.mkdir()
-        for host in self.hosts:
+        for host in self.machines:
             (self.work / host).mkdir()
             self.spawn(HERE / "mount.py", self.switch, self.server, f"Linux NFSv4.2 {host}", self.work / host, self.work / f"{host}.log")
             within(30, "the stand-in is mounted", (self.work / host).is_mount)
@@ -43,7 +42,7 @@ class NFSPool(FencingPool, LibvirtPool):
         self.start_server()
         for words in ("link add guests type bridge", "address add 10.79.0.254/24 dev guests", "link set guests up"):
             run("ip", "-n", self.switch, *words.split())
-        for host in self.hosts:
+        for host in self.machines:
             next(path for path in (self.root / host).rglob("lib/images")).with_name("nfs").symlink_to(self.work / host)
         for job in (self.equip_hosts, self.listen):
             threading.Thread(target=job, daemon=True).start()
@@ -71,7 +70,7 @@ class NFSPool(FencingPool, LibvirtPool):
         boots, managers = {}, {}
         while not self.is_over:
             time.sleep(0.3)
-            for host in self.hosts:
+            for host in self.machines:
                 try:
                     if not Path(f"/proc/{managers.get(host)}").exists():
                         pid = self.pid(host, "holdfast-manager")
@@ -109,16 +108,16 @@ class NFSPool(FencingPool, LibvirtPool):
                     self.frames.append((time.time(), frame[11], port[3:]))
 
     def add_guest(self, name, card="<model type='ne2k_pci'/><rom file='{shared}/beacon.rom'/>", **options):
-        """Registers a guest that counts on its disk, and sends frames."""
+        """Protects a guest that counts on its disk, and sends frames."""
         number = len(self.added) + 1
         disk = self.export / f"{name}.raw"
         disk.write_bytes(bytes(512 << 10))
         interface = (f"<interface type='bridge'><source bridge='guests'/><mac address='52:54:00:00:00:{number:02x}'/>"
                      f"{card.format(shared=self.shared)}</interface>")
-        guest = Guest(self, name, interface, disk=disk, **options)
+        guest = FileGuest(self, name, interface, disk=disk, **options)
         guest.xml, guest.number = guest.xml.replace(str(self.export), DISKS), number
         guest.content = disk.read_bytes  # The server's lock keeps qemu-img out.
-        guest.register("--no-start")
+        guest.enter()
         self.added.append(guest)
         return guest
 

@@ -7,7 +7,8 @@ import shutil
 import time
 from pathlib import Path
 
-from lab import Broken, Failed, Pool, expect, run, within
+from lab import Broken, Failed, expect, run, within
+from lab.base import Lab
 from lab.xapi import liveset
 from lab.xapi.shared import STACKS, Refused, call, database, snapshot, uuid_of
 
@@ -17,10 +18,10 @@ VMS = ["vm-db", "vm-web", "vm-batch"]
 LONGER_THAN_D = 15
 
 
-class XAPIPool(Pool):
+class XAPIPool(Lab):
     """`speed` shortens the stand-in's polls and delays. `bundle` is the output of packaging/xcp/build.sh; the hosts then run it."""
 
-    defaults = {"xapi": True, "profile": "fast"}
+    defaults = {"xapi": True, "statefile": "file"}
     needs = ("busybox",)
 
     def __init__(self, programs, name, speed=5, bundle=None, **options):
