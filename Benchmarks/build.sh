@@ -23,7 +23,13 @@ spent() {
 # resident: the MiB of one host's daemon and manager at rest, in the lab of the quick build.
 resident() {
     cp -n .build-quick/release/{holdfast-lab,holdfast-lab-host,holdfast-lab-guest,libholdfast-lab-clock.so} .build/release/
-    pool_up .build/release default
+    if [ -e Tests/Integration/try-pool ]; then
+        pool_up .build/release
+    else
+        # In older commits, the lab makes the pool itself.
+        trap '.build/release/holdfast-lab down --id "$lab_id" >&2' EXIT
+        .build/release/holdfast-lab up --id "$lab_id" --driver libvirt --statefile nfs --profile default --gate >&2
+    fi
     sleep 10
     local manager
     manager=$(pgrep --oldest -f "^[^ ]*/holdfast-manager .*$lab_folder/lab2/")

@@ -19,9 +19,9 @@ from pathlib import Path
 from statistics import median
 
 sys.dont_write_bytecode = True
-from lab import run, within
+from lab import within
 from lab.crowd import CrowdedPool, MixedBuilds, add_crowd
-from lab.guest import Guest
+from lab.guest import FileGuest
 from lab.pool import EmptyPool
 from processor import processor_seconds
 
@@ -37,7 +37,7 @@ class MeasuredPool(CrowdedPool):
             os.kill(int(folder.name), number)
 
     def add(self, count, **fields):
-        add_crowd(self, [f"vm{self.count + number}" for number in range(count)], **fields)
+        add_crowd(self, [f"vm{self.count + number}" for number in range(count)], **{"isStarted": True, **fields})
         self.count += count
 
     def during(self, work, processes):
@@ -75,13 +75,13 @@ class MeasuredPool(CrowdedPool):
         return dict(zip(["vm set: seconds", "vm set: managers' CPU s", "vm set: KiB written"], map(median, zip(*rows))))
 
     def failover(self, host):
-        """Seconds from the master's certificate to the start of the last process, which the kernel has timed."""
+        """Seconds from the master's certificate to the start of the last emulator, which the kernel has timed."""
         master, since, count = self.master(), time.time(), sum(map(self.sleepers, self.hosts))
         self.power_off(host)
         time.sleep(28)
         self.wait_for_sleepers(count)
         certified = self.events("certified", since, master)[0]
-        pids = run("pgrep", "--newest", "-xf", "/bin/sleep 999999").stdout.strip()
+        pids = str(self.emulators()[-1][-1])
         ticks = int(Path("/proc", pids, "stat").read_text().split()[21])
         started = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + ticks / os.sysconf("SC_CLK_TCK")
         return {"certificate to last start, s": started - certified["wallMilliseconds"] / 1000}
@@ -90,12 +90,12 @@ class MeasuredPool(CrowdedPool):
 class FullHost(MixedBuilds, EmptyPool):
     """Two hosts, of which lab1 has all VMs. The guests write only every 7 s."""
     ticks = 120
-    defaults = {**EmptyPool.defaults, "hosts": 2, "host_set": 'manager.memory="64 GiB"'}
+    defaults = {**EmptyPool.defaults, "hosts": 2}
 
     def fill(self, running, stopped):
         """Returns the seconds that virsh needs for the starts."""
         for number in range(running + stopped):
-            (self.work / f"vm{number}.xml").write_text(Guest(self, f"vm{number}").xml)
+            (self.work / f"vm{number}.xml").write_text(FileGuest(self, f"vm{number}").xml)
         begun = time.monotonic()
         with ThreadPoolExecutor(4) as threads:
             list(threads.map(lambda number: self.virsh("lab1", f"define {self.work}/vm{number}.xml; start vm{number}"), range(running)))
@@ -154,29 +154,30 @@ def hosts(new_pool):
 
 
 def vms(new_pool):
-    """Three hosts. The third runs 200 of 600 VMs when it is lost, and then 253 of 1,900, of which 853 run."""
+    """Three hosts. 30 of their 600 VMs run when the third is lost, and then 45 of 1,900."""
     with new_pool() as pool:
         pool.grow(3, "--hosts", 8, "--record-size", "4MiB")
         pool.add(10)
         pool.settle()
         yield 10, "VMs", pool.change(4)
-        pool.add(590)
+        pool.add(20)
+        pool.add(570, isStarted=False)
         pool.settle()
         yield 600, "VMs", pool.change(6) | pool.failover("lab3")
         pool.power_on("lab3")
         within(120, "lab3 takes VMs", lambda: '"obstacle"' not in pool.holdfast("host", "list", "--json").stdout)
-        pool.add(253)
-        pool.add(1047, isStarted=False)
+        pool.add(15)
+        pool.add(1285, isStarted=False)
         pool.settle()
-        assert pool.sleepers("lab3") == 253
+        assert pool.sleepers("lab3") == 15
         yield 1900, "VMs", pool.rest(30, "lab3") | pool.change(10) | pool.failover("lab3")
 
 
 def largest(new_pool):
-    """64 hosts and 10,000 VMs, of which 256 run. On one machine, that needs the profile `conservative`."""
+    """64 hosts and 10,000 VMs, of which 64 run. On one machine, that needs the profile `conservative`."""
     with new_pool(hosts=64, profile="conservative") as pool:
         pool.grow(2)
-        pool.add(9744, isStarted=False)
+        pool.add(9936, isStarted=False)
         # Each join is a change for every manager. They sleep through the joins, to save time.
         for count in range(3, 65):
             pool.grow(count)
@@ -185,8 +186,8 @@ def largest(new_pool):
         # On two cores, commands time out while all managers read the record.
         time.sleep(600)
         rest = pool.rest(10)
-        pool.add(256)
-        pool.wait_for_sleepers(256)
+        pool.add(64)
+        pool.wait_for_sleepers(64)
         yield 64, "hosts with 10,000 VMs", rest | pool.failover("lab64") | {"hosts reset": len(pool.resets())}
 
 

@@ -12,7 +12,7 @@ from statistics import median
 
 sys.dont_write_bytecode = True
 from lab import run
-from lab.guest import Guest
+from lab.guest import FileGuest
 from lab.pool import EmptyPool
 
 RUNS = 9
@@ -30,7 +30,7 @@ def milliseconds(pool, words, text, pause):
 
 
 with EmptyPool(sys.argv[1], "hook") as pool:
-    for guest in Guest(pool, "inside"), Guest(pool, "outside"):
+    for guest in FileGuest(pool, "inside"), FileGuest(pool, "outside"):
         guest.define("lab2")
     pool.holdfast("vm", "protect", "inside")
     entering, _ = milliseconds(pool, ["/bin/true"], "", 0)

@@ -12,7 +12,6 @@ QEMU's client, or on the kernel's NFS in two emulated machines.
 import argparse
 import json
 import statistics
-import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -24,6 +23,7 @@ from lab.boards import ADDRESS
 from lab.cables import GatedCable, cables
 from lab.commands import expect, happens, run, within
 from lab.gated_machines import Host, make_pool, wait_for_gates
+from lab.guest import FileGuest
 from lab.machines import Bench, start_ganesha
 from pacemaker import start_cluster
 
@@ -35,7 +35,7 @@ class Holdfast(GatedCable):
 
     def settle(self):
         self.heal()
-        self.move("chatter", "lab3")
+        self.move("vm-db", "lab3")
         time.sleep(15)
         return "lab3"
 
@@ -43,7 +43,7 @@ class Holdfast(GatedCable):
         self.unplug(seconds, f"stor{host[3:]}")
 
     def has_restarted(self, host):
-        return self.guests().keys() - {host}
+        return {place for place, _ in self.guests().values()} - {host}
 
 
 class Pacemaker(BarePool):
@@ -89,7 +89,7 @@ def restart_time(new_pool):
 
 def measure(number, kind, programs, profile, first_cut):
     def new_pool():
-        return kind(programs, f"out{number}", profile=profile)
+        return kind(programs, f"out{number}", profile=profile, readmits=True)
     times = sorted(restart_time(new_pool) for _ in range(3))
     figures = free_cut(new_pool, first_cut), times
     print(kind.__name__, programs, profile, figures, file=sys.stderr, flush=True)
@@ -99,7 +99,7 @@ def measure(number, kind, programs, profile, first_cut):
 def throughput(programs):
     """lab2 has the gate, and a VM takes that of lab3 away. They send in turns."""
     with Holdfast(programs, "outrate") as pool:
-        pool.holdfast("vm", "register", "sleeper", "--memory", "16MiB", "--host", "lab3", "--", "/bin/sleep", "infinity")
+        FileGuest(pool, "sleeper").start("lab3")
         within(30, "only lab3 has no gate", lambda: [bool(host.get("isGated")) for host in pool.status()["hosts"]] == [True, True, False])
         pool.spawn("ip", "netns", "exec", pool.switch, "iperf3", "--server")
         time.sleep(1)
@@ -130,10 +130,7 @@ def times_to_write(disk, switch):
 
 def wake_up_nbd(name, programs):
     with Holdfast(programs, name) as pool:
-        disk = pool.work / "disk"
-        disk.write_bytes(bytes(1 << 20))
-        pool.spawn("ip", "netns", "exec", pool.switch, "qemu-nbd", "--persistent", "-f", "raw", disk, stderr=subprocess.DEVNULL)
-        pool.register("writer", "/bin/sh", "-c", "while sleep 0.2; do echo write 0 512; done | qemu-io -f raw nbd://10.77.1.254 >/dev/null")
+        disk = pool.lab_vms["vm-db"].disk
         times = times_to_write(disk, lambda state: cables(pool, state, *pool.hosts))
         expect(not pool.resets(), "nobody is reset")
         return times

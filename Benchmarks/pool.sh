@@ -2,15 +2,15 @@
 
 lab_id=${HOLDFAST_LAB_ID:-bench}
 lab_folder=/run/holdfast-lab/$lab_id
+try_pool=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../Tests/Integration/try-pool")
 hosts=(lab1 lab2 lab3)
 
 # pool_up BINARIES [PROFILE [STATEFILE]]: builds the pool and waits until each host is protected; ends the benchmark on failure.
 pool_up() {
     local binaries=$1 host deadline=$((SECONDS + 90))
-    "$binaries/holdfast-lab" down --id "$lab_id" >/dev/null 2>&1 || true
-    trap 'pool_down "'"$binaries"'"' EXIT
-    "$binaries/holdfast-lab" up --id "$lab_id" --hosts 3 --mode netns --profile "${2:-fast}" ${3:+--statefile "$3"} >/dev/null \
-        || { echo "bench: the lab did not come up" >&2; exit 1; }
+    coproc lab { exec "$try_pool" "$binaries" "$lab_id" ${2:+"profile=$2"} ${3:+"statefile=$3"}; }
+    trap 'kill "$lab_PID"; wait' EXIT
+    read -r _ <&"${lab[0]}" || { echo "bench: the lab did not come up" >&2; exit 1; }
     for host in "${hosts[@]}"; do
         until "$binaries/holdfast" status --run-directory "$lab_folder/$host/run" >/dev/null 2>&1; do
             if [ "$SECONDS" -ge "$deadline" ]; then
@@ -22,8 +22,6 @@ pool_up() {
         done
     done
 }
-
-pool_down() { "$1/holdfast-lab" down --id "$lab_id" >/dev/null 2>&1 || true; }
 
 # daemon_pid HOST: the holdfastd of a host of the lab, seen from outside of its PID namespace.
 daemon_pid() {

@@ -24,7 +24,6 @@ clab_boot_guest:
     movw %ax, %es
     movw %ax, %ss
     movw $0x7000, %sp
-    movl $AT(timer), 8 * 4
     sti
 
     // The run's name: the time of day and the processor's clock.
@@ -38,7 +37,7 @@ clab_boot_guest:
     rdtsc
     call hexadecimal
 
-    // The highest number on the disk: 16 reads of 64 sectors; ten digits compare as text.
+    // The highest number on the disk: up to 16 reads of 64 sectors; ten digits compare as text.
 search:
     movw $0x1000, AT(packet_segment)
     movw $0, AT(packet_offset)
@@ -72,11 +71,15 @@ next_sector:
     addw $512, %bx
     cmpw $0x8000, %bx
     jne sector
+    // The records have no gaps, so an empty last sector ends the search.
+    cmpw $0x6F68, %es:0x7E00
     popw %es
+    jne found
     addw $64, AT(packet_block)
     cmpw $1024, AT(packet_block)
     jne search
 
+found:
     // From ten digits to a number.
     xorl %eax, %eax
     movw $AT(highest), %si
@@ -99,6 +102,8 @@ digit:
     movw $0, AT(packet_segment)
     movw $0x8000, AT(packet_offset)
     movw $1, AT(packet_count)
+    movb $0, WAITED
+    movl $AT(timer), 8 * 4
 next_number:
     incl AT(number)
 again:

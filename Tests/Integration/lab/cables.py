@@ -37,7 +37,7 @@ class OneCable(Pool):
     def before_boot(self):
         super().before_boot()
         for host in self.machines:
-            run(*Pool.needs, "mke2fs", "-q", "-t", "ext4", "-b", 4096, "-m", 0, self.work / f"{host}.img", "16M")
+            run("mke2fs", "-q", "-t", "ext4", "-b", 4096, "-m", 0, self.work / f"{host}.img", "16M")
             run("mount", "--mkdir", "-o", "loop", self.work / f"{host}.img", self.work / host)
             (self.work / host).chmod(0o700)
 

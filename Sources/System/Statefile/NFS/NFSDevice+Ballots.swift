@@ -1,4 +1,5 @@
 package import ByteFormat
+import Glibc
 import LinuxPlatform
 package import PoolModel
 package import StatefileLayout
@@ -99,7 +100,10 @@ extension RunFolder {
         deadline: MonotonicInstant
     ) throws(NFSError) {
         buffer.withMutableBytes(in: 0..<rowCount * fileBytes) { bytes in
-            bytes.update(repeating: 0)
+            // SAFETY: the pointer and its count are those of the span. Unoptimised, a loop takes 50 ms.
+            unsafe bytes.withUnsafeMutableBytes { raw in
+                if let start = raw.baseAddress { unsafe memset(start, 0, raw.count) }
+            }
         }
         var candidates = (0..<rowCount).map { listing.files(of: $0) }
         // The loop repeats only if a newest file has no intact record.
