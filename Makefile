@@ -9,10 +9,12 @@ export SCRATCH ?= .build
 PREFIX ?= /usr/local
 SYSCONFDIR ?= /etc
 DESTDIR ?=
-# For `make integration`: markers such as "page" or "ci and not libvirt", words of case names, and more options of pytest.
+# For `make integration`: markers such as "page" or "not ceph", words of case names, and more options of pytest.
 M ?=
 K ?=
 ARGS ?=
+# How many labs run side by side.
+export LANES ?= 5
 # What `make packages` builds. xcp is the RPM for XCP-ng and XenServer, and source the source RPM for EL 9 and 10.
 KINDS ?= $(shell packaging/this-release.sh)
 # With "no", it packs the programs of the last build.
@@ -25,12 +27,12 @@ binaries = $(SCRATCH)/release
 release = scripts/swift.sh build $(SCRATCH) --static-swift-stdlib -Xswiftc -gline-tables-only -Xcc -gline-tables-only \
 	-Xlinker --no-export-dynamic
 
-.PHONY: help deps build tools demo test test-all integration mutants fuzz lint format docs bench install uninstall packages clean
+.PHONY: help deps build tools demo test test-all integration soak mutants fuzz lint format docs bench install uninstall packages clean
 
 help:  ## Show this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 13
 
-deps:  ## Install the missing Debian packages for the build and the lab
+deps:  ## Install the missing Debian packages for the build
 	@scripts/install-deps.sh
 
 build: deps  ## Build the programs that hosts run
@@ -39,28 +41,28 @@ build: deps  ## Build the programs that hosts run
 tools: deps  ## Build those, and also the lab, the simulator and the generator of the reference
 	$(release)
 
-demo: deps  ## Pull the plug and the cables of a pool on this machine; XAPI=1: below a stand-in for XAPI
+demo:  ## Pull the plug and the cables of a pool on this machine; XAPI=1: below a stand-in for XAPI
 ifdef XAPI
 	@scripts/install-deps.sh --xapi
 	@scripts/quick.sh build
 	@Tests/Integration/xapi-demo $(SCRATCH)-quick/release
 else
+	@scripts/install-deps.sh --lab
 	@scripts/demo.sh
 endif
 
-test: deps  ## Run the unit tests, a short swarm and one storm in the lab
+test:  ## Run the unit tests, a short swarm and one failover in the lab
+	@scripts/install-deps.sh --lab
 	@scripts/test.sh
 
 test-all: test  ## Run what CI runs: also searches, mutants and more cases (root)
 	@scripts/test-more.sh
 
 integration: tools  ## Run the integration cases (root); choose some with M=MARKER or K=NAME
-	@scripts/prepare-cases.sh "$(M)"
-	@scripts/install-deps.sh --xapi
-	@packaging/xcp/build.sh $(binaries) $(SCRATCH)/xcp
-	$(if $(K)$(filter-out libvirt,$(M)),,scripts/quick.sh test --no-parallel --filter '^LibvirtTests\.')
-	PATH="$$PATH:$(abspath $(SCRATCH))/sushy/bin" /usr/bin/python3 -B -m pytest Tests/Integration --verbose \
-		--programs=$(binaries) --bundle=$(SCRATCH)/xcp -m "$(M)" -k "$(K)" $(ARGS)
+	@scripts/integration.sh "not soak" "$(M)" -k "$(K)" $(ARGS)
+
+soak: tools  ## Run the long storms and other repetitions (root; hours); M and K as above
+	@scripts/integration.sh soak "$(M)" -k "$(K)" $(ARGS)
 
 mutants: deps  ## Break the protocol on purpose, and see that the proof notices
 	@scripts/mutants.sh $(SCRATCH)

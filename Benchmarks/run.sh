@@ -4,13 +4,12 @@
 # usage: Benchmarks/run.sh BINARIES      (make bench)
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. scripts/lab-access.sh
 binaries=${1:?usage: Benchmarks/run.sh BINARIES}
 Benchmarks/simulator.sh "$binaries"
 echo
 Benchmarks/metrics.py "$binaries"
 echo
-if reason=$(lab_obstacle); then
+if ! reason=$(Tests/Integration/demo --check 2>&1); then
     echo "bench: skipped: $reason" >&2
     exit 2
 fi

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that building, testing and the lab need, and only those that are missing.
 #
-# usage: scripts/install-deps.sh [--servers | --xapi | --page | --recovery | --packages | --package-tests | --monitoring |
+# usage: scripts/install-deps.sh [--lab | --servers | --xapi | --page | --recovery | --packages | --package-tests | --monitoring |
 #                                 --docs | --ceph | --gluster | --repositories] [--check]
 #   --docs           also what scripts/site.sh needs
 #   --ceph           also Ceph's daemons, for the cases with the marker ceph; they need --servers too
@@ -10,7 +10,8 @@
 #   --tools   also virtnbdbackup and Ansible, for Tests/Integration/test_guest_tools.py
 #   --xapi    also the tools for the XAPI lab and the XCP-ng bundle
 #   --page    also Cockpit, Chromium, sos and tgt, for the tests of the page and the support bundle
-#   --servers also the iSCSI and NFS servers, libvirtd and QEMU, for the long tests
+#   --lab     also an NFS server, libvirtd and QEMU, for the demo and every lab
+#   --servers also those, an iSCSI target, and the tools of the integration suite
 #   --packages       also the tools that build the Debian and RPM packages and their repository
 #   --repositories   also those that make a yum repository, and the root of another Debian
 #   --package-tests  also those that check the packages, and what the containers need
@@ -26,13 +27,18 @@ packages=(
     libsystemd-dev libzstd-dev libtomlplusplus-dev fuse3 nftables iproute2 procps util-linux make git python3
     libbpf-dev libmnl-dev libmount-dev librados-dev librbd-dev python3-pytest python3-pytest-xdist python3-jsonschema
 )
-if [ "${1:-}" = --servers ]; then
-    packages+=(openvswitch-switch tgt nfs-ganesha nfs-ganesha-vfs rpcbind libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86)
-    packages+=(e2fsprogs bindfs strace qemu-utils qemu-block-extra swtpm swtpm-tools ovmf lvm2 virtinst python3-hypothesis)
-    # Since Debian 13, libvirt's storage pools, secrets and networks have packages of their own.
-    if grep -qsx ID=debian /etc/os-release && ! grep -q bookworm /etc/os-release; then
-        packages+=(libvirt-daemon-driver-{storage,secret,network})
-    fi
+lab=(nfs-ganesha nfs-ganesha-vfs rpcbind e2fsprogs bindfs)
+lab+=(libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86 qemu-utils)
+# Since Debian 13, libvirt's storage pools, secrets and networks have packages of their own.
+if grep -qsx ID=debian /etc/os-release && ! grep -q bookworm /etc/os-release; then
+    lab+=(libvirt-daemon-driver-{storage,secret,network})
+fi
+if [ "${1:-}" = --lab ]; then
+    packages+=("${lab[@]}")
+    shift
+elif [ "${1:-}" = --servers ]; then
+    packages+=("${lab[@]}")
+    packages+=(openvswitch-switch tgt strace curl qemu-block-extra swtpm swtpm-tools ovmf lvm2 virtinst python3-hypothesis)
     shift
 elif [ "${1:-}" = --recovery ]; then
     packages+=(fence-agents ipmitool openipmi openssl python3-requests python3-venv python3-fusepy binutils nfs-common)

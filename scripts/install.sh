@@ -84,7 +84,7 @@ install_files() {
     install -D -m 644 systemd/holdfast.catalog "$root/lib/systemd/catalog/holdfast.catalog"
     for file in docs/reference/man/*.[1-8]; do
         # The lab and the simulator are not installed.
-        case $file in */holdfast-lab.1 | */holdfast-sim.1) continue ;; esac
+        case $file in */holdfast-sim.1) continue ;; esac
         install -D -m 644 "$file" "$root/share/man/man${file##*.}/$(basename "$file")"
     done
     [ ! -f config/holdfast.toml ] || install -D -m 644 config/holdfast.toml "$sample"

@@ -6,10 +6,9 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 case ${1:-} in
-    quick) groups=() kernels=() ;;
-    page) groups=(page) kernels=() ;;
+    quick) groups=(lab) kernels=() ;;
+    page) groups=(servers page) kernels=() ;;
     packages) groups=(packages package-tests servers tools) kernels=() ;;
-    libvirt) groups=(servers tools page) kernels=(--short) ;;
     ceph) groups=(servers ceph) kernels=() ;;
     xapi) groups=(servers xapi) kernels=(--xen) ;;
     ci) groups=(docs servers xapi) kernels=() ;;

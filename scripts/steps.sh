@@ -33,7 +33,7 @@ skip() { echo "skipped  $1: $2" >>"$steps_logs/summary"; }
 
 # cases MINUTES NAME PATH OPTION...: adds a step with cases of the integration suite.
 cases() {
-    step "$1" "$2" /usr/bin/python3 -B -m pytest --verbose --durations=10 "${@:3}"
+    step "$1" "$2" scripts/as-root.sh /usr/bin/python3 -B -m pytest --verbose --durations=10 "${@:3}"
 }
 
 steps_say() { printf '[%2d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1"; }
@@ -80,7 +80,7 @@ steps_run() {
         { steps_say "FAILED: $name"; steps_excerpt "$log"; } >&2
     fi >>"$steps_logs/summary"
     # What pytest has skipped or left out, and its totals.
-    grep -aE '^(SKIPPED \[|LISTED: |=+ .* in [0-9.]+s)' "$log" | cut -c1-300 | sed 's/^/           /' >>"$steps_logs/summary"
+    grep -aE '^(SKIPPED \[|=+ .* in [0-9.]+s)' "$log" | cut -c1-300 | sed 's/^/           /' >>"$steps_logs/summary"
 }
 
 steps_run_lane() {

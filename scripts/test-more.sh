@@ -43,10 +43,9 @@ steps_yield=
 meanwhile
 step 20 "the rest of the quick build" scripts/quick.sh build --build-tests
 step 20 "what the required cases need" scripts/prepare-cases.sh ci
-# Labs mostly wait, and the profile `default` keeps its deadlines with several of them. The guests' data comes first.
-cases 35 "cases with libvirt" "${suite[@]}" -n 3 -m "ci and libvirt and not (ceph or kernel)"
-cases 20 "lab cases" "${suite[@]}" -n 3 -m "ci and not (libvirt or ceph or xapi or kernel)"
-cases 15 "cases below a stand-in for XAPI" "${suite[@]}" -n 2 -m "ci and xapi and not kernel"
+required=("${suite[@]}" --without=Tests/Integration/left-out.txt -m "not (soak or kernel or packages or ceph or page or quick)")
+cases 5 "count the cases that CI runs and leaves out" "${required[@]}" --collect-only
+cases 50 "integration cases" "${required[@]}" -n 4 --dist loadgroup
 steps_yield=6
 step 4 "the documentation site" scripts/site.sh "$programs"
 step 2 "no mutant in the programs" scripts/mutants.sh --absent-from "$programs"
@@ -60,10 +59,6 @@ step 8 "statefile on a real tgt and nfs-ganesha" scripts/quick.sh test --skip-bu
 # They repeat much of the simulator's steps, on the slower quick build.
 in_spare_time 40
 step 40 "long unit tests" scripts/quick.sh test --skip-build --filter '^LongTests\.'
-
-in_spare_time 10
-cases 90 "the listed cases" "${suite[@]}" --listed=Tests/Integration/spare-time.txt \
-    ${HOLDFAST_TEST_UNTIL:+--until="$HOLDFAST_TEST_UNTIL"}
 
 in_spare_time 30
 step 45 "release build" make build HOLDFAST_SKIP_DEPS=1

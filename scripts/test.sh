@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The quick tests: unit tests, a short swarm and one storm in the lab. scripts/test-more.sh runs the rest.
+# The quick tests: unit tests, a short swarm and one failover in the lab. scripts/test-more.sh runs the rest.
 #
 # usage: scripts/test.sh      (make test)
 # Exit status: 0 nothing failed (skipped steps are named, with the reason); 1 something failed.
@@ -10,10 +10,11 @@ cd "$(dirname "$0")/.."
 programs=${SCRATCH:-.build}-quick/release
 export HOLDFAST_SCOPE=test
 
-step 30 "quick build, with the tests" scripts/quick.sh build --build-tests
-step 15 "unit tests" scripts/quick.sh test --skip-build
+# The build has no time limit. Those below only end a step that hangs.
+scripts/quick.sh build --build-tests || exit 1
+step 60 "unit tests" scripts/quick.sh test --skip-build
 # glibc overwrites freed memory, so that a use of it crashes.
-step 4 "short swarm with managers" env MALLOC_PERTURB_=165 "$programs/holdfast-sim" swarm --managers --seeds 1..12 \
+step 30 "short swarm with managers" env MALLOC_PERTURB_=165 "$programs/holdfast-sim" swarm --managers --seeds 1..12 \
     --hosts 1..5 --found "$programs"
-cases 12 "storm in the lab" Tests/Integration/test_lab.py --programs="$programs" -m quick
+cases 30 "failover in the lab" Tests/Integration/test_lab.py --programs="$programs" -m quick
 finish

@@ -1,4 +1,4 @@
-# Runs every integration case, also those that CI leaves to other days and the slow ones (docs/internals/lab.md).
+# Runs every integration case, also those that CI leaves out, and the soak (docs/internals/lab.md).
 name: Everything
 
 on:
@@ -30,7 +30,7 @@ jobs:
           persist-credentials: false
       - run: git config --global --add safe.directory "$PWD" && scripts/install-deps.sh
       - run: make packages KINDS=debian13
-      - run: make integration ARGS="--part=${{ matrix.part }}/8 --packages=$PWD/.build/packages/debian13"
+      - run: make --keep-going integration soak ARGS="--part=${{ matrix.part }}/8 --packages=$PWD/.build/packages/debian13"
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

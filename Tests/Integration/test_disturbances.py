@@ -8,7 +8,7 @@ import time
 import pytest
 
 from lab import expect, happens, run, within
-from lab.cables import OneCable, StorageApart, TwoNetworks
+from lab.cables import OneCable, StorageApart, TwoNetworks, is_isolated
 from lab.guest import FileGuest, Guest
 from lab.pool import EmptyPool
 
@@ -42,7 +42,7 @@ def test_a_host_without_protected_vms_outlives_a_flap_with_stp(pool):
     within(15, "the bridge is found", lambda: "bridge-stp" in pool.holdfast("pool", "check", check=False).stdout)
     number = pool.status("lab3")["incarnation"]["number"]
     pool.unplug(1, "stor3")
-    within(20, "lab3 disarms", lambda: not pool.status("lab3")["fencing"]["isArmed"])
+    within(20, "lab3 waits with an open gate", lambda: is_isolated(pool, "lab3"))
     expect_no_reset(pool, 30)
     pool.wait_until_whole()
     expect(pool.status("lab3")["incarnation"]["number"] > number, "it is back under a new number")

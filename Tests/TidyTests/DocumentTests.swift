@@ -83,7 +83,7 @@ struct DocumentTests {
         let text = try SourceTree.text(of: "Sources/Engine/PoolModel/HoldfastVersion.swift")
         let version = try #require(text.split(separator: "\"").dropFirst().first)
         for page in [
-            "holdfast.1", "holdfast-sim.1", "holdfast-lab.1", "holdfastd.8", "holdfast-manager.8",
+            "holdfast.1", "holdfast-sim.1", "holdfastd.8", "holdfast-manager.8",
         ] {
             #expect(
                 try SourceTree.text(of: "docs/reference/man/\(page)").contains("Holdfast \(version)"),

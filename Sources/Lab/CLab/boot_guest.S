@@ -101,12 +101,13 @@ digit:
 
     movw $0, AT(packet_segment)
     movw $0x8000, AT(packet_offset)
-    movw $1, AT(packet_count)
     movb $0, WAITED
     movl $AT(timer), 8 * 4
 next_number:
     incl AT(number)
 again:
+    // After an error, the BIOS has put the number of transferred sectors there.
+    movw $1, AT(packet_count)
     movzbw AT(ticks), %cx
 pause:
     movb %ch, WAITED

@@ -29,6 +29,10 @@ def lab_obstacle():
         return "the lab needs /dev/fuse for its watchdogs and disks, and this machine has none"
     if run("unshare", "--net", "true", check=False).returncode:
         return "this machine refuses a new network namespace (unshare --net); is CAP_SYS_ADMIN dropped?"
+    if not any(line.split()[2] == "cgroup2" and os.access(line.split()[1], os.W_OK) for line in open("/proc/mounts")):
+        return "the lab needs a cgroup v2 file system that it may write to"
+    if os.uname().machine != "x86_64":
+        return "the lab's guests need an x86-64 machine"
     return None
 
 
@@ -379,4 +383,5 @@ class Lab:
 
     def services(self):
         """The processes of all daemons and managers."""
-        return {pid for pid, _ in self.processes(f"^[^ ]*(holdfastd|holdfast-manager) --config {self.root}/[^ ]*$")}
+        found = self.running("holdfastd") + self.running("holdfast-manager")
+        return {pid for _, pid, words in found if words[1] == "--config" and len(words) == 4}
