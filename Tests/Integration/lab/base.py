@@ -182,9 +182,12 @@ class Lab:
         self.away.discard(host)
 
     def wipe_statefile(self):
-        """Overwrites its beginning with zeros, behind the server's back."""
-        file = {"nfs": "server/statefile/statefile", "iscsi": "server/unit"}.get(self.options["statefile"], "statefile")
-        run("dd", "if=/dev/zero", f"of={self.root}/disks/{file}", "bs=64K", "count=16", "conv=notrunc,fsync")
+        """Fills its files with zeros, behind the server's back."""
+        files = {"nfs": "server/statefile/**/*", "iscsi": "server/unit"}.get(self.options["statefile"], "statefile")
+        for file in filter(Path.is_file, self.root.glob(f"disks/{files}")):
+            size = file.stat().st_size
+            os.truncate(file, 0)
+            os.truncate(file, size)
         self.wait_until_statefile_is_lost()
 
     def wait_until_statefile_is_lost(self):
