@@ -21,7 +21,7 @@ def setup_words(settings, file):
         for key, value in settings[section].items():
             if key not in ("name", "url", "path"):
                 words += ["--set", f"{section}.{key}={json.dumps(value)}"]
-    return words + ["--driver=libvirt", f'--set=manager.guest-directory="{settings["paths"]["run-directory"]}/guests"'] * ("OLD" in __import__("os").environ)  # TEMP
+    return words
 
 
 class BarePool(LibvirtLab):
