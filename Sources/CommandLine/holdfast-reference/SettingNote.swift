@@ -183,7 +183,6 @@ struct SettingNote {
                 "A write may land twice.",
                 unset: "`true` on multipath and NBD"
             ),
-            Self("manager.driver", "What runs the VMs; only the lab changes it.", manager.driver.rawValue),
             Self("manager.memory", "This host's memory for VMs.", unset: "three quarters of all"),
             Self("manager.libvirt-uri", "Where this host's libvirt answers.", manager.libvirtURI),
             Self(
@@ -191,7 +190,6 @@ struct SettingNote {
                 "How other hosts reach this libvirt: `ssh`, or a URI.",
                 unset: setUp
             ),
-            Self("manager.guest-directory", "The driver's files about its guests.", manager.guestDirectory),
             Self("metrics.http", "Serve metrics, without TLS or login.", "\(read.metrics.listen != nil)"),
             Self("metrics.listen", "The address for that.", unset: "port 9694 on loopback"),
             Self(

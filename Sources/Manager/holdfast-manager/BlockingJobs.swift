@@ -50,7 +50,7 @@ final class BlockingJobs: Sendable {
                 storage: HostStorage(nfsMounts: OwnMounts.read()),
                 watchdogObstacles: obstacles
             )
-            if settings.manager.driver == .libvirt { findings.libvirt = HostProbes.libvirtFiles() }
+            findings.libvirt = HostProbes.libvirtFiles()
             return .survey(findings)
         case .duty(let source):
             do throws(CephError) {

@@ -42,9 +42,7 @@ final class HostProbes: Sendable {
         if let figures = try? daemon.call(FiguresCommand()) { audit.take(figures, timing: status.timing) }
         for warning in status.warnings { audit.warnings[warning.code, default: []].append(warning.message) }
         examineCeph(status, own, into: &audit)
-        if settings.manager.driver == .libvirt {
-            audit.libvirt = libvirt(migrationURIs.filter { status.members.contains($0.key) })
-        }
+        audit.libvirt = libvirt(migrationURIs.filter { status.members.contains($0.key) })
         return audit
     }
 

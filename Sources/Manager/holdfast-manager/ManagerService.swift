@@ -50,7 +50,7 @@ final class ManagerService {
             )
         }
         boot = String(id.rawValue, radix: 16)
-        for directory in [settings.paths.runDirectory, settings.manager.guestDirectory] {
+        for directory in [settings.paths.runDirectory, settings.paths.guestDirectory] {
             do {
                 try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
             } catch {
@@ -73,7 +73,7 @@ final class ManagerService {
 
     /// The lock in the guest directory, held by the manager that owns the guests.
     private static func guestLockPath(_ settings: DaemonSettings) -> String {
-        settings.manager.guestDirectory + "/manager.lock"
+        settings.paths.guestDirectory + "/manager.lock"
     }
 
     /// The path of `holdfast`: beside this program in a build folder, else in the `bin` beside its `sbin`.
@@ -87,8 +87,8 @@ final class ManagerService {
     static func summary(_ settings: DaemonSettings) -> String {
         """
         \(settings.file): correct
-        driver \(settings.manager.driver.rawValue), \(settings.manager.memoryMiB) MiB for guests, \
-        their runtime files in \(settings.manager.guestDirectory)
+        \(settings.manager.memoryMiB) MiB for guests, \
+        their runtime files in \(settings.paths.guestDirectory)
         guest-cgroup \(settings.fencing.guestCgroup ?? "none: a fence cannot prove that guests are stopped")
         statefile \(settings.statefile.path), daemon \(settings.paths.daemonSocket), own socket \
         \(settings.paths.managerSocket)
@@ -118,7 +118,7 @@ final class ManagerService {
             {
                 let count = loop.guestCount
                 // In a shutdown nobody changes a guest any more.
-                if count > 0, settings.manager.driver == .libvirt, !SystemState.isStopping {
+                if count > 0, !SystemState.isStopping {
                     loop.stopWatching()
                 }
                 copies?.flush()
@@ -179,7 +179,7 @@ final class ManagerService {
             if case .noLockFile(let error) = guestLock.obstacle {
                 throw ManagerFailure(
                     .cannotCreate,
-                    "\(error): the manager cannot write its guest-directory, so this host starts no VM; repair that"
+                    "\(error): the manager cannot write its guest directory, so this host starts no VM; repair that"
                         + " file system"
                 )
             }
@@ -198,14 +198,11 @@ final class ManagerService {
         let manager = settings.manager
         var common = DriverSettings(
             boot: boot,
-            directory: manager.guestDirectory,
+            directory: settings.paths.guestDirectory,
             guestCgroup: settings.fencing.guestCgroup,
             totalMiB: settings.manager.memoryMiB
         )
         common.keyedDigest = { [keys] in keys.digest(of: $0) }
-        switch manager.driver {
-        case .process: return ProcessDriver(host: settings.host.name, common)
-        case .libvirt:
             var address = LibvirtAddress(
                 uri: manager.libvirtURI,
                 runDirectory: manager.libvirtRunDirectory,
@@ -216,7 +213,6 @@ final class ManagerService {
                 runDirectory: settings.paths.runDirectory
             )
             return try LibvirtDriver(address, common) { waker.wake() }
-        }
     }
 
     private func makeLoop(
@@ -230,7 +226,7 @@ final class ManagerService {
                 host: settings.host.name,
                 boot: systemBoot,
                 readInterval: interval,
-                migrationURI: settings.manager.driver == .libvirt ? settings.migrationURI : nil
+                migrationURI: settings.migrationURI
             ),
             daemon: DaemonClient(path: settings.paths.daemonSocket),
             driver: driver,

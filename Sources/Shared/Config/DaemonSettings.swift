@@ -176,6 +176,8 @@ package struct PathSettings: Sendable, Equatable {
     package static let shutdownFileName = "last-shutdown"
     /// Recordings of the engine's inputs.
     package var flightDirectory: String { stateDirectory + "/flight" }
+    /// The driver's own files about guests.
+    package var guestDirectory: String { stateDirectory + "/guests" }
 }
 
 /// The limits of the flight recorder.
@@ -202,24 +204,13 @@ package struct FlightSettings: Sendable, Equatable {
 
 /// The settings of `holdfast-manager`.
 package struct ManagerSettings: Sendable, Equatable {
-    /// Which hypervisor runs the guests.
-    package enum Driver: String, Sendable, CaseIterable {
-        /// Each guest is a process of this host; only the lab uses this.
-        case process
-        /// Each guest is a domain of libvirt.
-        case libvirt
-    }
-    /// Which hypervisor runs the guests.
-    package var driver = Driver.libvirt
     package var libvirtURI = "qemu:///system"
     /// Where libvirt keeps the emulators' pid files.
     package var libvirtRunDirectory = "/run/libvirt/qemu"
     /// Where other hosts' libvirtd reach this one's: a URI or `ssh`; nil for `qemu+tls://NAME/system`.
     package var migrationURI: String?
     /// Whether the manager exchanges SSH keys with the other hosts, and derives the URI.
-    package var migratesOverSSH: Bool { driver == .libvirt && migrationURI == "ssh" }
-    /// The driver's own files about guests.
-    package var guestDirectory = "/var/lib/holdfast/guests"
+    package var migratesOverSSH: Bool { migrationURI == "ssh" }
     /// This host's memory for guests; nil when the file does not say.
     package var memoryBytes: Int?
 }

@@ -240,7 +240,6 @@ extension FlightSettings {
 
 extension ManagerSettings {
     init(reading table: ConfigReader) {
-        driver = table.word("driver", default: .libvirt, among: Driver.allCases.map { ($0.rawValue, $0) })
         libvirtURI = table.text("libvirt-uri") ?? libvirtURI
         libvirtRunDirectory = table.path("libvirt-run-directory", default: libvirtRunDirectory)
         migrationURI = table.text("migration-uri")
@@ -248,7 +247,6 @@ extension ManagerSettings {
         where !uri.contains("://") && (key, uri) != ("migration-uri", "ssh") {
             table.complain(key, "must be a libvirt URI such as \"qemu:///system\"")
         }
-        guestDirectory = table.path("guest-directory", default: guestDirectory)
         if let text = table.text("memory") {
             memoryBytes = UnitText.bytes(text)
             if memoryBytes == nil {

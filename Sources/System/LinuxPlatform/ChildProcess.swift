@@ -70,9 +70,6 @@ package struct ChildProcess: ~Copyable, Sendable {
 
     deinit { if pidfd >= 0 { _ = hf_close(pidfd) } }
 
-    /// False if it has ended, or if this kernel cannot tell that with one call.
-    package var surelyRuns: Bool { pidfd >= 0 && hf_poll(pidfd, true, false, 0) == 0 }
-
     /// Waits for the process to end, however long that takes.
     package consuming func join() { hf_wait_for_child(pid) }
 

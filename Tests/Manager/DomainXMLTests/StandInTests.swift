@@ -86,18 +86,6 @@ struct DomainMediaTests {
 
 @Suite("A definition suits hosts of different versions")
 struct DomainVersionTests {
-    @Test func anAliasIsPinnedAndTheBuiltInWatchdogDropped() throws {
-        let aliases = ["q35": "pc-q35-7.2"]
-        let pinned = try domain("", machine: "pc-q35-7.2").tree
-        let new = try domain("", devices: "<watchdog model='itco' action='reset'/>").tree.portable(
-            aliases: aliases
-        )
-        #expect(new.tree == pinned && new.changes.count == 2)
-        let own = try domain("", devices: "<watchdog model='itco' action='pause'/>", machine: "pc-q35-10.0")
-            .tree
-        #expect(own.portable(aliases: aliases).tree == own)
-    }
-
     @Test(arguments: [
         ("<topology cores='2'/>", Bool?.some(false)), ("<topology sockets='2' cores='1'/>", nil),
         ("<topology cores='2'/><feature policy='require' name='ht'/>", true),

@@ -53,7 +53,7 @@ extension FuzzTarget {
             LivesetCommand.self,
             MoveMasterCommand.self, PermitStartCommand.self, PoolPlanCommand.self,
             RearmCommand.self,
-            VMDefinitionCommand.self, SubmitCommand.self, ProgressCommand.self, VMWhyCommand.self,
+            SubmitCommand.self, ProgressCommand.self, VMWhyCommand.self,
         ]
         for type in types { add(type) }
         return router

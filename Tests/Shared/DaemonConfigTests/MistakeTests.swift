@@ -130,11 +130,6 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
             "must be one of \"stay\", \"fence\""
         ),
         Spoiled(#"memory = "4 GiB""#, #"memory = "4 GB""#, "manager.memory = \"4 GB\": must be a size"),
-        Spoiled(
-            #"memory = "4 GiB""#,
-            #"driver = "kvm""#,
-            "manager.driver = \"kvm\": must be one of \"process\""
-        ),
         Spoiled("[statefile]", "[statefile", "line 7", "this is not valid TOML"),
     ]
 }

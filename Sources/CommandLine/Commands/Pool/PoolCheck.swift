@@ -128,19 +128,3 @@ extension Connection {
         return report
     }
 }
-
-extension RequestCommand {
-    /// Warns of the hosts that could not start a VM with its new definition.
-    func showObstacles(of vm: String) throws(CommandFailure) {
-        guard waiting.wait > 0 else { return }
-        fflush(nil)
-        let report = try connection.check(vm)
-        for line in report.lines { StandardError.write("warning: \(line)\n") }
-        guard report.unstartable.isEmpty else {
-            throw CommandFailure(
-                .reduced,
-                "no host can start '\(vm)'; repair the hosts, or correct its definition"
-            )
-        }
-    }
-}

@@ -10,10 +10,6 @@ struct HostOptions: ParsableArguments {
     @Option(help: "This host's name in the pool. (default: its short host name)")
     var name: String?
 
-    /// The lab's hosts run processes in place of VMs.
-    @Option(help: .private)
-    var driver = "libvirt"
-
     @Option(help: ArgumentHelp("The watchdog. (default: the first that can be used)", valueName: "device"))
     var watchdog: String?
 
@@ -50,16 +46,15 @@ struct HostOptions: ParsableArguments {
         do throws(HostTableError) { try StatefileHeader.check([name]) } catch {
             throw CommandFailure(.usage, "\(error), with --name")
         }
-        let hasSlices = driver == "libvirt" && SmallFile.exists("/sys/fs/cgroup/cgroup.controllers")
+        let hasSlices = SmallFile.exists("/sys/fs/cgroup/cgroup.controllers")
         let texts = [
-            "host.name": name, "pool.host-key-file": folder + "/host.key", "manager.driver": driver,
+            "host.name": name, "pool.host-key-file": folder + "/host.key", "manager.migration-uri": "ssh",
             source.address.path == nil ? "statefile.url" : "statefile.path": "\(source)",
             "statefile.chap-file": source.chapFile, "statefile.initiator-name": source.initiatorName,
             "fencing.watchdog": watchdog, "fencing.guest-cgroup": hasSlices ? HostOptions.guestSlice : nil,
         ]
         var tree = ConfigTree()
         for case (let key, let text?) in texts { tree.set(key, toText: text) }
-        if driver == "libvirt" { tree.set("manager.migration-uri", toText: "ssh") }
         if allowSoftdog { tree.set("fencing.allow-softdog", to: "true") }
         for one in set where !ConfigTree.belongsToPool(one.key) { tree.set(one.key, to: one.value) }
         return tree

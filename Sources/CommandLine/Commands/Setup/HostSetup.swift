@@ -132,7 +132,7 @@ struct HostSetup {
         return ["  host       \(settings.host.name)", "  statefile  \(settings.statefile.path)"] + networks
             + [
                 "  watchdog   \(device)\(WatchdogSysfs(device).identity.map { " (\($0))" } ?? "")",
-                "  VMs        driver \(settings.manager.driver.rawValue), \(settings.manager.memoryMiB) MiB of memory",
+                "  VMs        \(settings.manager.memoryMiB) MiB of memory",
                 "  timing     \(settings.timing.words): VMs restart about \(wait) after their host dies",
                 "  outages    \(Survival(settings, own: own).sentence)",
             ] + migration(settings) + warnings(settings, own).map { "  warning    " + $0 }

@@ -16,8 +16,7 @@ struct VM: ParsableCommand {
             CommandGroup(
                 name: "Occasional",
                 subcommands: [
-                    VMTestFailover.self, VMRegister.self, VMEdit.self, VMRename.self,
-                    VMRemove.self, VMAllowStart.self, VMAdmit.self, VMSharedFiles.self,
+                    VMTestFailover.self, VMRemove.self, VMAllowStart.self, VMAdmit.self, VMSharedFiles.self,
                 ]
             ),
         ]

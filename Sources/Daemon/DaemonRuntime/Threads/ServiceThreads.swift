@@ -161,8 +161,7 @@ enum ServiceThreads {
         deadline: MonotonicInstant
     ) -> String? {
         guard let routes = guests.routes else {
-            let isOpen = guests.mayRun && shared.settings.manager.driver == .libvirt
-            return isOpen ? "the manager has not named their disks" : nil
+            return guests.mayRun ? "the manager has not named their disks" : nil
         }
         return WriteProof(routes).risk(waitingUntil: deadline)?.description
     }

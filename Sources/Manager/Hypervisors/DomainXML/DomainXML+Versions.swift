@@ -1,25 +1,5 @@
 /// What differs between versions of libvirt and QEMU.
 extension XMLTree {
-    /// A definition from an operator in the form that suits every host, and what was changed for that.
-    ///
-    /// `aliases` has the machine type for each alias.
-    package func portable(aliases: [String: String]) -> (tree: XMLTree, changes: [String]) {
-        var (tree, changes) = (self, [String]())
-        let type = self["os"]?["type"]?.attributes ?? [:]
-        let alias = type["machine"] ?? (type["arch"] ?? "x86_64" == "x86_64" ? "pc" : "")
-        if let machine = aliases[alias] {
-            tree["os"]?["type"]?.attributes["machine"] = machine
-            changes.append("its machine type is \(machine), the newest '\(alias)' that all hosts have")
-        }
-        // Each q35 machine has this watchdog. libvirt 11 writes it down, and libvirt 9.0 refuses that.
-        let watchdog = XMLTree("watchdog", ["model": "itco", "action": "reset"])
-        if alias.contains("q35"), tree["devices"]?.children.contains(watchdog) == true {
-            tree["devices"]?.children.removeAll { $0 == watchdog }
-            changes.append("its built-in itco watchdog is not written down, because libvirt 9.0 refuses that")
-        }
-        return (tree, changes)
-    }
-
     /// The domain with the CPU check that a host can make before a start.
     ///
     /// libvirt writes `full` into the XML of every running domain. That also refuses the features that a

@@ -19,15 +19,6 @@ extension LibvirtDriver: GuestTracker {
         return recorded?.text ?? domain.tree.document
     }
 
-    package func portable(_ definition: String, aliases: [String: String]) -> (
-        text: String, changes: [String]
-    ) {
-        guard let (tree, changes) = (try? XMLTree(parsing: definition))?.portable(aliases: aliases),
-            !changes.isEmpty
-        else { return (definition, []) }
-        return (tree.document, changes)
-    }
-
     /// Finds XML that libvirt cannot read, and another VM's disk under any name.
     ///
     /// Every start checks again.

@@ -1,16 +1,5 @@
 import DaemonAPI
 
-/// `vm-definition`: the definition from which a VM starts next.
-///
-/// It may hold secrets, so only root may ask.
-package struct VMDefinitionCommand: AdminCommand {
-    package typealias Reply = NewDefinition
-    package static let name = "vm-definition"
-    package var vm: String
-
-    package init(vm: String) { self.vm = vm }
-}
-
 /// `pool-check`: which hosts could start which VMs.
 package struct PoolCheckCommand: AdminQuestion {
     package typealias Reply = PoolCheckReport

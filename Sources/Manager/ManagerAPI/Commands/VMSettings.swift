@@ -70,12 +70,10 @@ package struct VMSettingsChange: Codable, Hashable, Sendable {
     package var name: String
     /// New values for keys of `VMSpec.table`.
     package var settings: [String: String]
-    package var newName: String?
-    package var definition: NewDefinition?
 
     private enum CodingKeys: String, CodingKey {
         case name = "target"
-        case settings, newName, definition
+        case settings
     }
 
     package init(name: String, settings: [String: String] = [:]) {

@@ -9,10 +9,6 @@ package protocol GuestTracker: DefinitionStore {
     ///
     /// This call alone may wait, for at most 2 s in 10 s.
     func obstacle(to definition: String) -> String?
-    /// An operator's definition in the form that suits every host, and sentences about what was changed.
-    ///
-    /// `aliases` are the `HypervisorVersions.aliases` of the oldest host.
-    func portable(_ definition: String, aliases: [String: String]) -> (text: String, changes: [String])
 
     /// Names the pool's VMs.
     ///

@@ -12,7 +12,6 @@ import PoolModel
 /// answer. No handler waits for that, because one thread serves all callers. The request
 /// is *pending*, and the caller polls with its id.
 package enum ManagerRouter {
-
     /// Creates the router over the shared state.
     package static func make(_ shared: ManagerSharedState) -> AdminRouter {
         var router = AdminRouter()
@@ -41,22 +40,6 @@ package enum ManagerRouter {
             // The areas must have been read. A pool that was never enabled has no record in them.
             guard view.core?.payloads.isEmpty == false else { throw notOpen(view) }
             return ReportBuilder(view).assumingArmed.check(command.vm)
-        }
-        router.on(VMDefinitionCommand.self) { command, _ throws(AdminFailure) in
-            guard let record = try reports(shared).followedRecord, let vm = record.vm(command.vm) else {
-                throw unknown(command.vm)
-            }
-            if let home = vm.home {
-                let host = shared.view.liveset?.name(home.host) ?? "its home"
-                throw AdminFailure(
-                    .refusedByMaster,
-                    "'\(vm.name)' is an ordinary libvirt VM on \(host); use 'virsh dumpxml' and 'virsh edit' there"
-                )
-            }
-            return NewDefinition(
-                text: record.definitions[vm.definitionHash] ?? "",
-                basedOn: vm.definitionHash
-            )
         }
         router.on(HostWhyCommand.self) { command, _ throws(AdminFailure) in
             try reports(shared).host(try row(command.host, shared.view))

@@ -3,48 +3,31 @@ import ManagerAPI
 
 /// A request that the asking host checks and completes before it enters the record area.
 protocol CheckedRequest: Request {
-    mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError)
+    mutating func check(at intake: RequestIntake) throws(HypervisorError)
 }
 
 extension Registration: CheckedRequest {
-    mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {
-        let oldest = intake.view.hypervisorVersions.values.min { $0.qemu.lexicographicallyPrecedes($1.qemu) }
-        let portable = intake.tracker?.portable(definition, aliases: oldest?.aliases ?? [:])
-        definition = portable?.text ?? definition
-        try read(at: intake)
-        // The definition names a device of the host on which the operator works.
-        if needs?.migrationBlocker != nil, host == nil { host = intake.core?.orders.host }
-        try intake.consult(about: definition, of: name)
-        intake.remarks[id] = portable?.changes
-    }
-
     /// Fills in what only the driver can read from the definition.
-    mutating func read(at intake: RequestIntake) throws(HypervisorError) {
+    mutating func check(at intake: RequestIntake) throws(HypervisorError) {
         try intake.checkLength(name, spec.devices, spec.migrationBlocker, spec.policy?.ready)
         definition = try intake.accept(definition, of: name)
         needs = intake.driver.needs(of: definition)
         guard spec.memoryMiB == 0 else { return }
         guard let memory = needs?.memoryMiB else {
-            throw .badDefinition(name: name, reason: "it does not state the VM's memory; give --memory")
+            throw .badDefinition(name: name, reason: "it does not state the VM's memory")
         }
         spec.memoryMiB = memory
     }
 }
 
 extension VMSettingsChange: CheckedRequest {
-    mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {
-        try intake.checkLength(newName)
+    mutating func check(at intake: RequestIntake) throws(HypervisorError) {
         try intake.check(settings, for: VMSpec(), of: name)
-        guard let new = definition else { return }
-        let text = try intake.accept(new.text, of: name)
-        try intake.consult(about: text, of: name)
-        let basis = new.basedOn ?? intake.core?.newestRecord?.vm(name)?.definitionHash
-        definition = NewDefinition(text: text, basedOn: basis, needs: intake.driver.needs(of: text))
     }
 }
 
 extension MaintenanceRequest: CheckedRequest {
-    mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {
+    mutating func check(at intake: RequestIntake) throws(HypervisorError) {
         hostName = intake.name(host)
         if rebootsFrom != nil {
             rebootsFrom = intake.view.runningBoots[host]
@@ -58,7 +41,7 @@ extension MaintenanceRequest: CheckedRequest {
 }
 
 extension ConfirmOffRequest: CheckedRequest {
-    mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {
+    mutating func check(at intake: RequestIntake) throws(HypervisorError) {
         try intake.checkLength(name)
         // A member is not off, whatever became of a host of that name in a backup.
         let row = intake.view.hosts.firstIndex(of: name)
@@ -67,14 +50,14 @@ extension ConfirmOffRequest: CheckedRequest {
 }
 
 extension HostOrderRequest: CheckedRequest {
-    mutating func check(at intake: RequestIntake, id: String) {
+    mutating func check(at intake: RequestIntake) {
         let row = intake.view.hosts.firstIndex(of: host)
         givenAt = row.flatMap { intake.core?.payloads[$0]?.report.beatWallSeconds } ?? 0
     }
 }
 
 extension PoolSettingsChange: CheckedRequest {
-    mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {
+    mutating func check(at intake: RequestIntake) throws(HypervisorError) {
         try intake.check(settings, for: RecordSettings(), of: "(pool)")
         for rule in rules ?? [] { try intake.checkLength(rule.name) }
     }
@@ -82,9 +65,9 @@ extension PoolSettingsChange: CheckedRequest {
 
 extension PoolBackup: CheckedRequest {
     /// The hypervisor is not consulted, so that one bad VM does not keep the others out.
-    mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {
+    mutating func check(at intake: RequestIntake) throws(HypervisorError) {
         self = matched(to: intake.view.hosts)
-        for index in vms.indices { try vms[index].read(at: intake) }
+        for index in vms.indices { try vms[index].check(at: intake) }
         let budget = intake.core?.budget ?? RecordBudget(bytes: 0)
         let bytes = budget.size(of: vms.map(\.definition))
         guard bytes > budget.newVMBytes else { return }
@@ -94,14 +77,14 @@ extension PoolBackup: CheckedRequest {
 }
 
 extension PoolShutdownRequest: CheckedRequest {
-    mutating func check(at intake: RequestIntake, id: String) { boots = intake.view.runningBoots }
+    mutating func check(at intake: RequestIntake) { boots = intake.view.runningBoots }
 }
 
 extension SequenceRequest: CheckedRequest {
-    mutating func check(at intake: RequestIntake, id: String) throws(HypervisorError) {
+    mutating func check(at intake: RequestIntake) throws(HypervisorError) {
         try intake.checkLength(title, token)
         for index in steps.indices {
-            steps[index] = AnyRequest(try intake.checked(steps[index].body, id: id))
+            steps[index] = AnyRequest(try intake.checked(steps[index].body))
         }
     }
 }

@@ -6,8 +6,6 @@ import PoolModel
 final class RequestIntake: LoopPart {
     let shared: LoopState
     private let startGuard: StartGuard
-    /// By request: what this host has changed in its definition, for the answer.
-    var remarks: [String: [String]] = [:]
 
     /// How long a request waits for a master while high availability is off, when no host acts as one.
     private static let disabledTimeout = TimeSpan.seconds(5)
@@ -34,10 +32,7 @@ final class RequestIntake: LoopPart {
             let found =
                 request.addressee == .master
                 ? mastersAnswer(to: request, now) : hostsAnswers(to: request, now)
-            guard var answer = found else { continue }
-            if let changes = remarks.removeValue(forKey: request.id), answer.isAccepted {
-                answer.text = ([answer.text] + changes).joined(separator: "; ")
-            }
+            guard let answer = found else { continue }
             answers.append(answer)
             core?.forget(request.id)
         }
@@ -50,7 +45,7 @@ final class RequestIntake: LoopPart {
         request.by = String(request.by.unicodeScalars.prefix(100))
         do throws(HypervisorError) {
             try checkLength(request.vm)
-            request.request = AnyRequest(try checked(request.kind, id: request.id))
+            request.request = AnyRequest(try checked(request.kind))
         } catch { return "\(error); nothing was changed" }
         let isTaken = core?.ask(request) ?? false
         precondition(isTaken, "no more requests are taken than there is room for")
@@ -85,9 +80,9 @@ final class RequestIntake: LoopPart {
 
     // MARK: Checks for `CheckedRequest`
 
-    func checked(_ request: any Request, id: String) throws(HypervisorError) -> any Request {
+    func checked(_ request: any Request) throws(HypervisorError) -> any Request {
         guard var checked = request as? any CheckedRequest else { return request }
-        try checked.check(at: self, id: id)
+        try checked.check(at: self)
         return checked
     }
 
@@ -98,11 +93,6 @@ final class RequestIntake: LoopPart {
             throw .badDefinition(name: name, reason: reason)
         }
         return try driver.accept(text, named: name)
-    }
-
-    func consult(about definition: String, of name: String) throws(HypervisorError) {
-        guard let reason = tracker?.obstacle(to: definition) else { return }
-        throw .badDefinition(name: name, reason: reason)
     }
 
     /// Only known keys with short values may enter the record area.

@@ -44,8 +44,8 @@ enum DefinitionRules {
             "the pool record would need \(needed) of \(budget.bytes) bytes; remove VMs, or \(RecordRoom.remedy)"
     }
 
-    static func memoryRefusal(_ memoryMiB: Int?, _ needs: GuestNeeds?) -> String? {
-        guard let memoryMiB, let least = needs?.memoryMiB, memoryMiB < least else { return nil }
+    static func memoryRefusal(_ memoryMiB: Int, _ needs: GuestNeeds?) -> String? {
+        guard let least = needs?.memoryMiB, memoryMiB < least else { return nil }
         return
             "its definition takes \(least) MiB, so it cannot start with \(memoryMiB) MiB; change the definition"
     }
@@ -87,59 +87,5 @@ enum DefinitionRules {
                 "the VM '\(other.name)' keeps its UEFI variables in \(path) already; name another file in <nvram>"
         }
         return nil
-    }
-
-    /// Why the driver of a VM with these needs cannot follow its settings.
-    static func driverRefusal(_ spec: VMSpec, of name: String, _ needs: GuestNeeds?) -> String? {
-        guard needs?.uuid == nil, let policy = spec.policy else { return nil }
-        if policy.ready == "agent" || (policy.heartbeatSeconds ?? 0) > 0 {
-            return "'\(name)' has no guest agent: its driver offers none"
-        }
-        return nil
-    }
-
-    /// Why a change of a VM is refused; nil if it is not.
-    static func refusal(_ change: VMSettingsChange, of vm: VMEntry, _ transaction: RecordTransaction)
-        -> String?
-    {
-        let needs = change.definition?.needs ?? vm.needs
-        let spec: VMSpec
-        do throws(SettingError) { spec = try vm.spec.applying(change.settings) } catch {
-            return error.description
-        }
-        let memory = change.settings["memory"] == nil ? nil : spec.memoryMiB
-        if let reason = memoryRefusal(memory, needs) ?? driverRefusal(spec, of: vm.name, vm.needs) {
-            return reason
-        }
-        if let home = vm.home, change.newName != nil || change.definition != nil {
-            let command = change.newName == nil ? "edit" : "domrename"
-            return
-                "'\(vm.name)' is an ordinary libvirt VM on \(transaction.name(home.host));"
-                + " run 'virsh \(command)' there, and the pool follows"
-        }
-        if let name = change.newName {
-            if let reason = nameRefusal(name, needs) { return reason }
-            guard transaction.record.vm(name) == nil else { return "there is a VM '\(name)' already" }
-            guard vm.uuid != nil || vm.startOrders.isEmpty else {
-                return "its driver knows '\(vm.name)' only by name; stop it first"
-            }
-        }
-        guard let new = change.definition else { return nil }
-        guard new.basedOn == vm.definitionHash else {
-            return "the definition of '\(vm.name)' has changed meanwhile; make your change again"
-        }
-        if let uuid = vm.uuid, needs?.uuid != uuid {
-            return "'\(vm.name)' has the uuid \(uuid), which cannot change; register another VM instead"
-        }
-        let others = transaction.record.vms.filter { $0.name != vm.name }
-        return clash(needs, on: vm.place, isOn: vm.isWantedOn, with: others, transaction.keys)
-            ?? sizeRefusal(new.text, replacing: vm, transaction)
-    }
-
-    static func acceptance(_ change: VMSettingsChange) -> String {
-        if change.definition != nil { return "changed; the new definition applies from its next start" }
-        if change.newName != nil { return "renamed" }
-        return change.settings["memory"] == nil
-            ? "changed" : "changed; a running VM keeps the memory it started with"
     }
 }

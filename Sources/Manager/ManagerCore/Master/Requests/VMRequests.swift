@@ -21,7 +21,6 @@ extension Registration: MasterRequest {
 
     func refusal(among others: [VMEntry], _ transaction: RecordTransaction) -> String? {
         DefinitionRules.nameRefusal(name, needs) ?? spec.refusal
-            ?? DefinitionRules.driverRefusal(spec, of: name, needs)
             ?? DefinitionRules.lengthRefusal(definition)
             ?? DefinitionRules.memoryRefusal(spec.memoryMiB, needs)
             ?? DefinitionRules.clash(needs, on: host, isOn: isStarted, with: others, transaction.keys)
@@ -58,34 +57,29 @@ extension Registration: MasterRequest {
 
 extension VMSettingsChange: MasterRequest {
     var subject: String? { name }
-    var words: String {
-        definition != nil
-            ? "replace its definition" : newName.map { "rename it to \($0)" } ?? "set " + settings.words
-    }
+    var words: String { "set " + settings.words }
 
     func refusal(_ transaction: RecordTransaction) -> String? {
-        transaction.record.vm(name).flatMap { DefinitionRules.refusal(self, of: $0, transaction) }
+        guard let vm = transaction.record.vm(name) else { return nil }
+        do throws(SettingError) {
+            let spec = try vm.spec.applying(settings)
+            return settings["memory"] == nil ? nil : DefinitionRules.memoryRefusal(spec.memoryMiB, vm.needs)
+        } catch { return error.description }
     }
 
     func addsLoad(to record: PoolRecord) -> Bool {
         guard let entry = record.vm(name), entry.isWantedOn else { return false }
         let (old, new) = (entry.spec, (try? entry.spec.applying(settings)) ?? entry.spec)
         return new.priority == .restart && old.priority != .restart
-            || max(new.memoryMiB, definition?.needs?.memoryMiB ?? 0) > old.memoryMiB
+            || new.memoryMiB > old.memoryMiB
     }
 
-    func acceptance(_ transaction: RecordTransaction) -> String { DefinitionRules.acceptance(self) }
+    func acceptance(_ transaction: RecordTransaction) -> String {
+        settings["memory"] == nil ? "changed" : "changed; a running VM keeps the memory it started with"
+    }
 
     func apply(to record: inout PoolRecord, by _: String, wallSeconds: Int64) {
-        if let definition {
-            record.redefine(name, definition)
-            record.update(name) { [version = record.version] in
-                $0.checkedFrom = version
-                $0.failures = 0
-            }
-        }
         record.update(name) { $0.spec = (try? $0.spec.applying(settings)) ?? $0.spec }
-        if let newName { record.rename(name, to: newName) }
     }
 }
 
