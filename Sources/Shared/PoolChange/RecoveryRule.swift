@@ -83,10 +83,11 @@ package enum RecoveryRule {
         }
         let silent = pool.hosts.map(\.row).filter { answers[$0] == nil && !off.contains($0) }
         guard silent.isEmpty else {
+            let option = isMove ? "'holdfast pool recover --off'" : "--off"
             return ChangeRefusal(
                 "\(names(silent)) does not answer, and may still use the former statefile. Start holdfastd there;"
-                    + (isMove
-                        ? " a move needs every host" : " or switch the host off, and name it with --off")
+                    + (isMove && !hasBegun
+                        ? " a move needs every host" : " or switch the host off, and name it with \(option)")
             )
         }
         let obstacles = answers.sorted { $0.key < $1.key }.compactMap { row, answer in

@@ -42,12 +42,14 @@ struct RecoveryRuleTests {
         func refusal() -> String { RecoveryRule.refusal(answers, off: [], pool, isMove: true)?.text ?? "" }
         #expect(refusal().contains("no host is armed"))
         answers[0]?.isWorking = true
-        #expect(refusal().contains("lab3 does not answer"))
+        #expect(refusal().contains("lab3 does not answer") && refusal().hasSuffix("a move needs every host"))
         answers[2] = RecoveryAnswer()
         #expect(refusal().isEmpty)
         answers[0]?.isWorking = false
         answers[0]?.hasAbandoned = true
         #expect(refusal().isEmpty)
+        answers[2] = nil
+        #expect(refusal().hasSuffix("'holdfast pool recover --off'"))
     }
 
     @Test("a host that was off follows its peers' recovery, also while they are not armed")

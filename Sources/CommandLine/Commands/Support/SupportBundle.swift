@@ -54,7 +54,7 @@ struct SupportBundle: ParsableCommand {
     @Option(help: "How many days of the journal to include, 1 to 365.")
     var days = 7
 
-    @Flag(help: "Only save the daemon's flight recording for 'holdfast-sim replay', and print its path.")
+    @Flag(help: "Only save the daemon's flight recording, and print its path.")
     var flight = false
 
     @OptionGroup var connection: Connection

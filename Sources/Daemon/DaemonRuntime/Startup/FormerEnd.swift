@@ -38,7 +38,7 @@ struct FormerEnd: Equatable, Sendable {
                 fields: ["REASON": "unclean"]
             )
         }
-        let file = recording.map { "; 'holdfast-sim replay \($0)' shows what led to it" } ?? ""
+        let file = recording.map { "; its flight recording is \($0)" } ?? ""
         return EventRecord(
             .formerLife,
             .warning,
