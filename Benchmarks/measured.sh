@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Prints the folder of the optimised programs and tests to measure. Builds them first if no folder is given.
 #
-# usage: Benchmarks/measured.sh [FOLDER]      FOLDER as it is left by `make test`: .build-test/release
+# usage: Benchmarks/measured.sh [FOLDER]      FOLDER as an earlier run has left it: .build-test/release
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -9,6 +9,5 @@ if [ -n "${1:-}" ]; then
     realpath "$1"
     exit
 fi
-flags=(--scratch-path .build-test -c release -Xswiftc -enable-testing)
-swift build "${flags[@]}" --build-tests >&2
-realpath "$(swift build "${flags[@]}" --show-bin-path)"
+scripts/swift.sh build .build-test --build-tests -Xswiftc -enable-testing >&2
+realpath .build-test/release

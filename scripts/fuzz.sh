@@ -11,7 +11,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 export scratch=${SCRATCH:-.build}-fuzz seconds=${1:-600}
 # gold 2.40 stops with an internal error on the sanitizer's runtime.
-HOLDFAST_SCOPE=fuzz swift build --scratch-path "$scratch" -c release -debug-info-format none --product holdfast-fuzz \
+HOLDFAST_SCOPE=fuzz scripts/swift.sh build "$scratch" --product holdfast-fuzz \
     -Xswiftc -sanitize=fuzzer,address -Xswiftc -enable-testing -Xcxx -O0 -Xswiftc -use-ld=lld
 
 fuzz() {

@@ -14,7 +14,6 @@ cd "$(dirname "$0")/.."
 
 verb=${1:?}; binaries=${2:?}; destdir=${3-}; prefix=${4:?}; sysconfdir=${5:?}
 root=$destdir$prefix
-user_programs=(holdfast)
 system_programs=(holdfastd holdfast-manager)
 units_folder=$destdir${UNIT_DIRECTORY:-$prefix/lib/systemd/system}
 install_program=(install -m 755)
@@ -24,21 +23,21 @@ sample=$destdir$sysconfdir/holdfast/holdfast.toml.sample
 hook=$destdir/etc/libvirt/hooks/qemu.d/holdfast
 ssh_settings=$destdir/etc/ssh/ssh_config.d/holdfast.conf
 
-completion_path() {  # SHELL PROGRAM
+completion_path() {  # SHELL
     case $1 in
-        bash) printf '%s' "$root/share/bash-completion/completions/$2" ;;
-        zsh) printf '%s' "$root/share/zsh/${ZSH_FOLDER:-site-functions}/_$2" ;;
-        fish) printf '%s' "$root/share/fish/vendor_completions.d/$2.fish" ;;
+        bash) printf '%s' "$root/share/bash-completion/completions/holdfast" ;;
+        zsh) printf '%s' "$root/share/zsh/${ZSH_FOLDER:-site-functions}/_holdfast" ;;
+        fish) printf '%s' "$root/share/fish/vendor_completions.d/holdfast.fish" ;;
     esac
 }
 
 install_programs() {
     local program
-    for program in "${user_programs[@]}" "${system_programs[@]}"; do
+    for program in holdfast "${system_programs[@]}"; do
         [ -x "$binaries/$program" ] || { echo "install: no $binaries/$program; run 'make build' first" >&2; exit 2; }
     done
     install -d "$root/bin" "$root/sbin"
-    for program in "${user_programs[@]}"; do "${install_program[@]}" "$binaries/$program" "$root/bin/"; done
+    "${install_program[@]}" "$binaries/holdfast" "$root/bin/"
     for program in "${system_programs[@]}"; do "${install_program[@]}" "$binaries/$program" "$root/sbin/"; done
     # Only this program needs Ceph's libraries, and a build may leave it out.
     if [ -x "$binaries/holdfast-ceph" ]; then
@@ -47,16 +46,14 @@ install_programs() {
 }
 
 install_completions() {
-    local shell program path
-    for program in "${user_programs[@]}"; do
-        for shell in bash zsh fish; do
-            path=$(completion_path "$shell" "$program")
-            install -d "$(dirname "$path")"
-            "$binaries/$program" --generate-completion-script "$shell" >"$path"
-            # A completion is read by the shell, and never executed.
-            sed -i '1{/^#!/d}' "$path"
-            chmod 644 "$path"
-        done
+    local shell path
+    for shell in bash zsh fish; do
+        path=$(completion_path "$shell")
+        install -d "$(dirname "$path")"
+        "$binaries/holdfast" --generate-completion-script "$shell" >"$path"
+        # A completion is read by the shell, and never executed.
+        sed -i '1{/^#!/d}' "$path"
+        chmod 644 "$path"
     done
 }
 
@@ -109,10 +106,8 @@ tell_system() {
 
 remove_files() {
     local program shell file
-    for program in "${user_programs[@]}"; do
-        rm -f "$root/bin/$program"
-        for shell in bash zsh fish; do rm -f "$(completion_path "$shell" "$program")"; done
-    done
+    rm -f "$root/bin/holdfast"
+    for shell in bash zsh fish; do rm -f "$(completion_path "$shell")"; done
     for program in "${system_programs[@]}"; do rm -f "$root/sbin/$program"; done
     for file in systemd/*.service systemd/*.timer; do rm -f "$units_folder/$(basename "$file")"; done
     for file in systemd/tmpfiles.d/*.conf; do rm -f "$root/lib/tmpfiles.d/$(basename "$file")"; done
