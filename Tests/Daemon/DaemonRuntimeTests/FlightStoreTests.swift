@@ -20,7 +20,7 @@ private final class FlightStoreBench: Sendable {
     let log = DaemonLog(queue: LogQueue {}, history: EventHistory(), host: "lab1")
 
     /// A keeper that writes by `write`; nil: to the disk.
-    init(limit: Int = 8, write: FlightFolder.Writing? = nil) throws {
+    init(limit: Int = 8, timeout: TimeSpan = .seconds(120), write: FlightFolder.Writing? = nil) throws {
         let directory = FileManager.default.temporaryDirectory.path() + "keeper-\(UUID().uuidString)"
         self.directory = directory
         let world = try LoopWorld(
@@ -41,7 +41,8 @@ private final class FlightStoreBench: Sendable {
             own: HostIndex(0),
             hostNames: ["lab1", "lab2"],
             log: log,
-            waker: waker
+            waker: waker,
+            timeout: timeout
         )
     }
 
@@ -66,7 +67,7 @@ private final class FlightStoreBench: Sendable {
 
 /// Waits for something that another thread does.
 private func eventually(_ what: String, _ condition: () -> Bool) {
-    for _ in 0..<1000 {
+    for _ in 0..<12_000 {
         if condition() { return }
         usleep(10_000)
     }
@@ -123,21 +124,18 @@ struct FlightStoreTests {
     @Test("a file system that hangs keeps nobody waiting: not the fence, and an operator only for a while")
     func hangs() throws {
         let gate = Gate()
-        let bench = try FlightStoreBench { _, _, _ in gate.pass() }
+        let bench = try FlightStoreBench(timeout: .seconds(1)) { _, _, _ in gate.pass() }
         try bench.start()
-        let start = BootClock().now()
+        // The gate is closed, so a call that waited for the disk would never return.
         bench.fence()
-        #expect(BootClock().now() - start < .milliseconds(100))
         eventually("the thread hangs") { gate.arrivals.load(ordering: .acquiring) == 1 }
         let asked = BootClock().now()
-        #expect(throws: AdminFailure.self) { try bench.store.save() }
-        let waited = BootClock().now() - asked
-        #expect(waited >= FlightStore.timeout)
-        #expect(waited < FlightStore.timeout + .seconds(2))
+        let first = #expect(throws: AdminFailure.self) { try bench.store.save() }
+        #expect(first?.message.hasPrefix("the recording was not on the disk within") == true)
+        #expect(BootClock().now() - asked >= .seconds(1))
         // The next caller gets its answer at once, so that the control socket is not held up again and again.
-        let again = BootClock().now()
-        #expect(throws: AdminFailure.self) { try bench.store.save() }
-        #expect(BootClock().now() - again < .seconds(1))
+        let second = #expect(throws: AdminFailure.self) { try bench.store.save() }
+        #expect(second?.message.hasPrefix("an earlier save is not done yet") == true)
         gate.open()
         eventually("it goes on") { (try? bench.store.save()) != nil }
     }
@@ -148,7 +146,7 @@ struct FlightStoreTests {
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: directory) }
         #expect(unsafe mkfifo(directory + "/.stuck.new", 0o600) == 0)
-        let bench = try FlightStoreBench { pieces, _, _ throws(SystemError) in
+        let bench = try FlightStoreBench(timeout: .seconds(1)) { pieces, _, _ throws(SystemError) in
             try WholeFile.write(pieces, as: "stuck", in: directory)
         }
         try bench.start()

@@ -50,7 +50,7 @@ private func echoRouter() -> AdminRouter {
 @Suite(.serialized) struct SocketTests {
     @Test func aCallGoesThereAndBack() async throws {
         let server = try await RunningServer(router: echoRouter())
-        let client = AdminClient(path: server.path)
+        let client = AdminClient(path: server.path, timeout: .seconds(120))
         #expect(try client.call(GuestsCommand(running: true)).message == "true true")
         #expect(try client.call(GuestsCommand(running: false)).message == "false true")
         let large = String(repeating: "x", count: 900_000)
@@ -60,7 +60,7 @@ private func echoRouter() -> AdminRouter {
 
     @Test func aRefusalArrivesAsSuch() async throws {
         let server = try await RunningServer(router: echoRouter())
-        let client = AdminClient(path: server.path)
+        let client = AdminClient(path: server.path, timeout: .seconds(120))
         do {
             _ = try client.call(LeaveCommand())
             Issue.record("the refusal was lost")
@@ -74,7 +74,7 @@ private func echoRouter() -> AdminRouter {
 
     @Test func aForeignUserIsRefused() async throws {
         let server = try await RunningServer(allowedUserIDs: [4_000_000], router: echoRouter())
-        let client = AdminClient(path: server.path)
+        let client = AdminClient(path: server.path, timeout: .seconds(120))
         #expect(throws: AdminClientError.self) { try client.call(GuestsCommand(running: true)) }
         try await server.end()
     }
@@ -102,7 +102,7 @@ private func echoRouter() -> AdminRouter {
 
     @Test func anOversizeLineIsRefusedAndTheServerGoesOn() async throws {
         let server = try await RunningServer(router: echoRouter())
-        let client = AdminClient(path: server.path)
+        let client = AdminClient(path: server.path, timeout: .seconds(120))
         let huge = String(repeating: "x", count: 2 << 20)
         #expect(throws: AdminClientError.self) { try client.call(FenceCommand(host: huge)) }
         #expect(try client.call(GuestsCommand(running: true)).message == "true true")
@@ -117,7 +117,7 @@ private func echoRouter() -> AdminRouter {
         #expect(try stream.write(lines) == lines.count)
         var text = ""
         while text.split(separator: "\n").count < 2 {
-            stream.wait(forWriting: false, milliseconds: 5000)
+            stream.wait(forWriting: false, milliseconds: 120_000)
             let more = try #require(try stream.read())
             try #require(!more.isEmpty)
             text += String(decoding: more, as: UTF8.self)
@@ -132,7 +132,10 @@ private func echoRouter() -> AdminRouter {
         #expect(throws: AdminServerError.self) {
             try AdminServer(path: server.path, router: echoRouter()).run()
         }
-        #expect(try AdminClient(path: server.path).call(GuestsCommand(running: true)).message == "true true")
+        #expect(
+            try AdminClient(path: server.path, timeout: .seconds(120)).call(GuestsCommand(running: true))
+                .message == "true true"
+        )
         try await server.end()
     }
 

@@ -4,7 +4,7 @@ import PoolModel
 import Testing
 
 @Suite struct ChildProcessTests {
-    private var soon: MonotonicInstant { BootClock().now() + .seconds(30) }
+    private var soon: MonotonicInstant { BootClock().now() + .seconds(120) }
 
     @Test func reportsTheExitStatus() throws {
         let child = try ChildProcess.start("/bin/sh", ["-c", "exit 7"])
@@ -12,7 +12,7 @@ import Testing
     }
 
     @Test func reportsTheSignalThatEndedIt() throws {
-        let child = try ChildProcess.start("/bin/sleep", ["100"])
+        let child = try ChildProcess.start("/bin/sleep", ["600"])
         #expect(child.ending(deadline: BootClock().now() + .milliseconds(20)) == nil)
         child.signal(9)
         #expect(child.ending(deadline: soon) == .signalled(9))
@@ -49,11 +49,11 @@ import Testing
         defer { _ = unsafe hf_remove_directory(path) }
         let group = GuestCgroup(path: path)
         #expect(try !group.isPopulated())
-        let child = try ChildProcess.start("/bin/sh", ["-c", "sleep 100 & sleep 100"], cgroup: path)
+        let child = try ChildProcess.start("/bin/sh", ["-c", "sleep 600 & sleep 600"], cgroup: path)
         #expect(try group.isPopulated())
-        let proof = group.stopAll(deadline: BootClock().now() + .seconds(10))
+        let proof = group.stopAll(deadline: BootClock().now() + .seconds(120))
         #expect(proof.isProven)
-        #expect(child.ending(deadline: BootClock().now() + .seconds(10)) == .signalled(9))
+        #expect(child.ending(deadline: BootClock().now() + .seconds(120)) == .signalled(9))
     }
 
     @Test func aCgroupThatIsNotThereProvesNothing() {

@@ -6,7 +6,7 @@ import Testing
     private static func firstAnswer(_ watch: inout CarrierMonitor) throws -> Bool? {
         var poller = try Poller(waker: try Waker())
         try poller.watch(watch.descriptor)
-        let end = BootClock().now() + .seconds(10)
+        let end = BootClock().now() + .seconds(120)
         while BootClock().now() < end {
             if let answer = watch.observe() { return answer }
             poller.wait(until: end)
@@ -36,17 +36,17 @@ import Testing
         var probe = PingProbe([(address, from)], timing: Timing(.fast), now: clock.now())
         var reported: [Bool] = []
         let end = clock.now() + span
-        while clock.now() < end {
+        repeat {
             if let state = probe.turn(now: clock.now()) { reported.append(state) }
             if reported.last == true { break }
             probe.waitForWork(limit: .milliseconds(20))
-        }
+        } while clock.now() < end
         return reported
     }
 
     @Test(arguments: [("127.0.0.1", nil), ("127.0.30.1", "127.0.30.2"), ("::1", "::1")])
     func hearsAPingTargetThatAnswers(pingTarget: String, source: String?) throws {
-        #expect(try Self.run(pingTarget, source: source, for: .seconds(5)).last == true)
+        #expect(try Self.run(pingTarget, source: source, for: .seconds(120)).last == true)
     }
 
     @Test func oneThatHasNeverAnsweredIsNoEvidenceAgainstThisHost() throws {

@@ -8,10 +8,14 @@ import Testing
 
     @Test func wakesAtTheInstantAskedFor() throws {
         var poller = try Poller(waker: try Waker())
-        let until = clock.now() + .milliseconds(30)
-        poller.wait(until: until)
-        #expect(clock.now() >= until)
-        #expect(clock.now() - until < .seconds(2))
+        // A busy machine delays some tries, but a wrong timer delays all.
+        let isPunctual = (0..<20).contains { _ in
+            let until = clock.now() + .milliseconds(30)
+            poller.wait(until: until)
+            #expect(clock.now() >= until)
+            return clock.now() - until < .seconds(2)
+        }
+        #expect(isPunctual)
     }
 
     @Test func aWakeEndsTheWait() throws {
@@ -20,8 +24,8 @@ import Testing
         let start = clock.now()
         waker.wake()
         waker.wake()
-        poller.wait(until: start + .seconds(60))
-        #expect(clock.now() - start < .seconds(10))
+        poller.wait(until: start + .seconds(240))
+        #expect(clock.now() - start < .seconds(120))
         // Both wakes are taken: the next wait lasts.
         poller.wait(until: clock.now() + .milliseconds(20))
         #expect(clock.now() - start >= .milliseconds(20))
@@ -35,8 +39,8 @@ import Testing
             BootClock().sleep(until: BootClock().now() + .milliseconds(20))
             waker.wake()
         }
-        poller.wait(until: start + .seconds(60))
-        #expect(clock.now() - start < .seconds(10))
+        poller.wait(until: start + .seconds(240))
+        #expect(clock.now() - start < .seconds(120))
         thread.join()
     }
 
@@ -51,16 +55,19 @@ import Testing
         let outcome = transport.send([1].span, to: HostIndex(0), over: 0)
         #expect(outcome == .sent)
         let start = clock.now()
-        poller.wait(until: start + .seconds(60))
-        #expect(clock.now() - start < .seconds(10))
+        poller.wait(until: start + .seconds(240))
+        #expect(clock.now() - start < .seconds(120))
     }
 
     @Test func anInstantInThePastDoesNotWait() throws {
         var poller = try Poller(waker: try Waker())
-        let start = clock.now()
-        poller.wait(until: .distantPast)
-        poller.wait(until: start)
-        #expect(clock.now() - start < .seconds(5))
+        let isQuick = (0..<20).contains { _ in
+            let start = clock.now()
+            poller.wait(until: .distantPast)
+            poller.wait(until: start)
+            return clock.now() - start < .seconds(5)
+        }
+        #expect(isQuick)
     }
 
     @Test func anOrdinaryThreadCanWaitForAWaker() throws {

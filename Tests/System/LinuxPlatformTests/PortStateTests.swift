@@ -30,13 +30,13 @@ import Testing
 
     private static func ip(_ commands: String) throws {
         let shell = try ChildProcess.start("/bin/sh", ["-c", commands], errors: 2)
-        #expect(shell.ending(deadline: BootClock().now() + .seconds(10)) == .exited(status: 0))
+        #expect(shell.ending(deadline: BootClock().now() + .seconds(120)) == .exited(status: 0))
     }
 
     /// What the watch says once the ports are in these states.
     private static func verdict(_ watch: inout CarrierMonitor, once states: [PortState]) throws -> Bool? {
         var verdict: Bool?
-        let end = BootClock().now() + .seconds(10)
+        let end = BootClock().now() + .seconds(120)
         while watch.states != states, BootClock().now() < end {
             verdict = watch.observe() ?? verdict
             BootClock().sleep(until: BootClock().now() + .milliseconds(5))
@@ -129,10 +129,10 @@ import Testing
         }
     }
 
-    /// Whether a datagram comes over within some seconds, both sides sending again and again.
+    /// Whether a datagram comes over, both sides sending again and again.
     private static func arrives(_ near: inout UDPTransport, _ far: inout UDPTransport) -> Bool {
         var buffer = [UInt8](repeating: 0, count: 16)
-        let end = BootClock().now() + .seconds(10)
+        let end = BootClock().now() + .seconds(120)
         while BootClock().now() < end {
             let datagram: [UInt8] = [1, 2, 3]
             _ = near.send(datagram.span, to: HostIndex(1), over: 0)

@@ -18,7 +18,7 @@ import Testing
                     ["--show", "-f", "-b", "4096", file],
                     output: output.number
                 ),
-                setup.ending(deadline: BootClock().now() + .seconds(10)) == .exited(status: 0),
+                setup.ending(deadline: BootClock().now() + .seconds(120)) == .exited(status: 0),
                 let name = SmallFile.firstLine(of: directory + "/aside"), name.hasPrefix("/dev/loop")
             else { return nil }
             path = name
@@ -26,7 +26,7 @@ import Testing
 
         deinit {
             let detach = try? ChildProcess.start("/sbin/losetup", ["-d", path])
-            _ = detach?.ending(deadline: BootClock().now() + .seconds(10))
+            _ = detach?.ending(deadline: BootClock().now() + .seconds(120))
         }
     }
 

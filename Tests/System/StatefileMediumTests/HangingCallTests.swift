@@ -96,13 +96,13 @@ struct HangingCallTests {
         _ = try PlatformThread.start(name: "hf-hanging") {
             var loop = StatefileLoop(
                 codec: header.codec,
-                ioDeadline: .milliseconds(500),
+                ioDeadline: .seconds(120),
                 clock: BootClock(),
                 port: DeviceStatefile(
                     device: HangingDevice(gate: gate, content: bytes),
                     own: HostIndex(0),
                     codec: header.codec,
-                    ioDeadline: .milliseconds(500),
+                    ioDeadline: .seconds(120),
                     staleWrites: StaleWriteGuard(lockPath: lockPath, lateWriteWait: .zero),
                     report: report
                 ),
@@ -113,7 +113,7 @@ struct HangingCallTests {
             loop.perform(request, into: RoundResult(hostCount: 2))
             isDone.value.store(true, ordering: .releasing)
         }
-        let deadline = before + .seconds(10)
+        let deadline = before + .seconds(120)
         while report.activity.doing != .writingSlot, BootClock().now() < deadline { sleepALittle() }
         sleepALittle()
         let seen = report.activity

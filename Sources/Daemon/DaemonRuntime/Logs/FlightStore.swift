@@ -21,8 +21,7 @@ final class FlightStore: Sendable {
     }
 
     /// How long an operator's request waits for the disk.
-    static let timeout = TimeSpan.seconds(3)
-
+    private let timeout: TimeSpan
     private let ring: FlightRing
     private let folder: FlightFolder
     private let own: HostIndex
@@ -39,8 +38,10 @@ final class FlightStore: Sendable {
         own: HostIndex,
         hostNames: [String],
         log: DaemonLog,
-        waker: Waker
+        waker: Waker,
+        timeout: TimeSpan = .seconds(3)
     ) throws(SystemError) {
+        self.timeout = timeout
         self.ring = ring
         self.folder = folder
         self.own = own
@@ -91,7 +92,7 @@ final class FlightStore: Sendable {
             )
         }
         waker.wake()
-        let deadline = BootClock().now() + FlightStore.timeout
+        let deadline = BootClock().now() + timeout
         while true {
             let answer = state.withLock { $0.answer }
             if let answer, answer.ticket == ticket { return try answer.result.get() }
@@ -100,7 +101,7 @@ final class FlightStore: Sendable {
         }
         throw AdminFailure(
             .timedOut,
-            "the recording was not on the disk within \(FlightStore.timeout); it will be written to"
+            "the recording was not on the disk within \(timeout); it will be written to"
                 + " \(folder.directory) when the disk responds"
         )
     }
