@@ -1,7 +1,7 @@
 import ManagerAPI
 import PoolModel
 
-/// The rules that every driver must follow, one per case; they are tested on the real hypervisor.
+/// The rules that the driver must follow, one per case; they are tested on the real hypervisor.
 package enum DriverContract: String, CaseIterable, Sendable {
     /// Without a permit, or with a lease that ended, nothing runs and nothing is left.
     case refusedStart = "a refused start leaves nothing"
@@ -13,8 +13,6 @@ package enum DriverContract: String, CaseIterable, Sendable {
     case stop = "a guest that is asked to stop ends as stopped"
     /// A killed guest also ends as stopped.
     case kill = "a killed guest ends as stopped"
-    /// The driver distinguishes a guest's shutdown from a crash.
-    case ownEnd = "a shutdown inside the guest is told from a crash"
     /// The next run of the manager finds the guest.
     case adoption = "the next manager finds the guest with its order"
     /// An incoming guest does not run, and can be cancelled.
@@ -34,7 +32,6 @@ package enum DriverContract: String, CaseIterable, Sendable {
         case .badDefinition: trial.badDefinition()
         case .stop: try trial.stop(byForce: false)
         case .kill: try trial.stop(byForce: true)
-        case .ownEnd: try trial.ownEnds()
         case .adoption: try trial.adoption()
         case .prepareIncoming: try trial.prepareIncoming()
         case .migrateOut: try trial.migrateOut()
@@ -81,6 +78,7 @@ final class DriverCase {
     private func order(_ definition: String) -> GuestSpec {
         GuestSpec(
             name: DriverCase.name,
+            uuid: ground.uuid,
             memoryMiB: 64,
             definition: definition,
             orderID: "e3-17",
@@ -104,18 +102,11 @@ final class DriverCase {
         }
     }
 
-    /// Starts a sample guest; false if the driver does not support it.
-    private func begin(_ sample: SampleGuest = .runs) throws -> Bool {
-        guard let definition = ground.definition(sample) else { return false }
-        try start(definition)
-        return true
-    }
-
     /// Resumes the guest that migrated to host 1.
     private func resume(_ permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError) {
         let driver = drivers[1]
         try driver.insist(on: DriverCase.name, timeout: ground.timeout) { () throws(HypervisorError) in
-            try driver.resume(DriverCase.name, permit: permit)
+            try driver.resume(ground.uuid, permit: permit)
         }
     }
 
@@ -131,7 +122,7 @@ final class DriverCase {
     // MARK: Clauses
 
     func refusedStart() throws {
-        guard let definition = ground.definition(.runs) else { return }
+        let definition = ground.definition(.runs)
         do {
             try start(definition) { () throws(StartRefusal) in throw StartRefusal("no") }
             expect(false, "a start without a permit was no error")
@@ -147,23 +138,23 @@ final class DriverCase {
     }
 
     func start() throws {
-        guard try begin() else { return }
+        try start(ground.definition(.runs))
         expect(eventually { isExecuting(0) }, "a permitted start does not execute")
         expect(eventually { state(drivers[0])?.state == .running }, "it is not listed as running")
         let guest = state(drivers[0])
         expect(guest?.orderID == "e3-17", "it is listed with order \(guest?.orderID ?? "none")")
         expect(guest?.incarnation == IncarnationNumber(5), "it is listed with another incarnation")
         do {
-            _ = try begin()
+            try start(ground.definition(.runs))
             expect(false, "a second start was no error")
-        } catch let error as HypervisorError {
+        } catch {
             if case .stillRuns = error {} else { expect(false, "a second start gave: \(error)") }
         }
         expect(isExecuting(0), "the refused second start ended the first")
     }
 
     func badDefinition() {
-        guard let definition = ground.definition(.impossible) else { return }
+        let definition = ground.definition(.impossible)
         do {
             try start(definition)
             expect(false, "an impossible definition was no error")
@@ -178,12 +169,12 @@ final class DriverCase {
     }
 
     func stop(byForce: Bool) throws {
-        guard try begin() else { return }
+        try start(ground.definition(.runs))
         expect(eventually { isExecuting(0) }, "it does not execute")
         if byForce {
-            try drivers[0].kill(DriverCase.name)
+            try drivers[0].kill(ground.uuid)
         } else {
-            try drivers[0].stop(DriverCase.name, grace: .seconds(2))
+            try drivers[0].stop(ground.uuid, grace: .seconds(2))
         }
         let end = end()
         expect(end?.cause == .stopped, "it ended as \(end.map { "\($0.cause)" } ?? "nothing")")
@@ -193,16 +184,8 @@ final class DriverCase {
         try drivers[0].stop("not-there", grace: .seconds(1))
     }
 
-    func ownEnds() throws {
-        for (sample, cause) in [(SampleGuest.shutsDown, GuestEnd.Cause.shutDown), (.crashes, .crashed)]
-        where try begin(sample) {
-            let end = end()
-            expect(end?.cause == cause, "\(sample): reported as \(end.map { "\($0.cause)" } ?? "nothing")")
-        }
-    }
-
     func adoption() throws {
-        guard try begin() else { return }
+        try start(ground.definition(.runs))
         expect(eventually { isExecuting(0) }, "it does not execute")
         let next = try ground.makeDriver(host: 0)
         _ = try next.findGuests()
@@ -214,25 +197,26 @@ final class DriverCase {
     }
 
     func prepareIncoming() throws {
-        guard let definition = ground.definition(.runs) else { return }
+        let definition = ground.definition(.runs)
         try drivers[1].prepareIncoming(order(definition))
         expect(state(drivers[1])?.state == .incoming, "it is not listed as incoming at once")
         expect(eventually { state(drivers[1])?.address != nil }, "it never gives an address")
         expect(!isExecuting(1), "it executes although nobody resumed it")
-        try drivers[1].kill(DriverCase.name)
+        try drivers[1].kill(ground.uuid)
         expect(end(of: 1)?.orderID == "e3-17", "after a cancel, it does not end with its order")
         expect(state(drivers[1]) == nil, "after a cancel, it is still listed")
     }
 
     func migrateOut() throws {
-        guard try begin(), let definition = ground.definition(.runs) else { return }
+        let definition = ground.definition(.runs)
+        try start(definition)
         expect(eventually { isExecuting(0) }, "it does not execute")
         try drivers[1].prepareIncoming(order(definition))
         guard eventually({ state(drivers[1])?.address != nil }), let address = state(drivers[1])?.address
         else {
             return expect(false, "the destination never gives an address")
         }
-        try drivers[0].migrateOut(DriverCase.name, to: address)
+        try drivers[0].migrateOut(ground.uuid, to: address)
         let end = end()
         expect(end?.cause == .migratedOut, "the source reports \(end.map { "\($0)" } ?? "nothing")")
         expect(!isExecuting(0), "it still executes on the source")
@@ -251,11 +235,11 @@ final class DriverCase {
     }
 
     func lostMigration() throws {
-        guard try begin() else { return }
+        try start(ground.definition(.runs))
         expect(eventually { isExecuting(0) }, "it does not execute")
         var isReported = false
         do {
-            try drivers[0].migrateOut(DriverCase.name, to: "nowhere:0")
+            try drivers[0].migrateOut(ground.uuid, to: "nowhere:0")
             isReported = eventually {
                 _ = drivers[0].ended()
                 return !drivers[0].failedMigrations().isEmpty

@@ -4,8 +4,9 @@ package import ManagerAPI
 package protocol DriverGround: AnyObject {
     /// Creates a fresh driver for host 0 or 1; a second one for the same host models a manager restart.
     func makeDriver(host: Int) throws -> any HypervisorDriver
-    /// The definition of a sample guest; nil if the driver does not support it, which skips its clauses.
-    func definition(_ sample: SampleGuest) -> String?
+    /// That of every sample guest.
+    var uuid: String { get }
+    func definition(_ sample: SampleGuest) -> String
     /// Whether the guest executes on that host at this moment, asked of the system and not of the driver.
     func isExecuting(_ name: String, host: Int) -> Bool
     /// How long a guest may take to start, stop or move here.
@@ -16,10 +17,6 @@ package protocol DriverGround: AnyObject {
 package enum SampleGuest: Hashable, Sendable {
     /// Runs until it is asked to stop.
     case runs
-    /// Shuts itself down soon.
-    case shutsDown
-    /// Crashes soon.
-    case crashes
     /// No driver can start it.
     case impossible
 }

@@ -123,18 +123,20 @@ enum LargePool {
             var vm = Registration(
                 name: "vm-\(1000 + number)",
                 memoryMiB: 2048 << (number % 3),
-                definition: "true"
+                definition: "<domain/>"
             )
+            let uuid = "00000000-0000-0000-0000-00000000\(1000 + number)"
+            vm.needs = GuestNeeds(uuid: uuid)
             (vm.spec.priority, vm.spec.order) = (number % 5 == 0 ? .bestEffort : .restart, number % 3)
-            reports[number % names.count].running.append(
-                RunningGuest(
-                    name: vm.name,
-                    orderID: nil,
-                    state: .running,
-                    memoryMiB: vm.spec.memoryMiB,
-                    detail: "pid 1"
-                )
+            var guest = RunningGuest(
+                name: vm.name,
+                orderID: nil,
+                state: .running,
+                memoryMiB: vm.spec.memoryMiB,
+                detail: "pid 1"
             )
+            guest.uuid = uuid
+            reports[number % names.count].running.append(guest)
             return vm
         }
         var settings = RecordSettings()

@@ -3,9 +3,7 @@ package import ManagerAPI
 
 extension DriverSettings {
     /// Creates the directory and the cgroup, which does not survive a reboot.
-    ///
-    /// `hint` is the advice to give if the cgroup cannot be created.
-    package func prepare(_ hint: String) throws(HypervisorError) {
+    package func prepare() throws(HypervisorError) {
         if let group = guestCgroup {
             let parent = group.split(separator: "/").dropLast().map { "/" + $0 }.joined()
             // Create it only below a cgroup. Elsewhere it would be an ordinary directory.
@@ -13,7 +11,11 @@ extension DriverSettings {
                 try? Folder.make(group)
             }
             guard SmallFile.exists(group + "/cgroup.procs") else {
-                throw .unusable("guest-cgroup = \(group) is not a cgroup v2 directory; \(hint)")
+                throw .unusable(
+                    "guest-cgroup = \(group) is not a cgroup v2 directory; with systemd it is"
+                        + " /sys/fs/cgroup/machine.slice, which is there when a first domain has run:"
+                        + " 'systemctl start machine.slice' makes it"
+                )
             }
         }
         do {

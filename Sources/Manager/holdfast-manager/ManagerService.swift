@@ -203,16 +203,16 @@ final class ManagerService {
             totalMiB: settings.manager.memoryMiB
         )
         common.keyedDigest = { [keys] in keys.digest(of: $0) }
-            var address = LibvirtAddress(
-                uri: manager.libvirtURI,
-                runDirectory: manager.libvirtRunDirectory,
-                migrationURI: settings.migrationURI
-            )
-            address.folders = LibvirtFolders(
-                program: ManagerService.commandLine,
-                runDirectory: settings.paths.runDirectory
-            )
-            return try LibvirtDriver(address, common) { waker.wake() }
+        var address = LibvirtAddress(
+            uri: manager.libvirtURI,
+            runDirectory: manager.libvirtRunDirectory,
+            migrationURI: settings.migrationURI
+        )
+        address.folders = LibvirtFolders(
+            program: ManagerService.commandLine,
+            runDirectory: settings.paths.runDirectory
+        )
+        return try LibvirtDriver(address, common) { waker.wake() }
     }
 
     private func makeLoop(

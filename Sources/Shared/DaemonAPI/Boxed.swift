@@ -29,7 +29,7 @@ extension Boxed: @unchecked Sendable where Value: Sendable {}
 
 extension Boxed: Equatable where Value: Equatable {
     @inlinable package static func == (left: Boxed, right: Boxed) -> Bool {
-        left.wrappedValue == right.wrappedValue
+        left.storage === right.storage || left.wrappedValue == right.wrappedValue
     }
 }
 

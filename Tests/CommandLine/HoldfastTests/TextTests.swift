@@ -56,17 +56,14 @@ struct TextTests {
     )
     func memory(text: String, mebibytes: Int?) { #expect(MemorySize(argument: text)?.mebibytes == mebibytes) }
 
-    @Test("the options of vm register are rows of the table of VM settings, and wrong ones are refused")
+    @Test("the settings of vm protect are rows of the table of VM settings, and wrong ones are refused")
     func settings() throws {
         func parse(_ words: String) throws {
-            _ = try VMRegister.parse(words.split(separator: " ").map(String.init))
+            _ = try VMProtect.parse(words.split(separator: " ").map(String.init))
         }
-        try parse("db --memory 1GiB --ha-restart-priority none --order -1 --start-delay 2min -- /bin/db")
-        try parse("db --set memory=1GiB --set order=2 -- /bin/db")
-        for wrong in [
-            "--ha-restart-priority sometimes", "--start-delay 1h", "--set order", "--set colour=red",
-        ] {
-            #expect(throws: (any Error).self) { try parse("db --memory 1GiB \(wrong) -- /bin/db") }
+        try parse("db --set ha-restart-priority=none --set order=-1 --set start-delay=2min --set memory=1GiB")
+        for wrong in ["ha-restart-priority=sometimes", "start-delay=1h", "order", "colour=red"] {
+            #expect(throws: (any Error).self) { try parse("db --set \(wrong)") }
         }
     }
 

@@ -17,6 +17,7 @@ extension LibvirtTests {
         private let clock = BootClock()
         private let order = GuestSpec(
             name: "contract",
+            uuid: LibvirtGround.uuid,
             memoryMiB: 64,
             definition: LibvirtGround.definition,
             orderID: "e3-17",
@@ -260,11 +261,12 @@ struct TestDriverTests {
         #expect(driver.needs(of: definition()).migrationBlocker == nil)
     }
 
-    private func order(_ definition: String) -> GuestSpec {
+    private func order(uuid: String) -> GuestSpec {
         GuestSpec(
             name: "test",
+            uuid: uuid,
             memoryMiB: 8192,
-            definition: definition,
+            definition: definition(uuid: uuid),
             orderID: "e3-17",
             incarnation: IncarnationNumber(5)
         )
@@ -282,11 +284,10 @@ struct TestDriverTests {
         let other = try makeDriver(folder)
         _ = try other.findGuests()
         _ = other.ended()
-        #expect(throws: HypervisorError.self) { try other.adopt(order(definition())) }
+        #expect(throws: HypervisorError.self) { try other.adopt(order(uuid: Self.uuid)) }
         #expect(other.guests().first?.orderID == nil)
-        // Shown as "domain UUID", because it has no emulator.
-        let uuid = try #require(driver.guests().first?.detail.split(separator: " ").last)
-        try driver.adopt(order(definition(uuid: String(uuid))))
+        let uuid = try #require(driver.guests().first?.uuid)
+        try driver.adopt(order(uuid: uuid))
         #expect(driver.guests().first?.orderID == "e3-17")
         try driver.kill("test")
         var ends: [GuestEnd] = []

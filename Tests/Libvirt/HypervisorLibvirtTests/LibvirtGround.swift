@@ -91,14 +91,15 @@ final class LibvirtGround: DriverGround {
         separator: "<target dev='vdb' bus='virtio'/>"
     ).joined(separator: "<target dev='vdb' bus='virtio'/><readonly/>")
 
-    func definition(_ sample: SampleGuest) -> String? {
+    static let uuid = LibvirtGuest(name: "contract", number: 1).uuid
+    var uuid: String { Self.uuid }
+
+    func definition(_ sample: SampleGuest) -> String {
         let definition = LibvirtGround.definition
         switch sample {
         case .runs: return definition
         case .impossible:
             return definition.split(separator: "qemu-system-x86_64").joined(separator: "no-such-emulator")
-        // The guest of the boot sector does neither by itself; see LibvirtDriverTests.
-        case .shutsDown, .crashes: return nil
         }
     }
 

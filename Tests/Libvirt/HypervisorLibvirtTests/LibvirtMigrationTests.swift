@@ -29,6 +29,7 @@ extension LibvirtTests {
         private func order(_ orderID: String) -> GuestSpec {
             GuestSpec(
                 name: name,
+                uuid: LibvirtGround.uuid,
                 memoryMiB: 64,
                 definition: LibvirtGround.definition,
                 orderID: orderID,

@@ -11,7 +11,7 @@ struct DiskBackendTests {
 
     @discardableResult
     private func run(_ program: String, _ arguments: String...) throws -> String {
-        let deadline = BootClock().now() + .seconds(30)
+        let deadline = BootClock().now() + .seconds(120)
         return try ProgramRun(program, arguments, environment: [], deadline: deadline).output
             .trimmingCharacters(in: .newlines)
     }

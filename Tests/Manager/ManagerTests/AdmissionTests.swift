@@ -39,7 +39,7 @@ struct AdmissionTests {
     func refused() {
         var (pool, decider) = pool()
         pool.ask(promise(1), with: &decider)
-        var request = Registration(name: "c", memoryMiB: 600, definition: "x")
+        var request = Registration.sample(name: "c", memoryMiB: 600, definition: "x")
         for priority in [RestartPriority.restart, .unprotected] {
             request.spec.priority = priority
             let answer = pool.ask(request, with: &decider)
@@ -51,6 +51,7 @@ struct AdmissionTests {
         let settings = PoolSettingsChange(["ha-allow-overcommit": "true"])
         pool.ask(settings, with: &decider)
         (request.name, request.spec.memoryMiB) = ("d", 600)
+        request.needs?.uuid = "d"
         #expect(pool.ask(request, with: &decider)?.isAccepted == true)
     }
 
@@ -64,7 +65,7 @@ struct AdmissionTests {
         pool.obey()
         pool.decide(&decider)
         #expect(pool.place("b") == 2 && isOvercommitted(pool) == true)
-        var request = Registration(name: "c", memoryMiB: 100, definition: "x")
+        var request = Registration.sample(name: "c", memoryMiB: 100, definition: "x")
         request.spec.priority = .restart
         #expect(pool.ask(request, with: &decider)?.isAccepted == true)
         #expect(pool.ask(promise(2), with: &decider)?.isAccepted == false)

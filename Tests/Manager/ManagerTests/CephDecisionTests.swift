@@ -41,7 +41,7 @@ struct CephDecisionTests {
     private func former() throws -> FormerClients {
         let (vm, order) = (try #require(pool.record.vm("db")), try #require(pool.startOrder("db")))
         var former = GuestSpec(vm, order, definition: "").formerClients
-        former.deadHostIP = order.unrecordedClientIP(of: vm.id) { pool.reports[$0] }
+        former.deadHostIP = order.unrecordedClientIP(of: vm.uuid) { pool.reports[$0] }
         return former
     }
 

@@ -10,7 +10,7 @@ struct FitnessTests {
     private let gib = 1 << 30
 
     private func needs(_ change: (inout GuestNeeds) -> Void) -> GuestNeeds {
-        var needs = GuestNeeds()
+        var needs = GuestNeeds(uuid: "db")
         change(&needs)
         return needs
     }
@@ -23,7 +23,7 @@ struct FitnessTests {
             facts.gaps = gaps[host]
             fixture.reports[host]?.facts = facts
         }
-        var request = Registration(name: "db", memoryMiB: 100, definition: "x")
+        var request = Registration.sample(name: "db", memoryMiB: 100, definition: "x")
         (request.spec.priority, request.needs, request.host) = (.restart, needs, 0)
         fixture.ask(request, with: &decider)
         fixture.obey()

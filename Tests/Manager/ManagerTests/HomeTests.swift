@@ -14,7 +14,8 @@ struct HomeTests {
 
     /// The VM db is off, and lab2 has protected it.
     init() {
-        var request = Registration(name: "db", memoryMiB: 100, definition: "first")
+        pool.searchesAtOnce = false
+        var request = Registration.sample(name: "db", memoryMiB: 100, definition: "first")
         (request.needs, request.isStarted) = (GuestNeeds(), false)
         request.needs?.uuid = "u1"
         registration = request

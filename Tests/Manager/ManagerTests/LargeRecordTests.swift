@@ -27,7 +27,7 @@ struct LargeRecordTests {
         pool.register("first", with: &decider)
         var backup = PoolBackup(pool.record)
         for index in 0..<1000 {
-            var request = Registration(name: "vm\(index)", memoryMiB: 1, definition: definition(index))
+            var request = Registration.sample(name: "vm\(index)", memoryMiB: 1, definition: definition(index))
             (request.spec.priority, request.spec.order) = (.restart, index % 7)
             backup.vms.append(request)
         }
@@ -52,7 +52,7 @@ struct LargeRecordTests {
     func tenThousand() throws {
         let bench = try AreaBench(mebibytes: 256)
         var pool = SamplePool(vms: 10_000, hosts: 64)
-        let times = pool.record.vms.map { ($0.id, 1_790_000_000 + Int64(pool.below(900_000))) }
+        let times = pool.record.vms.map { ($0.uuid, 1_790_000_000 + Int64(pool.below(900_000))) }
         pool.report.hypervisor?.inspection.proofs = TrialTimes(Dictionary(uniqueKeysWithValues: times))
         let (writer, reader) = (bench.areas(of: 0), bench.areas(of: 1))
         _ = try writer.write(pool.payload())
@@ -84,17 +84,18 @@ struct LargeRecordTests {
         pool.budget = RecordBudget(bytes: 8000)
         let answers = (0..<40).map {
             pool.ask(
-                Registration(name: "vm\($0)", memoryMiB: 1, definition: "\($0)"),
+                Registration.sample(name: "vm\($0)", memoryMiB: 1, definition: "\($0)"),
                 with: &decider
             )
         }
         #expect(answers[39]?.isAccepted == false && answers[39]?.text.contains("--record-size") == true)
-        var change = VMSettingsChange(name: "vm0")
-        change.definition = NewDefinition(
-            text: String(repeating: "x", count: 900),
-            basedOn: ContentHash.of("0")
-        )
-        #expect(pool.ask(change, with: &decider)?.isAccepted == true)
+        let text = String(repeating: "x", count: 900)
+        var home = HypervisorReport()
+        home.edits = [NewDefinition(text: text, basedOn: ContentHash.of("0"), needs: GuestNeeds(uuid: "vm0"))]
+        pool.record.update("vm0") { $0.home = Home(host: 0, token: Home.found) }
+        pool.reports[0]?.hypervisor = home
+        pool.decide(&decider)
+        #expect(pool.record.vm("vm0").flatMap(pool.record.definition) == text)
     }
 
     @Test("VMs of a backup are not started before every live host has said what it runs")

@@ -16,9 +16,6 @@ struct LastDefinitionTests {
         pool.decide(&decider)
         pool.obey()
         pool.decide(&decider)
-        var needs = GuestNeeds()
-        needs.uuid = "00000000-0000-0000-0000-000000000001"
-        pool.record.update("db") { $0.needs = needs }
         var facts = HostFacts(daemonError: "")
         facts.phase = lastPhase ?? ""
         pool.reports[1]?.facts = facts

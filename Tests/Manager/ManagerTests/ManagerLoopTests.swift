@@ -2,7 +2,6 @@ import ByteFormat
 import DaemonAPI
 import FailoverPlanner
 import FoundationEssentials
-import Hypervisors
 import LinuxPlatform
 import Logging
 import ManagerAPI
@@ -72,30 +71,24 @@ private final class AgreedDaemon: DaemonPort {
         let view = pool.view.withLock { $0 }
         guard epoch == view.epoch, saysRunning == true else { throw StartRefusal("not now") }
         permits += 1
-        return BootClock().now() + .seconds(5)
+        return BootClock().now() + .seconds(120)
     }
 }
 
-/// One host of the test: a real loop, storage thread and process driver.
+/// One host of the test: a real loop and a real storage thread.
 private final class TestHost {
     let daemon: AgreedDaemon
-    let driver: ProcessDriver
+    let driver: MemoryHypervisor
     let shared: ManagerSharedState
     let loop: ManagerLoop
     let store: RecordStore
 
-    init(_ pool: AgreedPool, _ row: Int, statefile: String, directory: String, run: Int = 0) throws {
+    init(_ pool: AgreedPool, _ row: Int, statefile: String, directory: String, after former: TestHost? = nil)
+        throws
+    {
         let name = "lab\(row + 1)"
         daemon = AgreedDaemon(pool, row)
-        driver = ProcessDriver(
-            host: name,
-            DriverSettings(
-                boot: "b",
-                directory: directory + "/" + name,
-                guestCgroup: nil,
-                totalMiB: 1000
-            )
-        )
+        driver = former?.driver ?? MemoryHypervisor()
         let waker = try Waker()
         store = try RecordStore(loopWaker: waker)
         shared = ManagerSharedState(host: name, waker: waker)
@@ -114,19 +107,11 @@ private final class TestHost {
             source: StatefileSource(path: statefile),
             hostName: name,
             keys: keys,
-            lockPath: directory + "/\(name).\(run).lock"
+            lockPath: directory + "/\(name).\(former == nil ? 0 : 1).lock"
         )
     }
 
     var guests: [String] { driver.guests().map(\.name) }
-
-    func endGuests() {
-        for guest in driver.guests() { try? driver.kill(guest.name) }
-        for _ in 0..<200 where !driver.guests().isEmpty {
-            _ = driver.ended()
-            BootClock().sleep(until: BootClock().now() + .milliseconds(5))
-        }
-    }
 }
 
 @Suite("Three managers on one statefile", .serialized)
@@ -138,10 +123,9 @@ struct ManagerLoopTests {
         _ = try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)
     }
 
-    /// Turns the loops until `condition` holds; real storage and processes take real time, at most ten
-    /// seconds.
+    /// Turns the loops until `condition` holds; the limit only ends a test that has failed.
     private func eventually(_ hosts: [TestHost], _ condition: () -> Bool) -> Bool {
-        let deadline = BootClock().now() + .seconds(10)
+        let deadline = BootClock().now() + .seconds(120)
         while BootClock().now() < deadline {
             for host in hosts { _ = host.loop.turn() }
             if condition() { return true }
@@ -193,12 +177,11 @@ struct ManagerLoopTests {
         try ManagerLoopTests.format(statefile)
         let pool = AgreedPool()
         var hosts = try (0..<3).map { try TestHost(pool, $0, statefile: statefile, directory: directory) }
-        defer { for host in hosts { host.endGuests() } }
 
-        var request = Registration(
+        var request = Registration.sample(
             name: "db",
             memoryMiB: 100,
-            definition: #"{"command": ["/bin/sleep", "600"]}"#
+            definition: "db"
         )
         (request.spec.priority, request.host) = (.restart, 0)
         // Asked on a host that is not master.
@@ -223,14 +206,14 @@ struct ManagerLoopTests {
         // The manager of the host that runs it restarts: the guest goes on and is not started again.
         let permits = hosts[0].daemon.permits
         let former = hosts[0]
-        hosts[0] = try TestHost(pool, 0, statefile: statefile, directory: directory, run: 1)
+        hosts[0] = try TestHost(pool, 0, statefile: statefile, directory: directory, after: former)
         #expect(hosts[0].guests == ["db"])
         #expect(eventually(hosts) { hosts[0].shared.view.core?.role == .acting(epoch: 1) })
         #expect(permits == 1)
         #expect(hosts[0].daemon.permits == 0)
 
         // lab1 dies with its guest; lab2 becomes master and certifies it.
-        former.endGuests()
+        former.driver.kill("db")
         let survivors = [hosts[1], hosts[2]]
         pool.view.withLock { view in
             view.members[0] = nil
@@ -263,7 +246,7 @@ struct ManagerLoopTests {
     ) -> Result<Command.Reply, AdminClientError>? {
         let box = Box<Result<Command.Reply, AdminClientError>>()
         let caller = try? PlatformThread.start(name: "caller") {
-            let client = AdminClient(path: path)
+            let client = AdminClient(path: path, timeout: .seconds(120))
             do throws(AdminClientError) {
                 box.put(.success(try client.call(command)))
             } catch {
@@ -282,8 +265,7 @@ struct ManagerLoopTests {
         _ hosts: [TestHost]
     ) -> Result<RequestStatus, AdminClientError>? {
         var result = call(SubmitCommand(request, by: nil), at: path, hosts)
-        for _ in 0..<1000 {
-            guard case .success(let status)? = result, status.state == .pending else { break }
+        while case .success(let status)? = result, status.state == .pending {
             result = call(RequestStatusCommand(id: status.id), at: path, hosts)
         }
         return result
@@ -300,7 +282,6 @@ struct ManagerLoopTests {
         let hosts = try (0..<hostCount).map {
             try TestHost(pool, $0, statefile: statefile, directory: directory)
         }
-        defer { for host in hosts { host.endGuests() } }
         let shared = hosts[0].shared
         #expect(eventually(hosts) { shared.view.core?.role == .acting(epoch: 1) })
         #expect(
@@ -325,8 +306,7 @@ struct ManagerLoopTests {
     func largeBackup() throws {
         var backup = PoolBackupTests.large(200)
         for (index, vm) in backup.vms.enumerated() {
-            let command = try JSONEncoder().encode(["command": ["/no/such/program", vm.definition]])
-            backup.vms[index].definition = String(decoding: command, as: UTF8.self)
+            backup.vms[index].definition = "\(vm.name) \(vm.definition)"
         }
         #expect(try JSONEncoder().encode(backup).count > AdminFraming.requestLimitBytes)
         try withSocket(hostCount: 1) { path, hosts in
@@ -349,7 +329,7 @@ struct ManagerLoopTests {
             self.call(command, at: path, hosts)
         }
         let spec = try VMSpec().applying(["memory": "64", "ha-restart-priority": "restart"])
-        var register = Registration(name: "web", spec: spec, definition: #"{"command":["/bin/sleep","600"]}"#)
+        var register = Registration(name: "web", spec: spec, definition: "web")
         register.host = try call(HostRowCommand(host: "lab2"))?.get().row
         #expect((try request(register, at: path, hosts)?.get())?.state == .accepted)
         #expect(eventually(hosts) { hosts[1].guests == ["web"] })

@@ -61,7 +61,7 @@ struct ManagerStateTests {
         let request = HostRequest(
             id: "a",
             by: "me",
-            kind: Registration(name: "db", memoryMiB: 1, definition: "x")
+            kind: Registration.sample(name: "db", memoryMiB: 1, definition: "x")
         )
         _ = core.ask(request)
         let number = core.beginReading()
@@ -86,12 +86,12 @@ struct ManagerStateTests {
     func neverTakenBack() throws {
         var core = core()
         core.learn(PoolFixture().liveset)
-        core.learn(AreaReading(number: core.beginReading(), areas: [.blank, .blank, .blank]), now: now)
+        var found = order("db", host: 0, epoch: PoolFixture.epoch - 1)
+        found.update("db") { ($0.startOrders, $0.search) = ([], nil) }
+        core.learn(AreaReading(number: core.beginReading(), areas: [.blank, other(found), .blank]), now: now)
         turn(&core)
-        _ = core.nextWrite()
+        #expect(core.nextWrite()?.payload.master?.vm("db")?.startOrders == [])
         core.writeEnded(succeeded: true)
-        let request = Registration(name: "db", memoryMiB: 1, definition: "x")
-        _ = core.ask(HostRequest(id: "a", by: "me", kind: request))
         turn(&core)
         let lost = try #require(core.nextWrite()?.payload.master)
         core.writeEnded(succeeded: false)

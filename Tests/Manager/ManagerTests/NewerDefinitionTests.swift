@@ -10,6 +10,7 @@ struct NewerDefinitionTests {
     private var db: VMEntry? { lab.pool.record.vm("db") }
 
     init() {
+        lab.pool.searchesAtOnce = false
         lab.needs("db") { $0.disks = ["/old": .write] }
         lab.pool.record.update("db") { $0.home = Home(host: 1, token: Home.found) }
         for host in 0..<3 {

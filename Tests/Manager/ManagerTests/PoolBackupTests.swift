@@ -15,7 +15,7 @@ struct PoolBackupTests {
         backup.settings?.parallelMoves = 5
         backup.vms = (0..<count).map { index in
             let text = String(repeating: "<feature policy=\"require\" name=\"flag\"/>\n", count: 150)
-            var request = Registration(
+            var request = Registration.sample(
                 name: "vm\(index)",
                 memoryMiB: 1,
                 definition: "<name>\(index)</name>" + text

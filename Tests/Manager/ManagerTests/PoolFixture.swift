@@ -12,6 +12,8 @@ struct PoolFixture {
     var reports: [Int: ManagerReport] = [:]
     var silent: Set<Int> = []
     var doubtedBefore: RecordVersion?
+    /// Each host has always just asked its hypervisor, so that no start waits for a search.
+    var searchesAtOnce = true
     var seconds = 1000.0
     var budget = RecordBudget(bytes: 256 << 10)
 
@@ -54,7 +56,7 @@ struct PoolFixture {
         host: Int? = nil,
         with decider: inout RestartDecider
     ) {
-        var request = Registration(name: name, memoryMiB: memoryMiB, definition: "sleep \(name)")
+        var request = Registration.sample(name: name, memoryMiB: memoryMiB, definition: "sleep \(name)")
         (request.spec.priority, request.spec.order, request.spec.startDelaySeconds, request.host) = (
             priority, order, delay, host
         )
@@ -76,6 +78,11 @@ struct PoolFixture {
     @discardableResult
     mutating func decide(_ decider: inout RestartDecider) -> [RecordChange] {
         let instant = MonotonicInstant(nanoseconds: Int64(seconds * 1e9))
+        var reports = reports
+        for (host, report) in reports where searchesAtOnce && !silent.contains(host) {
+            reports[host]?.hypervisor = report.hypervisor ?? HypervisorReport()
+            reports[host]?.hypervisor?.checked = self.record.version.next
+        }
         var input = DecisionInput(
             liveset: liveset,
             record: record,
@@ -110,13 +117,14 @@ struct PoolFixture {
     }
 
     mutating func run(_ vm: String, on host: Int, by orderID: StartOrderID?, memoryMiB: Int = 100) {
-        let guest = RunningGuest(
+        var guest = RunningGuest(
             name: vm,
             orderID: orderID,
             state: .running,
             memoryMiB: memoryMiB,
             detail: "pid 1"
         )
+        guest.uuid = record.vm(vm)?.uuid ?? vm
         reports[host]?.running.append(guest)
         reports[host]?.seen = record.version
     }

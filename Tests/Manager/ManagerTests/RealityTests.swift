@@ -12,7 +12,7 @@ struct RealityTests {
     private static func request(_ name: String, uuid: String, disk: GuestNeeds.DiskUse = .write)
         -> Registration
     {
-        var request = Registration(name: name, memoryMiB: 100, definition: "registered")
+        var request = Registration.sample(name: name, memoryMiB: 100, definition: "registered")
         var needs = GuestNeeds()
         (needs.uuid, needs.disks, needs.firmware) = (uuid, ["/disk": disk], ["/vars"])
         (request.spec.priority, request.needs, request.host) = (.restart, needs, 1)
@@ -20,6 +20,7 @@ struct RealityTests {
     }
 
     init() {
+        pool.searchesAtOnce = false
         for host in 0..<3 { pool.reports[host]?.hypervisor = HypervisorReport() }
         pool.ask(Self.request("db", uuid: "u1"), with: &decider)
     }
@@ -79,10 +80,10 @@ struct RealityTests {
     }
 
     @Test(
-        "a guest is recognised by its UUID, whatever its name",
-        arguments: [("other", "u1", 2), ("db", "u2", 1)]
+        "a guest is recognised by its UUID, and by its name only while that is unknown",
+        arguments: [("other", "u1", 2), ("db", "u2", 1), ("db", nil, 2)] as [(String, String?, Int)]
     )
-    mutating func identity(name: String, uuid: String, place: Int) {
+    mutating func identity(name: String, uuid: String?, place: Int) {
         pool.run(name, on: 2, by: nil)
         pool.reports[2]?.running[0].uuid = uuid
         answer()

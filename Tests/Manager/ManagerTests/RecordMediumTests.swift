@@ -71,7 +71,7 @@ struct RecordMediumTests {
         for index in 0..<vms {
             let text = String((0..<400).map { _ in letters.randomElement(using: &chance) ?? "a" })
             pool.ask(
-                Registration(name: "m\(index)", memoryMiB: 10, definition: text),
+                Registration.sample(name: "m\(index)", memoryMiB: 10, definition: text),
                 with: &decider
             )
         }

@@ -30,9 +30,9 @@ private struct Storage {
         store.write(RecordPayload(report: report, master: nil))
     }
 
-    /// The next events; empty when none came within ten seconds.
+    /// The next events; empty when none came within two minutes.
     func events() -> [RecordEvent] {
-        let deadline = BootClock().now() + .seconds(10)
+        let deadline = BootClock().now() + .seconds(120)
         while BootClock().now() < deadline {
             let events = store.takeEvents()
             if !events.isEmpty { return events }

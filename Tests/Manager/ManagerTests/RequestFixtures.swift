@@ -28,3 +28,12 @@ extension Request where Self == StopRequest {
 extension Request where Self == MigrateRequest {
     static func move(name: String, host: Int?) -> Self { MigrateRequest(name: name, host: host) }
 }
+
+extension Registration {
+    /// A VM whose UUID is its name.
+    static func sample(name: String, memoryMiB: Int, definition: String) -> Registration {
+        var vm = Registration(name: name, memoryMiB: memoryMiB, definition: definition)
+        vm.needs = GuestNeeds(uuid: name)
+        return vm
+    }
+}

@@ -43,7 +43,7 @@ struct RequestTests {
     func once() {
         var pool = PoolFixture()
         var decider = RestartDecider()
-        let request = Registration(name: "db", memoryMiB: 10, definition: "x")
+        let request = Registration.sample(name: "db", memoryMiB: 10, definition: "x")
         pool.reports[1]?.requests = [HostRequest(id: "a", by: "me", kind: request)]
         pool.decide(&decider)
         pool.decide(&decider)
@@ -60,7 +60,7 @@ struct RequestTests {
         var pool = PoolFixture()
         var decider = RestartDecider()
         pool.record.answers = (0..<64).map { HostAnswer(id: "old\($0)", isAccepted: true, text: "") }
-        let request = Registration(name: "db", memoryMiB: 10, definition: "x")
+        let request = Registration.sample(name: "db", memoryMiB: 10, definition: "x")
         #expect(pool.ask(request, with: &decider)?.isAccepted == true)
         #expect(pool.record.answers.count == 1)
     }
@@ -100,9 +100,9 @@ struct RequestTests {
             guard let answer = pool.ask(kind, with: &decider), !answer.isAccepted else { return "accepted" }
             return answer.text
         }
-        var bad = Registration(name: "db", memoryMiB: 10, definition: "x")
+        var bad = Registration.sample(name: "db", memoryMiB: 10, definition: "x")
         #expect(text(bad).contains("there is a VM 'db' already"))
-        bad.name = "a b"
+        bad.name = "a\nb"
         #expect(text(bad).contains("is not a valid VM name"))
         bad.name = "../etc"
         #expect(text(bad).contains("is not a valid VM name"))
@@ -110,6 +110,8 @@ struct RequestTests {
         #expect(text(bad).contains("memory = 0MiB is not in"))
         (bad.spec.memoryMiB, bad.definition) = (1, String(repeating: "x", count: 800_000))
         #expect(text(bad).contains("at most 786432"))
+        (bad.definition, bad.needs) = ("x", GuestNeeds())
+        #expect(text(bad).contains("has no UUID"))
         #expect(text(RemoveRequest(name: "db")).contains("is on; stop it first"))
         #expect(text(.start(name: "none", host: nil)).contains("there is no VM 'none'"))
         #expect(pool.ask(RemoveRequest(name: "none"), with: &decider)?.code == "unknown-vm")
@@ -128,7 +130,7 @@ struct RequestTests {
         var chance = SeededGenerator(seed: 1)
         let letters = Array("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789")
         for index in 0..<20 where refused == nil {
-            let request = Registration(
+            let request = Registration.sample(
                 name: "m\(index)",
                 memoryMiB: 1,
                 definition: String((0..<30_000).map { _ in letters.randomElement(using: &chance) ?? "a" })

@@ -321,6 +321,9 @@ struct RestartDeciderTests {
         pool.silent = [2]
         pool.reports[0]?.totalMiB = 0
         pool.register("db", with: &decider)
+        #expect(pool.place("db") == nil, "a first start waits for every host")
+        pool.record.update("db") { $0.search = .answeringHosts }
+        pool.decide(&decider)
         #expect(pool.place("db") == 1)
     }
 
@@ -333,6 +336,8 @@ struct RestartDeciderTests {
         #expect(pool.startOrder("db")?.number == 1)
         #expect(pool.record.vm("db")?.note.contains("is not certified dead") == true)
         pool.reports[1] = PoolFixture.report(1, number: 2, epoch: pool.liveset.epoch)
+        pool.reports[1]?.hypervisor = HypervisorReport()
+        pool.reports[1]?.hypervisor?.hasRecalled = true
         pool.decide(&decider)
         #expect(pool.startOrder("db")?.proofs.map(\.clause) == [.newerIncarnation])
         #expect(pool.startOrder("db")?.cause == .hostLost)
@@ -344,6 +349,8 @@ struct RestartDeciderTests {
         pool.nextEpoch()
         pool.liveset.members[1] = 2
         pool.reports[1] = PoolFixture.report(1, number: 2, epoch: pool.liveset.epoch)
+        pool.reports[1]?.hypervisor = HypervisorReport()
+        pool.reports[1]?.hypervisor?.hasRecalled = true
         let lost = StartOrderID(epoch: pool.liveset.epoch, number: 9)
         pool.run("db", on: 1, by: lost)
         pool.decide(&decider)

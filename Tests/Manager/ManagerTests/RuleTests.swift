@@ -93,7 +93,7 @@ struct RuleTests {
         pool.decide(&decider)
         let promise = PoolSettingsChange(["ha-host-failures-to-tolerate": "1"])
         #expect(pool.ask(promise, with: &decider)?.isAccepted == true)
-        var request = Registration(name: "local", memoryMiB: 500, definition: "x")
+        var request = Registration.sample(name: "local", memoryMiB: 500, definition: "x")
         (request.spec.priority, request.isStarted, request.spec.migrationBlocker) = (
             .restart, false, "its disk is on this host"
         )
@@ -106,8 +106,8 @@ struct RuleTests {
     @Test("the plan counts what the hypervisor takes beside a guest's memory")
     func overhead() {
         var (pool, decider) = running()
-        var request = Registration(name: "web", memoryMiB: 100, definition: "x")
-        var needs = GuestNeeds()
+        var request = Registration.sample(name: "web", memoryMiB: 100, definition: "x")
+        var needs = GuestNeeds(uuid: "web")
         needs.overheadMiB = 80
         (request.needs, request.isStarted) = (needs, false)
         pool.ask(request, with: &decider)

@@ -142,7 +142,7 @@ struct UnmanagedGuestTests {
         var pool = PoolFixture()
         var decider = RestartDecider()
         pool.run("web", on: 2, by: nil)
-        var request = Registration(name: "web", memoryMiB: 100, definition: "x")
+        var request = Registration.sample(name: "web", memoryMiB: 100, definition: "x")
         request.isStarted = false
         let answer = pool.ask(request, with: &decider)
         #expect(answer?.text == "registered; it runs on lab3 already, and keeps running there")
@@ -166,8 +166,8 @@ struct UnmanagedGuestTests {
     func bound() {
         var pool = PoolFixture()
         var decider = RestartDecider()
-        var request = Registration(name: "db", memoryMiB: 100, definition: "x")
-        var needs = GuestNeeds()
+        var request = Registration.sample(name: "db", memoryMiB: 100, definition: "x")
+        var needs = GuestNeeds(uuid: "db")
         needs.migrationBlocker = "it has a hostdev of type pci"
         (request.spec.priority, request.host, request.needs) = (.restart, 1, needs)
         pool.ask(request, with: &decider)

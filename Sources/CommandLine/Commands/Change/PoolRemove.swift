@@ -34,7 +34,7 @@ struct PoolRemove: ParsableCommand {
         // No master empties a host that is no member, and its guests would run on outside the pool.
         if !isMember,
             let list = try? changing.connection.ask(.manager, VMListCommand()),
-            let vm = list.vms.first(where: { $0.host == host && $0.uuid != nil && $0.state == "running" })
+            let vm = list.vms.first(where: { $0.host == host && $0.state == "running" })
         {
             throw CommandFailure(
                 .refused,

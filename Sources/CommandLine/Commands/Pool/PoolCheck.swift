@@ -1,6 +1,5 @@
 import ArgumentParser
 import DaemonAPI
-import Glibc
 import Health
 import LinuxPlatform
 import ManagerAPI
@@ -107,13 +106,6 @@ struct PoolCheck: ParsableCommand {
             results: request.answers?.compactMapValues(\.audit) ?? [:],
             vms: Set(try connection.ask(.manager, VMListCommand()).vms.map(\.name))
         )
-    }
-}
-
-extension PoolCheckReport {
-    fileprivate var lines: [String] {
-        findings.map { "\($0.vm): \($0.text)" }
-            + unanswered.map { "\($0) has not checked yet; see 'holdfast why \($0)'" }
     }
 }
 

@@ -19,7 +19,7 @@ struct VMChoice: ParsableArguments {
     }
 
     func includes(_ vm: VMReport) -> Bool {
-        (host == nil || vm.home == host) && (all || names.contains(vm.name) || names.contains(vm.uuid ?? ""))
+        (host == nil || vm.home == host) && (all || names.contains(vm.name) || names.contains(vm.uuid))
     }
 
     /// The list, once it has every named VM; a host reports a new one within a second or two.
@@ -82,7 +82,7 @@ extension RequestCommand {
                 bar.show("\(ProgressBar.bar(count, of: total))  \(count) of \(total) VMs")
             }
             count += vms.count
-            var request = ProtectionRequest(host: host, uuids: vms.compactMap(\.uuid), spec: spec)
+            var request = ProtectionRequest(host: host, uuids: vms.map(\.uuid), spec: spec)
             request.isChosen = isChosen
             let status = try submit(request, waitingAtLeast: waiting.wait > 0 && total > 20 ? 60 : 0)
             guard let answer = status.answers?[host] else {

@@ -6,7 +6,8 @@ struct VMRemove: RequestCommand {
         commandName: "remove",
         abstract: "Remove a stopped VM from the pool.",
         discussion: """
-            Its disks are not touched. A libvirt VM stays defined on its home; see also 'holdfast vm release'.
+            Its disks are not touched. It stays defined on its home. Unlike 'holdfast vm release', this needs \
+            no answer from that host.
 
             EXAMPLE: holdfast vm remove scratch
             """

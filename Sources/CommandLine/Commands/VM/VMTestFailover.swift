@@ -24,9 +24,8 @@ struct VMTestFailover: ParsableCommand {
     func run() throws {
         _ = try connection.row(host)
         let vm = try connection.ask(.manager, VMWhyCommand(vm: name)).vm
-        guard let uuid = vm.uuid else { throw CommandFailure(.refused, "'\(name)' is no libvirt VM") }
         // The manager ends the request after a minute.
-        let status = try connection.submit(StandInRequest(uuid: uuid, host: host), by: nil, wait: 70)
+        let status = try connection.submit(StandInRequest(uuid: vm.uuid, host: host), by: nil, wait: 70)
         let check = try connection.check(name)
         let hosts = try connection.ask(.manager, HostListCommand()).hosts.map(\.name).filter {
             !$0.isEmpty && $0 == host ?? $0

@@ -129,7 +129,7 @@ extension LibvirtDriver {
         run.record.sentAt = nil
         // If the write fails, the file marks the domain as sent by the pool for an hour.
         try? files.write(run.record)
-        lostMigrations.append(FailedMigration(name: run.record.uuid, text: reason))
+        lostMigrations.append(FailedMigration(uuid: run.record.uuid, text: reason))
         // libvirt resumes the domain itself, unless libvirt was interrupted too.
         if domain.state == .paused, domain.pause != .diskError { run.isStranded = true }
     }

@@ -23,7 +23,7 @@ final class Chores: Sendable {
 }
 
 /// Stored definitions (decision 0185).
-extension LibvirtDriver: DefinitionStore {
+extension LibvirtDriver {
     /// A manager that has not seen libvirt for longer may have missed a change that another host reported.
     private static let gap = TimeSpan.seconds(4)
     private static let retryInterval = TimeSpan.seconds(10)

@@ -3,7 +3,7 @@ package import ManagerAPI
 package import PoolModel
 import StorageAccess
 
-extension LibvirtDriver: GuestTracker {
+extension LibvirtDriver {
     private static let guestAgentInterval = TimeSpan.seconds(2)
 
     package func accept(_ definition: String, named name: String)

@@ -3,7 +3,7 @@ package import ManagerAPI
 package import PoolModel
 import Synchronization
 
-extension LibvirtDriver: FailoverTester {
+extension LibvirtDriver {
     /// After this time the stand-in is killed.
     ///
     /// After 5 s more, a trial that has asked for none is over.

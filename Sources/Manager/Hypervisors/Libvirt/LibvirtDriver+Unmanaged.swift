@@ -59,7 +59,7 @@ extension LibvirtDriver {
     /// again.
     package func adopt(_ order: GuestSpec) throws(HypervisorError) {
         let definition = try? DomainXML(order.definition)
-        guard let run = runs[definition?.uuid ?? order.id], monitor.snapshot != nil else {
+        guard let run = runs[definition?.uuid ?? order.uuid], monitor.snapshot != nil else {
             throw .preparing(name: order.name, reason: "libvirt does not list a domain with its uuid")
         }
         guard run.isUnmanaged else { return }

@@ -180,10 +180,7 @@ package final class LibvirtDriver: HypervisorDriver {
     ///
     /// It waits briefly for libvirt. Without an answer, it uses libvirt's files to see what runs.
     package func findGuests() throws(HypervisorError) -> [String] {
-        try settings.prepare(
-            "with systemd it is /sys/fs/cgroup/machine.slice, which is there when a first domain has run:"
-                + " 'systemctl start machine.slice' makes it"
-        )
+        try settings.prepare()
         address.folders?.withdrawPasses()
         var sentences: [String] = []
         for name in try files.names() {

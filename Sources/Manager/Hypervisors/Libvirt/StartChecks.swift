@@ -83,7 +83,7 @@ struct StartChecks {
         if let medium = unreadable.first(where: { !$0.isOptional })?.identity {
             throw .failed(name: order.name, reason: "this host cannot read the mandatory medium \(medium)")
         }
-        let name = order.uuid == nil ? order.name : connection.freeName(order.name, for: domain.uuid)
+        let name = connection.freeName(order.name, for: domain.uuid)
         var tree = domain.forStart(named: name, isProtected: order.isProtected)
         tree["devices"]?.changeAll("disk") { element in
             let disk = DomainDisk(element)

@@ -90,7 +90,6 @@ package struct HostAudit: Codable, Hashable, Sendable {
     package var silence: Delay?
     /// Nil unless the statefile is in RADOS and Ceph has answered.
     package var ceph: CephCopies?
-    /// Nil with another driver.
     package var libvirt: Libvirt?
     /// The messages of the daemon's warnings, by code.
     package var warnings: [String: [String]] = [:]

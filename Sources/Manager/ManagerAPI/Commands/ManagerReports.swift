@@ -25,7 +25,7 @@ package struct VMReport: Codable, Sendable, Equatable {
     package var failures = 0
     /// Why it is where it is, or why it does not run.
     package var note = ""
-    package var uuid: String?
+    package var uuid = ""
     /// The host whose libvirt has its definition.
     package var home: String?
     /// That host may not have defined it yet.
@@ -59,7 +59,7 @@ package struct VMListReport: Codable, Sendable, Equatable {
     package var stopGraceSeconds: Int?
     /// The hosts for which imported VMs may still wait; nil if there are none.
     package var awaitedHosts: [String]?
-    /// The VMs that libvirt has on any host and that are not in the pool; nil under another driver.
+    /// The VMs that libvirt has on any host and that are not in the pool; nil until a host has reported.
     package var outside: [VMReport]?
     /// The hosts whose VMs outside the pool are not known.
     package var unlistedHosts: [String]?

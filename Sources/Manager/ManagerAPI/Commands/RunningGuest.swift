@@ -12,7 +12,7 @@ package struct RunningGuest: Codable, Hashable, Sendable {
     package var address: String?
     /// Why it cannot migrate to another host; nil when it can.
     package var migrationBlocker: String?
-    /// Its identity; nil if the driver knows only its name.
+    /// Nil while libvirt does not answer, if its files give only the guest's name.
     package var uuid: String?
     package var pause: Guest.Pause?
     package var migration: Guest.Migration?

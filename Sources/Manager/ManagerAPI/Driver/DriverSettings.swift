@@ -1,4 +1,4 @@
-/// The host settings that every driver receives.
+/// The host settings that the driver receives.
 package struct DriverSettings: Sendable {
     /// The present boot; guests of another one are never adopted.
     package var boot: String

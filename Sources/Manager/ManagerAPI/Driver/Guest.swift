@@ -32,7 +32,7 @@ package struct Guest: Hashable, Sendable {
     package var migrationBlocker: String?
     /// What it uses now, with the devices that were plugged in; nil if the driver has not read that.
     package var liveNeeds: GuestNeeds?
-    /// Its identity; nil if the driver knows only its name.
+    /// Nil while libvirt does not answer, if its files give only the guest's name.
     package var uuid: String?
     /// The driver ends its start if that stops making progress, so no other limit is needed.
     package var isWatched = false
@@ -122,13 +122,12 @@ package struct GuestEnd: Hashable, Sendable {
 
 /// A migration that failed; the guest keeps running here.
 package struct FailedMigration: Hashable, Sendable {
-    /// The VM's UUID, or its name if it has none.
-    package var name: String
+    package var uuid: String
     /// What went wrong, as text.
     package var text: String
 
-    package init(name: String, text: String) {
-        self.name = name
+    package init(uuid: String, text: String) {
+        self.uuid = uuid
         self.text = text
     }
 }

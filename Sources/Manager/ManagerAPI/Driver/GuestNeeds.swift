@@ -14,7 +14,7 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     ///
     /// It is nil if it can.
     package var migrationBlocker: String?
-    /// The VM's identity; nil for a driver that knows only names.
+    /// The VM's identity; nil if its definition cannot be read.
     package var uuid: String?
     /// The name that the definition gives it.
     package var name: String?
@@ -48,7 +48,7 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
         package func conflicts(with other: DiskUse) -> Bool { self == .write || other == .write }
     }
 
-    package init() {}
+    package init(uuid: String? = nil) { self.uuid = uuid }
 
     /// The name of huge pages in `counted`, where their amount is in MiB; a size of 0 is the usual one.
     package static func hugePages(sizeMiB: Int) -> String {

@@ -4,6 +4,7 @@ package import PoolModel
 package struct GuestSpec: Hashable, Sendable {
     /// The VM's name, unique in the pool.
     package var name: String
+    package var uuid: String
     /// The memory it takes, in MiB.
     package var memoryMiB: Int
     /// The definition, in the driver's format.
@@ -12,7 +13,6 @@ package struct GuestSpec: Hashable, Sendable {
     package var orderID: String
     /// The host's incarnation at the start, which is stored with the guest.
     package var incarnation: IncarnationNumber
-    package var uuid: String?
     /// A protected VM pauses on a disk error, unless its definition says otherwise.
     package var isProtected = false
     package var overrides = StartOverrides()
@@ -23,17 +23,16 @@ package struct GuestSpec: Hashable, Sendable {
     package var hasChangedHost = false
     package var formerClients = FormerClients()
 
-    /// What identifies it in calls to the driver.
-    package var id: String { uuid ?? name }
-
     package init(
         name: String,
+        uuid: String,
         memoryMiB: Int,
         definition: String,
         orderID: String,
         incarnation: IncarnationNumber
     ) {
         self.name = name
+        self.uuid = uuid
         self.memoryMiB = memoryMiB
         self.definition = definition
         self.orderID = orderID

@@ -1,14 +1,14 @@
 package import PoolModel
 
-/// Starts, stops and lists the guests of one host.
+/// The hypervisor of one host: libvirt, or the simulator's model of it.
 ///
 /// One thread owns the driver and also reports what runs. Reports and starts therefore never overlap, and a
 /// report lists every start that has begun ([ACT-1]). No call waits for a guest. A start may wait for the
-/// hypervisor, up to a limit that the driver states. `HypervisorContract` tests these rules for every driver.
+/// hypervisor, up to a limit that the driver states. `HypervisorContract` tests these rules.
 ///
-/// Calls name a guest by its UUID if it has one.
+/// Calls name a guest by its UUID, unless `guests()` lists it without one.
 package protocol HypervisorDriver: AnyObject {
-    /// A description for log and status: `process driver, guests in /var/lib/holdfast/guests`.
+    /// A description for log and status.
     var summary: String { get }
     /// The memory of this host for guests, in MiB.
     var totalMiB: Int { get }
@@ -21,7 +21,7 @@ package protocol HypervisorDriver: AnyObject {
 
     /// What a VM with this definition needs from a host; empty if the definition cannot be read.
     func needs(of definition: String) -> GuestNeeds
-    /// Checks a definition from an operator, and returns the text for the pool record.
+    /// Checks a definition from a backup, and returns the text for the pool record.
     ///
     /// Does not block.
     func accept(_ definition: String, named name: String) throws(HypervisorError) -> String
@@ -63,12 +63,12 @@ package protocol HypervisorDriver: AnyObject {
     /// Asks a guest to shut down, and kills it after `grace`.
     ///
     /// An absent guest is not an error.
-    func stop(_ name: String, grace: TimeSpan) throws(HypervisorError)
+    func stop(_ uuid: String, grace: TimeSpan) throws(HypervisorError)
 
     /// Stops a guest at once, even an incoming one.
     ///
     /// An absent guest is not an error.
-    func kill(_ name: String) throws(HypervisorError)
+    func kill(_ uuid: String) throws(HypervisorError)
 
     // Migration has three steps: the destination prepares, the source sends, the destination resumes. The
     // master orders each step. It counts the VM on both hosts from before the first step until one host
@@ -87,7 +87,7 @@ package protocol HypervisorDriver: AnyObject {
     /// Returns at once, and `guests()` lists the guest as *leaving*. There are two outcomes. Either the guest
     /// is gone and can never resume here (`ended()`, cause `migratedOut`), or it keeps running here
     /// (`failedMigrations()`). The driver reports nothing until it knows the outcome.
-    func migrateOut(_ name: String, to address: String) throws(HypervisorError)
+    func migrateOut(_ uuid: String, to address: String) throws(HypervisorError)
 
     /// The migrations that have failed since the last call, as far as `ended()` has seen. Does not block.
     func failedMigrations() -> [FailedMigration]
@@ -97,7 +97,121 @@ package protocol HypervisorDriver: AnyObject {
     /// It is called only after the source has confirmed the migration in its record area. Without that
     /// confirmation the memory here may be older than the disk, so the guest is killed instead. Any error
     /// except `notPermitted` and `preparing` means that this guest does not run and never will.
-    func resume(_ name: String, permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError)
+    func resume(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError)
+
+    // MARK: Stored definitions, which operators edit and start
+
+    // No call waits for the hypervisor; the caller repeats each until `domains` shows the effect.
+
+    /// Every VM that the hypervisor runs or has defined, by UUID; nil while it does not answer.
+    var domains: [String: KnownDomain]? { get }
+
+    /// While this and `guests()` stay the same, so do `domains` and each `definition`; nil promises nothing.
+    var revision: Int64? { get }
+
+    /// Whether `domains` and `guests()` show all that existed at `instant`. If not, the driver asks again.
+    func hasListed(since instant: MonotonicInstant) -> Bool
+
+    /// The definition for the pool record, always with its text; nil while this host does not know it.
+    func definition(_ query: DefinitionQuery) -> LiveDefinition?
+
+    /// Replaces what the hypervisor has stored of a VM, after it has saved that.
+    ///
+    /// A guest keeps running. The call throws `preparing` until `domains` shows the result. `token` tells
+    /// one such request from the next. `onlyHistory` just adds the snapshots and checkpoints that it lacks.
+    func define(_ vm: TrackedVM, token: String, onlyHistory: Bool) throws(HypervisorError)
+
+    /// Whether the last emulator of a domain, which is gone, has or may have migrated away.
+    ///
+    /// It ran at or after `since`, in seconds since 1970. A reboot since then explains its end unless a
+    /// migration is on record.
+    func mayHaveLeft(_ uuid: String, named name: String, since: Int64, isThisBoot: Bool) -> Bool
+
+    /// Saves a definition that no hypervisor has, for the operator; false if that has failed.
+    func save(_ vm: TrackedVM) -> Bool
+
+    /// Saves and removes the definition of a VM that does not run here. Its disks and firmware state stay.
+    func undefine(_ uuid: String)
+
+    /// Sets whether the hypervisor starts the VM when the host boots.
+    func setAutostart(_ uuid: String, _ isOn: Bool)
+
+    /// Starts a defined VM as an operator would, so that the hook decides; false if it must be asked again.
+    func startByHand(_ uuid: String) -> Bool
+
+    /// Forgets the start order of a guest, which keeps running.
+    func disown(_ uuid: String)
+
+    /// Names the VMs and disks that the hook must refuse if no manager answers, also after a boot.
+    func guardStarts(of uuids: Set<String>, disks: GuardedDisks)
+
+    /// What has happened since the last call.
+    func takeNews() -> [StoreNews]
+
+    /// Watches the hypervisors of other hosts at these addresses, and no others.
+    ///
+    /// Those in `polling` are also asked for changes that send no event.
+    func watchPeers(_ addresses: Set<String>, polling: Set<String>)
+
+    /// The definition that a guest of a watched host needs at its next start.
+    ///
+    /// It is nil unless this host has seen the guest after `guest.reportedAt`.
+    func liveDefinition(of guest: PeerGuest, recorded: String) -> LiveDefinition?
+
+    // MARK: Checks, and guests that others start and change
+
+    /// Why the hypervisor or this host's files rule out an operator's definition; nil if they do not.
+    ///
+    /// It may wait, for at most 2 s in 10 s.
+    func obstacle(to definition: String) -> String?
+
+    /// Names the pool's VMs.
+    ///
+    /// The driver checks in the background whether this host could start each one.
+    func track(_ vms: [TrackedVM], disks: PoolDisks)
+    /// Names, by UUID, what other hosts report as `Inspection.processors`.
+    func track(processors: [String: String])
+    /// The results of those checks so far.
+    var inspection: Inspection { get }
+
+    /// Where this host has the tracked VMs' volumes, by their names in `GuestNeeds.storages`.
+    var volumes: [String: VolumePlace] { get }
+    /// Whether every tracked VM has been checked.
+    var hasInspectedAll: Bool { get }
+    /// Checks the disks of any domain that is about to start here, by their identities.
+    ///
+    /// It asks the hypervisor about no domain, because that waits for the hook. `request` names the start.
+    func checkDisks(of definition: String, request: String, isIncoming: Bool) -> DiskVerdict
+    /// Asks the hypervisor at `address` whether it is migrating the VM away. `request` names the arrival.
+    func checkSource(of uuid: String, at address: String, request: String) -> SourceVerdict
+    /// Resumes a guest that a disk error paused or that went to sleep, with a permit as in `start`.
+    func unpause(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError)
+    /// Aborts an outgoing migration.
+    ///
+    /// One that the pool has ordered is then reported as failed, unless it completes first. The caller
+    /// repeats the call until the migration is over. `address` is that of the destination's hypervisor.
+    func cancelMigration(_ uuid: String, to address: String?)
+    /// Asks the guest's agent, and returns when it last answered; nil for never.
+    func askGuestAgent(_ uuid: String) -> MonotonicInstant?
+
+    // MARK: Trials
+
+    // A trial proves a start with a *stand-in*: a paused copy without data. There is one at a time.
+
+    /// A tracked VM that can be tried now, and has not been since a change that is at least `delay` old.
+    ///
+    /// A failed trial is due again after `delay`, and then after twice as long each time.
+    func dueTrial(after delay: TimeSpan) -> String?
+    /// Why this host does not try the VM now; nil if it can.
+    func refusal(ofTrial uuid: String) -> TrialOutcome?
+    /// The result of a trial that somebody waits for is reported at once, and others in batches.
+    func beginTrial(of uuid: String, isAwaited: Bool)
+    /// Whether a stand-in may exist.
+    var isTrying: Bool { get }
+    /// Kills the stand-in, so that the trial ends without a result.
+    func abortTrial()
+    /// How the last trial has ended, once `isTrying` is false.
+    var lastTrial: TrialOutcome { get }
 }
 
 /// Why the daemon does not permit a start at the moment.

@@ -139,7 +139,7 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     /// The newest `VMEntry.checkedFrom` after which the host has listed its guests and checked the VMs.
     package var checked = RecordVersion.zero
     package var isDown = false
-    /// Where other hosts reach its libvirtd; nil with another driver.
+    /// Where other hosts reach its libvirtd.
     package var migrationURI: String?
     /// The host is going to reset itself, so its healthy VMs migrate now ([WRITE-2]).
     package var awaitsReset = false
@@ -149,7 +149,7 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     package var edits: [NewDefinition] = []
     /// `drifts` includes what this host has kept from its earlier boots.
     package var hasRecalled = false
-    /// Nil unless its hypervisor stores definitions.
+    /// Nil until its manager has looked at the stored definitions.
     package var homes: HomeReport?
 
     package init() {}

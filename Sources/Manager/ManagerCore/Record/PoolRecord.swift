@@ -53,7 +53,7 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     }
 
     package func vm(uuid: String) -> VMEntry? {
-        vms.indices.first { vms[$0].needs?.uuid == uuid }.map { vms[$0] }
+        vms.indices.first { vms[$0].uuid == uuid }.map { vms[$0] }
     }
 
     /// The VMs that have an order for the host in that row.
@@ -63,8 +63,7 @@ package struct PoolRecord: Codable, Hashable, Sendable {
 
     /// Whether the pool has this VM of a backup already, possibly under another name.
     func has(_ request: Registration) -> Bool {
-        guard let uuid = request.needs?.uuid else { return vm(request.name) != nil }
-        return vm(uuid: uuid) != nil || vm(request.name).map { $0.uuid == nil } == true
+        request.needs?.uuid.flatMap(vm(uuid:)) != nil
     }
 
     func firmwarePlan(of vm: VMEntry) -> FirmwarePlan {

@@ -104,12 +104,12 @@ extension GuestSpec {
     init(_ vm: VMEntry, _ order: StartOrder, definition: String) {
         self.init(
             name: vm.name,
+            uuid: vm.uuid,
             memoryMiB: vm.spec.memoryMiB,
             definition: definition,
             orderID: "\(order.orderID)",
             incarnation: IncarnationNumber(order.number)
         )
-        uuid = vm.uuid
         isProtected = vm.spec.priority != .unprotected
         hasChangedHost = order.cause != .requested && order.cause != .crashed
         overrides = vm.overrides ?? StartOverrides()

@@ -23,14 +23,13 @@ extension VMEntry {
             holds.end(with: event)
         }
         trail.retire((needs?.writtenDisks ?? []).subtracting((new.needs?.disks ?? [:]).keys))
-        needs = new.needs
+        needs = new.needs ?? GuestNeeds(uuid: uuid)
         diskTrail = trail == DiskTrail(needs) ? nil : trail
         holds = holds(booting: needs)
     }
 
     /// Notes that the guest has run on the recorded disks at this time, or has passed the checks of a start.
     mutating func noteRunning(since wallSeconds: Int64) {
-        guard uuid != nil else { return }
         diskHistory = diskHistory ?? DiskHistory()
         diskHistory?.runningSince = wallSeconds
     }

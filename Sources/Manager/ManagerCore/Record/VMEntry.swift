@@ -1,3 +1,4 @@
+package import DaemonAPI
 package import ManagerAPI
 
 /// One VM of the pool, as the record holds it.
@@ -27,8 +28,8 @@ package struct VMEntry: Hashable, Sendable {
     /// Why it is where it is, or why it does not run: a sentence of the master.
     package var note = ""
     // What later versions added is optional, so that a record without it can be read.
-    /// What it needs of a host besides memory; nil: not known.
-    package var needs: GuestNeeds?
+    /// What it needs of a host besides memory; nil only in the item of its state, which is stored apart.
+    @Boxed package var needs: GuestNeeds?
     /// A pending migration request.
     package var moveTo: MoveRequest?
     /// The migrations of this run that have failed since the operator last asked for one.
@@ -55,7 +56,7 @@ package struct VMEntry: Hashable, Sendable {
     package var diskHomes: DiskHomes?
     /// The `clientAddresses` of its newest run that has reported any; they outlast that host's report.
     package var diskClients: [String]?
-    /// Nil for a driver whose hypervisor stores no definitions, and until the master has chosen one.
+    /// Nil only after an import, until the hosts have said which of them has its definition.
     package var home: Home?
     package var handovers: Handovers?
     /// Its hypervisor started it at boot until it joined the pool.
@@ -87,9 +88,8 @@ package struct VMEntry: Hashable, Sendable {
 }
 
 extension VMEntry {
-    /// Its identity, which never changes; nil if its driver knows only names.
-    package var uuid: String? { needs?.uuid }
-    package var id: String { uuid ?? name }
+    /// Its identity, which never changes; the record takes no VM without one.
+    package var uuid: String { needs?.uuid ?? "" }
     var hookProvidesDisks: Bool { spec.policy?.hookProvidesDisks == true }
 
     /// It has left a host without a known end, and may run anywhere ([OWN-3]).
@@ -110,9 +110,6 @@ extension VMEntry {
 extension RunningGuest {
     /// Whether this guest is a run of `vm`.
     ///
-    /// Names count only where a UUID is missing.
-    package func isRun(of vm: VMEntry) -> Bool {
-        guard let uuid, let other = vm.uuid else { return name == vm.name }
-        return uuid == other
-    }
+    /// Its name counts only while its UUID is unknown.
+    package func isRun(of vm: VMEntry) -> Bool { uuid.map { $0 == vm.uuid } ?? (name == vm.name) }
 }

@@ -52,7 +52,7 @@ extension ReportBuilder {
                 add(.migration, "it cannot migrate to \(self.name(row)), which \(reason)")
             }
             for row in hosts {
-                guard let media = reports[row]?.hypervisor?.inspection.unreadableMedia?[vm.id] else {
+                guard let media = reports[row]?.hypervisor?.inspection.unreadableMedia?[vm.uuid] else {
                     continue
                 }
                 add(.medium, "\(self.name(row)) cannot read the medium \(media)")

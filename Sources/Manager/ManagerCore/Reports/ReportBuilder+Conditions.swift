@@ -109,7 +109,7 @@ extension ReportBuilder {
             )
         }
         for row in liveset.rows where vm.spec.priority != .unprotected {
-            let own = reports[row]?.hypervisor?.inspection.conditions?[vm.id] ?? []
+            let own = reports[row]?.hypervisor?.inspection.conditions?[vm.uuid] ?? []
             found += own.map { vm.condition($0.code, $0.details) }.filter { !found.contains($0) }
         }
         guard vm.spec.priority == .restart else { return found }

@@ -4,10 +4,10 @@ import PoolModel
 
 /// The VMs outside the pool, and the pool's VMs while no master follows them.
 extension ReportBuilder {
-    /// The VMs that a host's hypervisor has and the pool has not; nil unless hypervisors store definitions.
+    /// The VMs that a host's hypervisor has and the pool has not; nil until a host has reported.
     var outside: [VMReport]? {
         guard reports.values.contains(where: { $0.homes != nil }) else { return nil }
-        let (inside, silent) = (Set(record?.vms.map(\.id) ?? []), view.core?.silentHosts ?? [])
+        let (inside, silent) = (Set(record?.vms.map(\.uuid) ?? []), view.core?.silentHosts ?? [])
         return liveset.rows.flatMap { row in
             (reports[row]?.homes?.others ?? []).filter { !inside.contains($0.uuid) }.map { domain in
                 var vm = VMReport()

@@ -92,7 +92,7 @@ package struct ReportBuilder {
             reports[row]?.hypervisor?.inspection.proofs.map { (name: name(row), times: $0.byKey) }
         }
         for index in vms.indices where !hosts.isEmpty {
-            guard let key = vms[index].uuid.map(TrialTimes.key) else { continue }
+            let key = TrialTimes.key(of: vms[index].uuid)
             let found = hosts.compactMap { host in host.times[key].map { (host.name, $0) } }
             guard !found.isEmpty else { continue }
             vms[index].provedOn = Dictionary(found.sorted { $0.1 > $1.1 }.prefix(8)) { first, _ in first }

@@ -8,7 +8,7 @@ package struct HostFindings: Sendable {
     package var storage: HostStorage
     /// What keeps the daemon from its watchdog; nil if that was not asked.
     package var watchdogObstacles: [String]?
-    /// What libvirt's files show; nil with another driver.
+    /// What libvirt's files show.
     package var libvirt: HostAudit.Libvirt?
 
     package init(storage: HostStorage, watchdogObstacles: [String]?) {

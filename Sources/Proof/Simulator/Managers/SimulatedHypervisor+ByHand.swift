@@ -139,6 +139,7 @@ extension SimulatedHypervisor {
     func begin(_ call: HookCall, _ definition: SimulatedDefinition) {
         let spec = GuestSpec(
             name: definition.name,
+            uuid: definition.name,
             memoryMiB: SimulatedOperator.memoryMiB,
             definition: definition.text,
             orderID: "",

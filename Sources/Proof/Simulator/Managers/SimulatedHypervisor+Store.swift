@@ -2,7 +2,7 @@ import ManagerAPI
 import PoolModel
 
 /// Stored definitions, which outlive a boot and go stale when their VM moves.
-extension SimulatedHypervisor: DefinitionStore {
+extension SimulatedHypervisor {
     var domains: [String: KnownDomain]? {
         guard !isDown else { return nil }
         if let list, list.files == host.libvirt { return list.domains }

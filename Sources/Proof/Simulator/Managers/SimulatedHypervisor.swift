@@ -203,7 +203,7 @@ final class SimulatedHypervisor: HypervisorDriver {
         }
         (running[index].guest.state, running[index].destination) = (.running, nil)
         guard domain.guest.state == .leaving else { return }
-        failures.append(FailedMigration(name: domain.guest.name, text: "the transfer broke off"))
+        failures.append(FailedMigration(uuid: domain.guest.name, text: "the transfer broke off"))
         world.wakeManagers()
     }
 

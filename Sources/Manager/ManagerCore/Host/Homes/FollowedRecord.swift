@@ -48,7 +48,7 @@ struct FollowedRecord {
             transaction.followDefinitions()
             record = transaction.record
         }
-        vms = Dictionary(record.vms.compactMap { vm in vm.uuid.map { ($0, vm) } }) { first, _ in first }
+        vms = Dictionary(record.vms.map { ($0.uuid, $0) }) { first, _ in first }
         ownVMs = Set(vms.filter { $0.value.home?.host == own }.keys)
         let keys = DiskKeys(reports: reports)
         let all = record.vms.flatMap { vm in

@@ -75,7 +75,7 @@ struct HomeDecider {
 
     /// Whether this host's stored definition of the VM is the current one.
     func isSettled(_ vm: VMEntry, on own: Int, guest: RunningGuest?) -> Bool {
-        HomeDecider.token(of: vm, on: own, guest: guest).map { store.tokens[vm.id] == $0 } ?? false
+        HomeDecider.token(of: vm, on: own, guest: guest).map { store.tokens[vm.uuid] == $0 } ?? false
     }
 
     /// `isRecorded` says whether the pool has a change of this host for certain.
@@ -111,7 +111,7 @@ struct HomeDecider {
     }
 
     private mutating func tend(_ vm: VMEntry, _ guest: RunningGuest?, _ seen: Scene) -> [Chore] {
-        let (uuid, domain) = (vm.id, seen.domains[vm.id])
+        let (uuid, domain) = (vm.uuid, seen.domains[vm.uuid])
         let isStarting = vm.startOrders.contains { $0.host == seen.own && !$0.isRunning } && !seen.isOff
         let isElsewhere = vm.startOrders.contains { $0.host != seen.own } && !seen.isOff
         guard let token = HomeDecider.token(of: vm, on: seen.own, guest: guest) else {
@@ -147,62 +147,64 @@ struct HomeDecider {
 
     /// Deals with one of this host's VMs that the hypervisor no longer has; nil to define it again.
     private mutating func missing(_ vm: VMEntry, _ seen: Scene) -> [Chore]? {
-        let since = missingSince[vm.id] ?? seen.now
-        missingSince[vm.id] = since
-        guard seen.now - since >= HomeDecider.grace, !vm.hasLeft, store.claims[vm.id] == nil,
+        let since = missingSince[vm.uuid] ?? seen.now
+        missingSince[vm.uuid] = since
+        guard seen.now - since >= HomeDecider.grace, !vm.hasLeft, store.claims[vm.uuid] == nil,
             seen.ownership(vm)?.isUnused(besides: seen.own) == true
         else { return [] }
         // It may be half of a move, as long as any host may have a copy.
         let unlisted = seen.unlistedHosts(since + HomeDecider.grace)
-        guard undefined.contains(vm.id), seen.isOff || !vm.isWantedOn else {
+        guard undefined.contains(vm.uuid), seen.isOff || !vm.isWantedOn else {
             return seen.liveset.isDisjoint(with: unlisted) ? nil : []
         }
         let isDeleted = unlisted.isEmpty && seen.reports.values.allSatisfy { $0.copy(of: vm) == nil }
-        return isDeleted ? [.release(uuid: vm.id)] : []
+        return isDeleted ? [.release(uuid: vm.uuid)] : []
     }
 
     /// Deals with what the hypervisor has of a VM whose home is another host.
     private mutating func stray(_ vm: VMEntry, _ seen: Scene, isStarting: Bool) -> [Chore] {
-        guard let domain = seen.domains[vm.id] else {
-            store.forget(vm.id)
+        guard let domain = seen.domains[vm.uuid] else {
+            store.forget(vm.uuid)
             return []
         }
         // Whoever has put the VM into the pool has chosen among the copies that there were.
-        if store.known?.contains(vm.id) == true {
+        if store.known?.contains(vm.uuid) == true {
             // After an import the master has yet to choose, and may take this one.
-            store.tokens[vm.id] = store.tokens[vm.id] ?? (vm.home == nil ? Home.found : HomeStore.spoiled)
-            store.recorded[vm.id] = domain.digest
+            store.tokens[vm.uuid] = store.tokens[vm.uuid] ?? (vm.home == nil ? Home.found : HomeStore.spoiled)
+            store.recorded[vm.uuid] = domain.digest
         }
         guard !domain.isRunning, !mutation.staleCopyKept else { return [] }
-        store.strays[vm.id] = domain.digest
+        store.strays[vm.uuid] = domain.digest
         guard let ownership = seen.ownership(vm),
             let compared = isRecorded(domain) ? (copy: .recorded, disks: []) : seen.comparison(vm)
         else { return [] }
         var copy = compared.copy
         let hasOtherDisks = copy == .unknown(hasSameDisks: false)
-        otherDisks[vm.id] =
+        otherDisks[vm.uuid] =
             hasOtherDisks ? OtherDisks(digest: domain.digest ?? "", disks: compared.disks) : nil
         // The VM needs the place, and the copy is saved first.
         if isStarting {
-            let isInDoubt = otherDisks[vm.id].map { vm.doubts($0, on: seen.own, ownership) } == true
-            return isInDoubt ? [] : [.undefine(uuid: vm.id)]
+            let isInDoubt = otherDisks[vm.uuid].map { vm.doubts($0, on: seen.own, ownership) } == true
+            return isInDoubt ? [] : [.undefine(uuid: vm.uuid)]
         }
         // Until the VM has a home, this copy may be the one that the master chooses.
         guard let home = vm.home?.host else { return [] }
         if copy == .recorded {
-            store.recorded[vm.id] = domain.digest
-            if store.tokens[vm.id] != nil { copy = .leftBehind }
+            store.recorded[vm.uuid] = domain.digest
+            if store.tokens[vm.uuid] != nil { copy = .leftBehind }
         }
         // A forced start asks for the recorded definition; the home's may have left with the guest.
         let isForced = vm.isWantedOn && vm.overrides?.trustsRecord == true
-        var isLast = !isForced && seen.homeLacksDefinition(of: vm.id)
+        var isLast = !isForced && seen.homeLacksDefinition(of: vm.uuid)
         if isLast {
             // The definition may have gone to a third host. A report that is read only now can be from
             // before that, so each host must say that it has looked since the loss.
-            let since = missingSince[vm.id] ?? seen.now
-            missingSince[vm.id] = since
+            let since = missingSince[vm.uuid] ?? seen.now
+            missingSince[vm.uuid] = since
             let thirdHosts = seen.liveset.subtracting([home, seen.own])
-            let haveLooked = thirdHosts.allSatisfy { seen.reports[$0]?.homes?.sought.contains(vm.id) == true }
+            let haveLooked = thirdHosts.allSatisfy {
+                seen.reports[$0]?.homes?.sought.contains(vm.uuid) == true
+            }
             isLast =
                 (haveLooked || mutation.oldListCounts)
                 && thirdHosts.isDisjoint(with: seen.unlistedHosts(since))
@@ -210,8 +212,8 @@ struct HomeDecider {
         }
         return switch ownership.fate(of: copy, on: seen.own, isLast: isLast) {
         case .keep: []
-        case .remove: [.undefine(uuid: vm.id)]
-        case .adopt(let keepsCopy): [.adopt(uuid: vm.id, keepsCopy: keepsCopy)]
+        case .remove: [.undefine(uuid: vm.uuid)]
+        case .adopt(let keepsCopy): [.adopt(uuid: vm.uuid, keepsCopy: keepsCopy)]
         }
     }
 

@@ -36,24 +36,21 @@ final class DefinitionFollower: LoopPart {
         else { return }
         if digest.version != record.version { take(record, host: own) }
         hypervisor.hasRecalled = true
-        if let definitions {
-            var drifts = hypervisor.drifts.filter { $0.ownersBeat == nil }
-            if !homes.isResting { (hypervisor.edits, drifts) = changes(from: record) }
-            // The list may have grown too old for an answer within this turn.
-            if definitions.revision == nil { homes.endRest() }
-            hypervisor.drifts = drifts + withInherited(standIn(definitions), record)
-        }
-        guard let tracker else { return hypervisor.checked = digest.checkedFrom }
+        var drifts = hypervisor.drifts.filter { $0.ownersBeat == nil }
+        if !homes.isResting { (hypervisor.edits, drifts) = changes(from: record) }
+        // The list may have grown too old for an answer within this turn.
+        if driver.revision == nil { homes.endRest() }
+        hypervisor.drifts = drifts + withInherited(standIn(), record)
         if checking == nil, hypervisor.checked < digest.checkedFrom { checking = (digest.checkedFrom, now) }
-        if let (version, since) = checking, tracker.hasListed(since: since),
-            tracker.hasInspectedAll || now - since > DefinitionFollower.inspectionLimit
+        if let (version, since) = checking, driver.hasListed(since: since),
+            driver.hasInspectedAll || now - since > DefinitionFollower.inspectionLimit
         {
             hypervisor.checked = version
             checking = nil
         }
-        hypervisor.inspection = tracker.inspection
-        if tracker.hasInspectedAll { homes.noteAllInspected() }
-        followProcessors(tracker)
+        hypervisor.inspection = driver.inspection
+        if driver.hasInspectedAll { homes.noteAllInspected() }
+        followProcessors()
     }
 
     /// The statefile was formatted again.
@@ -88,7 +85,7 @@ final class DefinitionFollower: LoopPart {
         watchedOrders.insert(order.orderID)
         let known = vm.holds.filter { $0.ends(with: .runReported) }
         // The stored definition has every change of its own disks, but not the outcome of a block job.
-        if definitions?.domains?[vm.id]?.isRunning != true {
+        if driver.domains?[vm.uuid]?.isRunning != true {
             live.holds = former?.holds ?? known
             if !live.hasUnstoredDisks { live.holds.end(with: .storedDefinitionRead) }
         }
@@ -102,7 +99,7 @@ final class DefinitionFollower: LoopPart {
         let orderIDs = Set(digest.own.map(\.order.orderID))
         reportLateDrifts(record)
         watchedOrders.formIntersection(orderIDs.union(digest.unreported.map(\.order.orderID)))
-        tracker?.track(
+        driver.track(
             record.vms.compactMap { vm in
                 guard var tracked = TrackedVM(vm, in: record, on: settings.host) else { return nil }
                 tracked.isHome = vm.diskHomes?.host == host
@@ -118,7 +115,7 @@ final class DefinitionFollower: LoopPart {
     // MARK: Guests behind a silent manager (decision 0103)
 
     /// Watches the hypervisors of this host's wards, and returns the reports that their managers owe.
-    private func standIn(_ definitions: any DefinitionStore) -> [HypervisorReport.Drift] {
+    private func standIn() -> [HypervisorReport.Drift] {
         guard let core, let record = core.orders.record, let liveset = view.liveset else { return [] }
         let late = core.lateHosts
         var addresses: [Int: String] = [:]
@@ -126,15 +123,15 @@ final class DefinitionFollower: LoopPart {
             addresses[row] = core.payloads[row]?.report.hypervisor?.migrationURI
         }
         let owing = addresses.filter { late.contains($0.key) || !liveset.canReport($0.key) }
-        definitions.watchPeers(Set(addresses.values), polling: Set(owing.values))
+        driver.watchPeers(Set(addresses.values), polling: Set(owing.values))
         guard !owing.isEmpty else { return [] }
         return record.vms.compactMap { vm in
-            guard let uuid = vm.uuid, let order = vm.startOrders.first, order.isRunning,
+            guard let order = vm.startOrders.first, order.isRunning,
                 let address = owing[order.host], let reportedAt = core.lastSign(of: order.host),
                 let recorded = record.definitions[vm.definitionHash]
             else { return nil }
-            let guest = PeerGuest(address: address, uuid: uuid, reportedAt: reportedAt)
-            return definitions.liveDefinition(of: guest, recorded: recorded).map { live in
+            let guest = PeerGuest(address: address, uuid: vm.uuid, reportedAt: reportedAt)
+            return driver.liveDefinition(of: guest, recorded: recorded).map { live in
                 var drift = HypervisorReport.Drift(live, of: vm, order, recorded: recorded)
                 if live.hasLeft, vm.startOrders.count == 1, !settings.mutation.departureUnwatched {
                     drift.holds.add(.mayRunAnywhere(from: name(order.host)))
@@ -146,7 +143,7 @@ final class DefinitionFollower: LoopPart {
     }
 
     /// Tells the driver with which processors the guests of other hosts run.
-    private func followProcessors(_ tracker: any GuestTracker) {
+    private func followProcessors() {
         guard let core, processorsNews != core.newsCount else { return }
         processorsNews = core.newsCount
         var processors: [String: String] = [:]
@@ -156,7 +153,7 @@ final class DefinitionFollower: LoopPart {
                 for uuid in uuids { processors[uuid] = text }
             }
         }
-        tracker.track(processors: processors)
+        driver.track(processors: processors)
     }
 
     // MARK: What this host keeps across its boots, and without the statefile ([REC-2])
@@ -228,7 +225,7 @@ final class DefinitionFollower: LoopPart {
         {
             return kept
         }
-        guard copies != nil, vm.uuid != nil, order.isRunning, order.number < view.liveset?.ownNumber ?? 0,
+        guard copies != nil, order.isRunning, order.number < view.liveset?.ownNumber ?? 0,
             !watchedOrders.contains(order.orderID)
         else { return nil }
         return unknownDrift(order.orderID, .stateLost)
@@ -287,7 +284,7 @@ final class DefinitionFollower: LoopPart {
     func stopWatching() {
         guard var copy = view.copy else { return }
         let running = Set(driver.guests().compactMap(\.orderID))
-        copy.unwatched = digest.own.filter { $0.vm.uuid != nil && running.contains("\($0.order.orderID)") }
+        copy.unwatched = digest.own.filter { running.contains("\($0.order.orderID)") }
             .map(\.order.orderID)
         if !copy.unwatched.isEmpty { copies?.save(copy) }
     }

@@ -65,13 +65,13 @@ final class GuestController: LoopPart {
         }
         earlyEnds = []
         for failure in driver.failedMigrations() {
-            homes.note(.poolMigrationFailed, of: failure.name)
+            homes.note(.poolMigrationFailed, of: failure.uuid)
             log.warning(
-                "'\(label(failure.name))' failed to migrate and keeps running here: \(failure.text)",
-                metadata: ["vm": label(failure.name), "reason": "move-failed"]
+                "'\(label(failure.uuid))' failed to migrate and keeps running here: \(failure.text)",
+                metadata: ["vm": label(failure.uuid), "reason": "move-failed"]
             )
-            let arrival = digest.own.first { $0.vm.id == failure.name }?.vm.startOrders.last?.arrival
-            core?.notMigrated(failure.name, arrival?.cancellation ?? failure.text)
+            let arrival = digest.own.first { $0.vm.uuid == failure.uuid }?.vm.startOrders.last?.arrival
+            core?.notMigrated(failure.uuid, arrival?.cancellation ?? failure.text)
         }
     }
 
@@ -164,7 +164,7 @@ final class GuestController: LoopPart {
 
     private func adopt(_ spec: GuestSpec, _ order: StartOrder) {
         // It may have been released while no master acts.
-        guard homes.followed.map({ spec.uuid == nil || $0.vms[spec.id] != nil }) ?? true else { return }
+        guard homes.followed.map({ $0.vms[spec.uuid] != nil }) ?? true else { return }
         do throws(HypervisorError) {
             try driver.adopt(spec)
             let text = "'\(spec.name)', started by somebody else, runs by order \(order.orderID) from now on"
@@ -186,19 +186,19 @@ final class GuestController: LoopPart {
             log.error("'\(spec.name)': \(text)", metadata: ["vm": spec.name])
             // The order ends only when no guest is listed for it any more.
             core?.failed(spec.name, order.orderID, text)
-            if hasBegun { attempt(spec.id) { () throws(HypervisorError) in try driver.kill(spec.id) } }
+            if hasBegun { attempt(spec.uuid) { () throws(HypervisorError) in try driver.kill(spec.uuid) } }
             return
         }
         var spec = spec
         // Its home may have reported a change that the record does not have yet.
-        if let followed = homes.followed, let vm = followed.vms[spec.id],
+        if let followed = homes.followed, let vm = followed.vms[spec.uuid],
             let text = followed.record.definition(of: vm)
         {
             spec.definition = text
             spec.memoryMiB = vm.spec.memoryMiB
             spec.deviceMap = followed.record.settings.deviceMap(of: vm, on: settings.host)
         }
-        spec.formerClients.deadHostIP = order.unrecordedClientIP(of: spec.id) { core?.payloads[$0]?.report }
+        spec.formerClients.deadHostIP = order.unrecordedClientIP(of: spec.uuid) { core?.payloads[$0]?.report }
         carryOut(spec, order, "is started here") { () throws(HypervisorError) in
             if !hasBegun, let obstacle = startGuard.obstacle(to: order, spec) { throw obstacle }
             try driver.start(spec) { () throws(StartRefusal) in try permit(order) }
@@ -262,11 +262,11 @@ final class GuestController: LoopPart {
     private func resume(_ spec: GuestSpec, _ order: StartOrder) {
         carryOut(spec, order, "has migrated here and was resumed") { () throws(HypervisorError) in
             // A disabled pool gives no permit, and restarts nothing. The guest must not stay paused for that.
-            let vm = homes.followed?.vms[spec.id]
+            let vm = homes.followed?.vms[spec.uuid]
             let needsNoPermit =
                 isOff && vm?.hasLeft != true
                 && vm.flatMap { homes.ownership(of: $0) }?.isUnused(besides: order.host) != false
-            try driver.resume(spec.id) { () throws(StartRefusal) in
+            try driver.resume(spec.uuid) { () throws(StartRefusal) in
                 needsNoPermit ? .distantFuture : try permit(order)
             }
         }
@@ -275,7 +275,7 @@ final class GuestController: LoopPart {
     private func migrateOut(_ vm: String, _ address: String, to host: Int) {
         if homes.hasDefinition(of: vm) {
             // The destination defines it from the pool record, and its snapshots are removed here.
-            if let (entry, order) = digest.own.first(where: { $0.vm.id == vm }),
+            if let (entry, order) = digest.own.first(where: { $0.vm.uuid == vm }),
                 hypervisor.drifts.contains(where: { $0.orderID == order.orderID && $0.definition != nil })
             {
                 if let doubt = entry.holds.reason { core?.notMigrated(vm, doubt) }
@@ -344,16 +344,16 @@ final class GuestController: LoopPart {
             switch supervisor.look(observe(vm, order, guest, missing), now: now) {
             case .kill(let why):
                 log.error("'\(vm.name)' \(why)", metadata: ["vm": vm.name])
-                attempt(vm.name) { () throws(HypervisorError) in try driver.kill(vm.id) }
+                attempt(vm.name) { () throws(HypervisorError) in try driver.kill(vm.uuid) }
             case .abortMigration:
-                let destination = homes.destination(of: vm.id)
-                tracker?.cancelMigration(
-                    vm.id,
+                let destination = homes.destination(of: vm.uuid)
+                driver.cancelMigration(
+                    vm.uuid,
                     to: destination.flatMap { core?.payloads[$0]?.report.hypervisor?.migrationURI }
                 )
             case .unpause:
                 // Without a permit it stays paused, and the supervisor tries again.
-                try? tracker?.unpause(vm.id) { () throws(StartRefusal) in
+                try? driver.unpause(vm.uuid) { () throws(StartRefusal) in
                     try daemon.permit(epoch: liveset.epoch, masterNumber: liveset.masterNumber)
                 }
             case nil: break
@@ -372,7 +372,7 @@ final class GuestController: LoopPart {
         var seen = GuestSupervisor.Observation(vm: vm, order: order, guest: guest)
         seen.wallSeconds = host.wallSeconds
         seen.isHypervisorDown = hypervisor.isDown
-        seen.job = hypervisor.inspection.jobs?[vm.id]
+        seen.job = hypervisor.inspection.jobs?[vm.uuid]
         if guest.migration != nil, let core, let liveset = view.liveset, let record = core.orders.record {
             let evidence = Evidence(liveset: liveset, reports: core.payloads.mapValues(\.report))
             seen.hasPartner = !evidence.migrationPartners(of: vm, besides: order.host, in: record).isEmpty
@@ -384,11 +384,11 @@ final class GuestController: LoopPart {
             seen.isReady =
                 guest.state == .running
                 && (check == .agent
-                    ? tracker?.askGuestAgent(vm.id) != nil
+                    ? driver.askGuestAgent(vm.uuid) != nil
                     : host.isReady(check, vm: vm.name, orderID: order.orderID))
         }
         if (vm.spec.policy?.heartbeatSeconds ?? 0) > 0 {
-            seen.guestAgentAnsweredAt = tracker?.askGuestAgent(vm.id)
+            seen.guestAgentAnsweredAt = driver.askGuestAgent(vm.uuid)
         }
         // A path that has only vanished may still be open and working.
         let lost = guest.pause == .diskError ? missing.all : missing.failing
@@ -445,9 +445,9 @@ final class GuestController: LoopPart {
         if guest.state == .leaving {
             // Without an order, the destination has failed.
             guard arrival?.cancellation != nil || arrival?.stage ?? .withdrawn == .withdrawn else { return }
-            tracker?.cancelMigration(vm.id, to: nil)
+            driver.cancelMigration(vm.uuid, to: nil)
         } else if let reason = arrival?.cancellation {
-            core?.notMigrated(vm.id, reason)
+            core?.notMigrated(vm.uuid, reason)
         }
     }
 

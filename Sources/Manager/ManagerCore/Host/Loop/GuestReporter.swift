@@ -49,8 +49,8 @@ final class GuestReporter: LoopPart {
         let unordered = guests.filter { $0.orderID == nil }.compactMap(\.uuid)
         arrivals = arrivals.filter { examined.at - $1.at < StartHook.limit }
         let vms = digest.own.map(\.vm) + unordered.compactMap { record.vm(uuid: $0) }
-        for vm in vms { if let needs = vm.needs { arrivals[vm.uuid ?? vm.name] = (needs, examined.at) } }
-        let volumes = tracker?.volumes ?? [:]
+        for vm in vms { if let needs = vm.needs { arrivals[vm.uuid] = (needs, examined.at) } }
+        let volumes = driver.volumes
         // The record describes the next boot. What runs can have other devices.
         let live = guests.filter { $0.uuid.map(arrivals.keys.contains) == true }.compactMap(\.liveNeeds)
         let expected = arrivals.sorted { $0.key < $1.key }.map { key, arrival in

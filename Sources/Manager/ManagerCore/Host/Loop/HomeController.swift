@@ -47,8 +47,8 @@ final class HomeController: LoopPart {
 
     // MARK: For the other parts
 
-    /// What the local copy keeps for the next run; nil if the hypervisor stores no definitions.
-    var keptState: HomeStore? { definitions == nil ? nil : decider.store }
+    /// What the local copy keeps for the next run.
+    var keptState: HomeStore { decider.store }
     /// A stopped VM moves here, and its claim waits for a reading of all areas.
     var awaitsReading: Bool { !moves.isEmpty }
     var isIdle: Bool { moves.isEmpty && listsAfter.isEmpty && unprotected.isIdle }
@@ -100,7 +100,7 @@ final class HomeController: LoopPart {
 
     /// Brings `self.followed` up to date.
     func followRecord() {
-        guard definitions != nil, let core, let liveset = view.liveset, view.readAt != nil,
+        guard let core, let liveset = view.liveset, view.readAt != nil,
             let base = newestKnownRecord ?? blankRecord
         else { return }
         let own = core.orders.host
@@ -122,11 +122,10 @@ final class HomeController: LoopPart {
 
     /// Defines and undefines VMs, so that the hypervisor has exactly those whose home is this host.
     func keepHomes(_ now: MonotonicInstant) {
-        guard let definitions else { return }
         followRecord()
-        definitions.takeNews().forEach(take)
+        driver.takeNews().forEach(take)
         let guests = driver.guests().map { RunningGuest($0) }
-        let sources = definitions.revision.map {
+        let sources = driver.revision.map {
             Sources(
                 revision: $0,
                 guests: guests,
@@ -138,18 +137,14 @@ final class HomeController: LoopPart {
         }
         isResting = view.isIdle && sources != nil && sources == compared
         guard !isResting else { return reportClaims() }
-        compared = compare(definitions, guests, now) ? sources : nil
+        compared = compare(guests, now) ? sources : nil
     }
 
     /// The next turn compares again, whatever has changed.
     func endRest() { compared = nil }
 
     /// Returns whether nothing is left to do, now or after some time.
-    private func compare(
-        _ definitions: any DefinitionStore,
-        _ guests: [RunningGuest],
-        _ now: MonotonicInstant
-    ) -> Bool {
+    private func compare(_ guests: [RunningGuest], _ now: MonotonicInstant) -> Bool {
         followClaims(guests, now)
         followRecord()
         let moves = Swift.exchange(&self.moves, with: [:])
@@ -158,9 +153,9 @@ final class HomeController: LoopPart {
         let leaving = self.decider.store.tokens.filter {
             followed.vms[$0.key] == nil && $0.value != HomeStore.orphaned
         }
-        definitions.guardStarts(of: Set(followed.vms.keys).union(leaving.keys), disks: followed.disks)
-        let sought = seekLostDefinitions(definitions, now)
-        guard let domains = definitions.domains else { return false }
+        driver.guardStarts(of: Set(followed.vms.keys).union(leaving.keys), disks: followed.disks)
+        let sought = seekLostDefinitions(now)
+        guard let domains = driver.domains else { return false }
         report.sought = sought
         let scene = HomeDecider.Scene(
             own: own,
@@ -182,7 +177,7 @@ final class HomeController: LoopPart {
         self.decider = decider
         let errors = report.errors
         report.errors = [:]
-        for chore in chores { carryOut(chore, followed, definitions, formerErrors: errors, moves) }
+        for chore in chores { carryOut(chore, followed, formerErrors: errors, moves) }
         report.others = domains.values.filter { domain in
             domain.uuid != StartHook.probeUUID && followed.vms[domain.uuid]?.home?.host != own
         }.sorted { $0.uuid < $1.uuid }.map { domain in
@@ -203,12 +198,11 @@ final class HomeController: LoopPart {
     }
 
     /// Asks for a new list when another host has lost a definition; returns `HomeReport.sought` ([OWN-4]).
-    private func seekLostDefinitions(_ definitions: any DefinitionStore, _ now: MonotonicInstant) -> [String]
-    {
+    private func seekLostDefinitions(_ now: MonotonicInstant) -> [String] {
         let others = (core?.payloads ?? [:]).filter { $0.key != core?.orders.host }
         let lost = others.values.flatMap { $0.report.homes?.missing ?? [] }
         soughtSince = Dictionary(lost.map { ($0, soughtSince[$0] ?? now) }) { first, _ in first }
-        return soughtSince.filter { definitions.hasListed(since: $0.value) }.keys.sorted()
+        return soughtSince.filter { driver.hasListed(since: $0.value) }.keys.sorted()
     }
 
     /// The other hosts that have not said since `instant` which domains they have.
@@ -224,9 +218,9 @@ final class HomeController: LoopPart {
         copy: Ownership.Copy, disks: [String]
     )? {
         guard let recorded = followed.record.definitions[vm.definitionHash] else { return nil }
-        var query = DefinitionQuery(uuid: vm.id, former: recorded, isHome: true, isWantedOn: true)
+        var query = DefinitionQuery(uuid: vm.uuid, former: recorded, isHome: true, isWantedOn: true)
         query.keepsHistory = true
-        guard let copy = definitions?.definition(query) else { return nil }
+        guard let copy = driver.definition(query) else { return nil }
         // A definition with a disk that the guest has left is older than the recorded one.
         if copy.text == recorded || vm.diskTrail?.holds(booting: copy.needs).isEmpty == false {
             return (.recorded, [])
@@ -238,7 +232,7 @@ final class HomeController: LoopPart {
     /// Whether this host's stored definition of the VM is the current one.
     func isSettled(_ vm: VMEntry) -> Bool {
         guard let own = core?.orders.host ?? view.copy?.own else { return false }
-        let guest = vm.home?.host == own ? nil : driver.guests().first { $0.uuid == vm.id }
+        let guest = vm.home?.host == own ? nil : driver.guests().first { $0.uuid == vm.uuid }
         return decider.isSettled(vm, on: own, guest: guest.map { RunningGuest($0) })
     }
 
@@ -299,7 +293,6 @@ final class HomeController: LoopPart {
     private func carryOut(
         _ chore: HomeDecider.Chore,
         _ followed: FollowedRecord,
-        _ definitions: any DefinitionStore,
         formerErrors: [String: String],
         _ formerMoves: [String: PendingClaim]
     ) {
@@ -309,7 +302,7 @@ final class HomeController: LoopPart {
         switch chore {
         case .restoreHistory(let uuid):
             if let vm = tracked(uuid),
-                (try? definitions.define(vm, token: "history", onlyHistory: true)) != nil
+                (try? driver.define(vm, token: "history", onlyHistory: true)) != nil
             {
                 decider.store.lacksHistory.remove(uuid)
             }
@@ -324,15 +317,15 @@ final class HomeController: LoopPart {
             if isAdmitted != true || !arrive(vm, keepsCopy: keepsCopy, followed) { moves[uuid] = move }
         case .release(let uuid):
             guard decider.store.changes.last(where: { $0.uuid == uuid })?.kind != .release,
-                tracked(uuid).map(definitions.save) == true
+                tracked(uuid).map(driver.save) == true
             else { return }
             make(.release, of: uuid, by: "somebody who undefined it")
         case .define(let uuid, let token):
             guard let vm = tracked(uuid) else { return }
             do throws(HypervisorError) {
-                try definitions.define(vm, token: token, onlyHistory: false)
+                try driver.define(vm, token: token, onlyHistory: false)
                 decider.store.tokens[uuid] = token
-                decider.store.recorded[uuid] = definitions.domains?[uuid]?.digest
+                decider.store.recorded[uuid] = driver.domains?[uuid]?.digest
                 decider.store.lacksHistory.remove(uuid)
                 log.info("'\(vm.name)' is defined here, on its home", metadata: ["vm": vm.name])
             } catch {
@@ -341,10 +334,10 @@ final class HomeController: LoopPart {
                         formerErrors[uuid]
                     }
             }
-        case .undefine(let uuid): definitions.undefine(uuid)
-        case .setAutostart(let uuid, let isOn): definitions.setAutostart(uuid, isOn)
+        case .undefine(let uuid): driver.undefine(uuid)
+        case .setAutostart(let uuid, let isOn): driver.setAutostart(uuid, isOn)
         case .letGo(let uuid):
-            definitions.disown(uuid)
+            driver.disown(uuid)
             decider.store.forget(uuid)
             decider.store.known?.insert(uuid)
         case .change(let uuid, let kind, let by):
@@ -368,7 +361,7 @@ final class HomeController: LoopPart {
         }
         if decider.store.boot == settings.boot { followUnprotected(followed, domains) }
         autostarts = autostarts.filter {
-            isOff && domains[$0]?.isRunning == false && definitions?.startByHand($0) == false
+            isOff && domains[$0]?.isRunning == false && !driver.startByHand($0)
         }
     }
 
@@ -386,7 +379,7 @@ final class HomeController: LoopPart {
             )
         }
         unprotected.restart(domains, vms: followed.vms, own: own, elsewhere: elsewhere, now: now) { uuid in
-            guard definitions?.startByHand(uuid) == true else { return false }
+            guard driver.startByHand(uuid) else { return false }
             log.notice("'\(domains[uuid]?.name ?? uuid)' is started again: it ran when this host was fenced")
             return true
         }
@@ -396,24 +389,24 @@ final class HomeController: LoopPart {
     func presentDefinition(of vm: VMEntry, recorded: String, former: NewDefinition?) -> LiveDefinition? {
         let text = former?.basedOn == vm.definitionHash ? former?.text : nil
         var query = DefinitionQuery(
-            uuid: vm.id,
+            uuid: vm.uuid,
             former: text ?? recorded,
             isHome: isSettled(vm),
             isWantedOn: vm.isWantedOn
         )
-        query.keepsHistory = decider.store.lacksHistory.contains(vm.id)
-        var live = definitions?.definition(query)
-        if query.isHome, let digest = definitions?.domains?[vm.id]?.digest,
-            decider.store.recorded[vm.id] != digest,
-            let followed = self.followed, let hash = followed.vms[vm.id]?.definitionHash,
+        query.keepsHistory = decider.store.lacksHistory.contains(vm.uuid)
+        var live = driver.definition(query)
+        if query.isHome, let digest = driver.domains?[vm.uuid]?.digest,
+            decider.store.recorded[vm.uuid] != digest,
+            let followed = self.followed, let hash = followed.vms[vm.uuid]?.definitionHash,
             live?.text == followed.record.definitions[hash]
         {
-            decider.store.recorded[vm.id] = digest
+            decider.store.recorded[vm.uuid] = digest
         }
         if settings.mutation.leftDiskBoots { live?.openDisks = nil }
         if settings.mutation.leftDiskBoots || settings.mutation.openFilesIgnored { live?.emulatorDisks = nil }
-        if decider.store.claims[vm.id]?.destination != nil
-            || awaitedReadings[vm.id] ?? 0 > core?.lastReading ?? 0
+        if decider.store.claims[vm.uuid]?.destination != nil
+            || awaitedReadings[vm.uuid] ?? 0 > core?.lastReading ?? 0
         {
             live?.hasLeft = false
         }
@@ -427,7 +420,7 @@ final class HomeController: LoopPart {
             guard let recorded = record.definitions[vm.definitionHash] else { return nil }
             let live = isSettled(vm) ? presentDefinition(of: vm, recorded: recorded, former: former) : nil
             // No order stands for this guest, so no report on a run says that it may have left.
-            if live?.hasLeft == true { noteStrandedSource(of: vm.id) }
+            if live?.hasLeft == true { noteStrandedSource(of: vm.uuid) }
             if let live { return NewDefinition(live, of: vm, recorded: recorded, former: former) }
             return former?.basedOn == vm.definitionHash && former?.isNew(for: vm, in: record) == true
                 ? former : nil
@@ -447,7 +440,7 @@ final class HomeController: LoopPart {
 
     /// The record of a pool that was never enabled; nil while the areas may hold another.
     var blankRecord: PoolRecord? {
-        guard let core, definitions != nil, view.readAt != nil, !core.payloads.isEmpty, core.damaged.isEmpty,
+        guard let core, view.readAt != nil, !core.payloads.isEmpty, core.damaged.isEmpty,
             !core.isRecovering
         else { return nil }
         return PoolRecord(version: .zero, master: core.orders.host, masterNumber: 0)
@@ -464,7 +457,7 @@ final class HomeController: LoopPart {
             boot: settings.boot,
             since: host.wallSeconds
         )
-        claim.formerCopy = definitions?.domains?[uuid]?.digest
+        claim.formerCopy = driver.domains?[uuid]?.digest
         return claim
     }
 
@@ -509,7 +502,6 @@ final class HomeController: LoopPart {
 
     /// Continues from the previous run's last report, which can be newer than its local copy.
     func recall(_ report: ManagerReport) {
-        guard definitions != nil else { return }
         let newest = decider.store.changes.last?.number ?? 0
         decider.store.changes += (report.homes?.changes ?? []).filter { $0.number > newest }
         for claim in report.homes?.claims ?? [] { decider.store.claims.recall(claim) }
@@ -524,21 +516,20 @@ final class HomeController: LoopPart {
 
     /// Notes whether the pool itself has sent away a guest that has ended.
     func noteEnd(_ end: GuestEnd, of orderID: StartOrderID) {
-        guard definitions != nil, end.cause == .saved || end.cause == .migratedOut,
+        guard end.cause == .saved || end.cause == .migratedOut,
             let vm = newestKnownRecord?.vms.first(where: { $0.startOrders.contains { $0.orderID == orderID } }
             )
         else { return }
         let begun = host.wallSeconds - end.ran.nanoseconds / 1_000_000_000
-        claim(running: vm.id, named: end.name, boot: settings.boot, at: begun)
+        claim(running: vm.uuid, named: end.name, boot: settings.boot, at: begun)
         if end.cause == .saved {
-            decider.store.claims.note(.poolMigrationFailed, of: vm.id)
+            decider.store.claims.note(.poolMigrationFailed, of: vm.uuid)
         } else if vm.startOrders.contains(where: { $0.arrival?.of == orderID }) {
-            decider.store.claims.note(.poolMigrationBegan, of: vm.id)
+            decider.store.claims.note(.poolMigrationBegan, of: vm.uuid)
         }
     }
 
     private func followClaims(_ guests: [RunningGuest], _ now: MonotonicInstant) {
-        guard let definitions else { return }
         let listed = Dictionary(guests.map { ($0.id, $0) }) { first, _ in first }
         for guest in guests where guest.isExecuting && decider.store.claims[guest.id] == nil {
             claim(running: guest.id, named: guest.name, boot: settings.boot, at: host.wallSeconds)
@@ -550,7 +541,7 @@ final class HomeController: LoopPart {
             let uuid = claim.uuid
             let guest = claim.boot == settings.boot ? listed[uuid] : nil
             if claim.stage == .admitted, claim.boot == settings.boot {
-                guard hasListedAnew(uuid, now), let domains = definitions.domains else { continue }
+                guard hasListedAnew(uuid, now), let domains = driver.domains else { continue }
                 if domains[uuid]?.isRunning == true {
                     guard guest?.hasBegun == true, !claim.isArriving || arrive(claim) else { continue }
                     decider.store.claims.note(.seenRunning, of: uuid)
@@ -598,8 +589,7 @@ final class HomeController: LoopPart {
             let guest = hypervisor.inspection.unmanaged?.first(where: { $0.uuid == claim.uuid }),
             former.contains(where: { guest.disks[$0] == nil })
         else { return }
-        var needs = GuestNeeds()
-        needs.uuid = guest.uuid
+        var needs = GuestNeeds(uuid: guest.uuid)
         needs.disks = guest.disks
         decider.store.claims.setSharers(followed.sharers(of: needs).keys.sorted(), of: claim.uuid)
     }
@@ -608,7 +598,7 @@ final class HomeController: LoopPart {
     private func hasListedAnew(_ uuid: String, _ now: MonotonicInstant) -> Bool {
         let since = listsAfter[uuid] ?? now
         listsAfter[uuid] = since
-        return definitions?.hasListed(since: since) == true
+        return driver.hasListed(since: since)
     }
 
     /// Takes a VM that runs here although the pool thinks otherwise, such as after `vm allow-start`.
@@ -619,7 +609,7 @@ final class HomeController: LoopPart {
                 || home.host != own && (guest.orderID == nil || vm.hasMovedOn(from: own) || isOff),
             ownership(of: vm)?.isUnused(besides: own) == true, reader.canRead(now)
         else { return listsAfter[guest.id] = nil }
-        guard hasListedAnew(guest.id, now), definitions?.domains?[guest.id]?.isRunning == true, arrive(claim)
+        guard hasListedAnew(guest.id, now), driver.domains?[guest.id]?.isRunning == true, arrive(claim)
         else { return }
         decider.store.claims.note(.seenRunning, of: guest.id)
         listsAfter[guest.id] = nil
@@ -629,12 +619,12 @@ final class HomeController: LoopPart {
     private func noteDeparture(of uuid: String) {
         guard let claim = decider.store.claims[uuid], claim.canDepart,
             followed.map({ $0.vms[uuid] != nil }) ?? true,
-            definitions?.mayHaveLeft(
+            driver.mayHaveLeft(
                 uuid,
                 named: claim.name,
                 since: claim.since,
                 isThisBoot: claim.boot == settings.boot
-            ) == true
+            )
         else { return }
         decider.store.claims.note(.departed, of: uuid)
         make(.departure(wasArriving: claim.isArriving), of: uuid, by: "")
@@ -654,9 +644,9 @@ final class HomeController: LoopPart {
         guard let followed = self.followed else { return false }
         guard let vm = followed.vms[claim.uuid], vm.home != nil else { return true }
         // A definition that has come with the guest is the one that its source had.
-        let digest = definitions?.domains?[vm.id]?.digest
+        let digest = driver.domains?[vm.uuid]?.digest
         let isNew =
-            digest != nil && digest != claim.formerCopy && digest != decider.store.recorded[vm.id]
+            digest != nil && digest != claim.formerCopy && digest != decider.store.recorded[vm.uuid]
             && !settings.mutation.arrivalTakesRecorded
         return arrive(vm, keepsCopy: isNew || isSettled(vm), followed)
     }
@@ -668,18 +658,18 @@ final class HomeController: LoopPart {
         }
         var definition = NewDefinition(text: recorded, basedOn: nil, needs: vm.needs)
         definition.diskTrail = vm.diskTrail
-        if keepsCopy || definitions?.domains?[vm.id]?.isRunning == true {
+        if keepsCopy || driver.domains?[vm.uuid]?.isRunning == true {
             var query = DefinitionQuery(
-                uuid: vm.id,
+                uuid: vm.uuid,
                 former: recorded,
                 isHome: keepsCopy,
                 isWantedOn: vm.isWantedOn
             )
             query.keepsHistory = true
-            guard let live = definitions?.definition(query) else { return false }
+            guard let live = driver.definition(query) else { return false }
             definition = NewDefinition(live, of: vm, recorded: recorded, former: nil) ?? definition
         }
-        definition.basedOn = followed.claimed.vm(uuid: vm.id)?.definitionHash
+        definition.basedOn = followed.claimed.vm(uuid: vm.uuid)?.definitionHash
         let own = core.orders.host
         let sources = core.payloads.mapValues(\.report).filter { row, report in
             row == home.host || report.guest(of: vm) != nil || vm.startOrders.contains { $0.host == row }
@@ -689,10 +679,10 @@ final class HomeController: LoopPart {
             seen: followed.record.version,
             beats: sources.filter { $0.key != own }.mapValues(\.beat)
         )
-        let change = make(.arrival(from: home, definition, sources: proof), of: vm.id, by: "")
+        let change = make(.arrival(from: home, definition, sources: proof), of: vm.uuid, by: "")
         if keepsCopy {
-            decider.store.tokens[vm.id] = change.home(own).token
-            decider.store.lacksHistory.insert(vm.id)
+            decider.store.tokens[vm.uuid] = change.home(own).token
+            decider.store.lacksHistory.insert(vm.uuid)
         }
         followRecord()
         return true
@@ -713,9 +703,9 @@ final class HomeController: LoopPart {
 
 extension TrackedVM {
     init?(_ vm: VMEntry, in record: PoolRecord, on host: String) {
-        guard let uuid = vm.uuid, let text = record.definitions[vm.definitionHash] else { return nil }
+        guard let text = record.definitions[vm.definitionHash] else { return nil }
         self.init(
-            uuid: uuid,
+            uuid: vm.uuid,
             definition: text,
             isWantedOn: vm.isWantedOn,
             firmware: record.firmwarePlan(of: vm)

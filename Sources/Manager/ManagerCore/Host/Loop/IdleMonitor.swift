@@ -80,7 +80,7 @@ struct RecordDigest {
         unreported = record.vms.compactMap { vm in
             vm.unreportedOrder.flatMap { $0.host == host ? (vm, $0) : nil }
         }
-        hooked = Set(record.vms.filter(\.hookProvidesDisks).compactMap(\.uuid))
+        hooked = Set(record.vms.filter(\.hookProvidesDisks).map(\.uuid))
         checkedFrom = record.vms.compactMap(\.checkedFrom).max() ?? .zero
         busyHosts = Set(record.vms.compactMap(\.startOrders.first?.host))
         hasPendingStarts = record.vms.contains { !$0.startOrders.allSatisfy(\.isRunning) }

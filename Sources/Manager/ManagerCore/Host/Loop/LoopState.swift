@@ -7,8 +7,6 @@ final class LoopState {
     let settings: ManagerLoop.Settings
     let daemon: any DaemonPort
     let driver: any HypervisorDriver
-    let tracker: (any GuestTracker)?
-    let definitions: (any DefinitionStore)?
     let host: any HostPort
     let operators: any OperatorPort
     let log: LoopLog
@@ -34,8 +32,6 @@ final class LoopState {
         self.settings = settings
         self.daemon = daemon
         self.driver = driver
-        tracker = driver as? any GuestTracker
-        definitions = driver as? any DefinitionStore
         self.host = host
         self.operators = operators
         self.log = log
@@ -54,8 +50,6 @@ extension LoopPart {
     var settings: ManagerLoop.Settings { shared.settings }
     var daemon: any DaemonPort { shared.daemon }
     var driver: any HypervisorDriver { shared.driver }
-    var tracker: (any GuestTracker)? { shared.tracker }
-    var definitions: (any DefinitionStore)? { shared.definitions }
     var host: any HostPort { shared.host }
     var operators: any OperatorPort { shared.operators }
     var log: LoopLog { shared.log }

@@ -12,7 +12,7 @@ package final class ManagerLoop: LoopPart {
         package var boot: String
         /// How often the record areas are read: half a statefile round.
         package var readInterval: TimeSpan
-        /// Where other hosts reach this one's libvirtd; nil with another driver.
+        /// Where other hosts reach this one's libvirtd.
         package var migrationURI: String?
         package var mutation = Mutation()
 
@@ -124,7 +124,7 @@ package final class ManagerLoop: LoopPart {
         startGuard.answerHandStarts(now)
         trials.runTrials(now)
         follower.keepCopy()
-        let missing = digest.needs.missing(places: tracker?.volumes ?? [:], probe: host.missingStorages)
+        let missing = digest.needs.missing(places: driver.volumes, probe: host.missingStorages)
         let guests = driver.guests()
         reporter.watchGate(now)
         controller.supervise(guests, missing, now)

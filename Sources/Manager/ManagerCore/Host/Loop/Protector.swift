@@ -33,7 +33,7 @@ final class Protector: LoopPart {
     var answers: [HostAnswer] { tasks.values.compactMap(\.answer) }
 
     func work(_ now: MonotonicInstant) {
-        guard let followed = homes.followed, core != nil, let domains = definitions?.domains else { return }
+        guard let followed = homes.followed, core != nil, let domains = driver.domains else { return }
         if !homes.isResting { protectNewVMs(followed, domains, now) }
         workOnTasks(now)
         homes.reportChanges()
@@ -45,7 +45,7 @@ final class Protector: LoopPart {
         for request in requests {
             guard let asked = request.kind as? ProtectionRequest else { continue }
             var task = tasks[request.id] ?? HomeTask(seenAt: now)
-            if task.changed == nil, definitions?.hasListed(since: task.seenAt) == true,
+            if task.changed == nil, driver.hasListed(since: task.seenAt),
                 asked.spec == nil || mayProtect(asked.uuids),
                 asked.spec == nil || now - task.seenAt > Self.retryInterval
                     || asked.uuids.allSatisfy(isDescribed)
@@ -96,16 +96,16 @@ final class Protector: LoopPart {
     }
 
     private func live(_ uuid: String) -> LiveDefinition? {
-        definitions?.definition(DefinitionQuery(uuid: uuid, former: "", isHome: true, isWantedOn: true))
+        driver.definition(DefinitionQuery(uuid: uuid, former: "", isHome: true, isWantedOn: true))
     }
 
     private func isDescribed(_ uuid: String) -> Bool {
-        definitions?.domains?[uuid] == nil || live(uuid) != nil
+        driver.domains?[uuid] == nil || live(uuid) != nil
     }
 
     /// A member protects a running guest only with a permit, or it could withdraw with it ([LEAVE-5]).
     private func mayProtect(_ uuids: [String]) -> Bool {
-        let running = uuids.filter { definitions?.domains?[$0]?.isRunning == true }
+        let running = uuids.filter { driver.domains?[$0]?.isRunning == true }
         guard let liveset = view.liveset, liveset.isMember, liveset.poolState == .active, !running.isEmpty
         else { return true }
         let needs = running.compactMap { live($0)?.needs }
@@ -119,7 +119,7 @@ final class Protector: LoopPart {
         var transaction = view.transaction(followed.record, budget: core?.budget)
         var (changed, refusals) = ([(uuid: String, name: String)](), [String]())
         for uuid in uuids where followed.vms[uuid] == nil {
-            let domain = definitions?.domains?[uuid]
+            let domain = driver.domains?[uuid]
             guard let domain, let live = live(uuid) else {
                 refusals.append(
                     "'\(domain?.name ?? uuid)' is not protected:"
@@ -143,7 +143,7 @@ final class Protector: LoopPart {
             placed.host = own
             let request = HostRequest(id: uuid, by: by, kind: placed)
             let answer = RequestRules.answer(request, transaction)
-            if let reason = answer.isAccepted ? tracker?.obstacle(to: live.text) : answer.text {
+            if let reason = answer.isAccepted ? driver.obstacle(to: live.text) : answer.text {
                 refusals.append("'\(domain.name)' is not protected: \(reason)")
                 continue
             }
@@ -182,8 +182,8 @@ final class Protector: LoopPart {
                 )
                 continue
             }
-            homes.make(.release, of: vm.id, by: by)
-            changed.append((vm.id, vm.name))
+            homes.make(.release, of: vm.uuid, by: by)
+            changed.append((vm.uuid, vm.name))
         }
         return (changed, refusals)
     }

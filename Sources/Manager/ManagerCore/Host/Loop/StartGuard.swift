@@ -129,7 +129,7 @@ final class StartGuard: LoopPart {
         }
         var shared = followed.sharers(of: start.needs)
         var storage: Verdict?
-        switch tracker?.checkDisks(
+        switch driver.checkDisks(
             of: start.attempt.definition,
             request: start.request.id,
             isIncoming: start.attempt.isIncoming
@@ -140,7 +140,6 @@ final class StartGuard: LoopPart {
         // Storage that hangs proves nothing, but the hook may have its own proof.
         case .pending where vm == nil && shared.isEmpty: return nil
         case .pending(let reason): storage = .wait(reason)
-        case nil: break
         }
         guard vm != nil || !shared.isEmpty else {
             start.pending = nil
@@ -197,14 +196,14 @@ final class StartGuard: LoopPart {
         // The reports that this host has may be old.
         if start.attempt.isAllowed, !isRecorded { return nil }
         for var vm in ([claim.uuid] + claim.sharesWith).compactMap({ followed.vms[$0] }) {
-            let entry = vm.id == claim.uuid ? claim.entry : claim.sharing
+            let entry = vm.uuid == claim.uuid ? claim.entry : claim.sharing
             // Only the home's definition can start; another host's says nothing about the VM.
-            if entry == .arrival || entry == .start && followed.ownVMs.contains(vm.id) {
+            if entry == .arrival || entry == .start && followed.ownVMs.contains(vm.uuid) {
                 vm.holds = vm.holds(booting: start.needs)
             }
             guard var ownership = homes.ownership(of: vm) else { return .wait("the daemon does not answer") }
             // A forced start needs no claim, so this host's last report may lack it.
-            if entry.isOtherDomain, driver.guests().contains(where: { $0.uuid == vm.id }) {
+            if entry.isOtherDomain, driver.guests().contains(where: { $0.uuid == vm.uuid }) {
                 ownership.uses.append(Ownership.Use(.guest, on: core.orders.host))
             }
             if entry == .arrival {
@@ -225,7 +224,7 @@ final class StartGuard: LoopPart {
             }
             guard let refusal = ownership.refusal(of: entry, on: core.orders.host, isRecorded: isRecorded)
             else { continue }
-            let clash = shared[vm.id].map {
+            let clash = shared[vm.uuid].map {
                 "'\(claim.name)' uses the disk \($0) of '\(vm.name)', and two users would destroy it; "
             }
             let text = (clash ?? "") + refusal.sentence(about: vm, on: settings.host, name)
@@ -240,7 +239,7 @@ final class StartGuard: LoopPart {
             owner.uses.contains(where: { $0.host == home }),
             let address = core.payloads[home]?.report.hypervisor?.migrationURI
         else { return nil }
-        return tracker?.checkSource(of: vm.id, at: address, request: request)
+        return driver.checkSource(of: vm.uuid, at: address, request: request)
     }
 
     /// Whether this host is fit for the VM; nil if it is.
@@ -289,9 +288,9 @@ final class StartGuard: LoopPart {
     /// Why an order must not be carried out yet, or at all; nil if it may.
     func obstacle(to order: StartOrder, _ spec: GuestSpec) -> HypervisorError? {
         guard let core, let liveset = view.liveset, let followed = homes.followed else { return nil }
-        guard let vm = followed.vms[spec.id], let ownership = homes.ownership(of: vm, asking: order.orderID)
+        guard let vm = followed.vms[spec.uuid], let ownership = homes.ownership(of: vm, asking: order.orderID)
         else {
-            return spec.uuid == nil ? nil : .failed(name: spec.name, reason: "it has left the pool")
+            return .failed(name: spec.name, reason: "it has left the pool")
         }
         guard !vm.hasMovedOn(from: order.host) else {
             return .failed(name: vm.name, reason: "somebody has migrated it since the order was given")
@@ -299,7 +298,7 @@ final class StartGuard: LoopPart {
         if order.arrival == nil, let doubt = vm.holds.first(where: { $0.hostOfCopy != nil }) {
             return .held(name: vm.name, doubt)
         }
-        if let domain = definitions?.domains?[spec.id], !domain.isRunning, !homes.isSettled(vm),
+        if let domain = driver.domains?[spec.uuid], !domain.isRunning, !homes.isSettled(vm),
             !settings.mutation.staleCopyKept
         {
             return .preparing(name: vm.name, reason: "this host's old definition of it is being removed")

@@ -30,17 +30,16 @@ final class TrialDirector: LoopPart {
     private static let calmTimeout = TimeSpan.seconds(20)
 
     func runTrials(_ now: MonotonicInstant) {
-        guard let tester = driver as? any FailoverTester else { return }
         let requests = view.tasks.filter { $0.isMeant(for: settings.host) }
         tasks = tasks.filter { id, _ in requests.contains { $0.id == id } }
         if let (uuid, request) = current {
-            guard !tester.isTrying else {
-                if trialObstacle != nil { tester.abortTrial() }
+            guard !driver.isTrying else {
+                if trialObstacle != nil { driver.abortTrial() }
                 return
             }
             current = nil
             nextAt = now + TrialDirector.trialPause
-            let (name, outcome) = (view.record?.vm(uuid: uuid)?.name ?? uuid, tester.lastTrial)
+            let (name, outcome) = (view.record?.vm(uuid: uuid)?.name ?? uuid, driver.lastTrial)
             let text = "trial of '\(name)': this host \(outcome.text)"
             if outcome.result == .failed { log.warning(text, metadata: ["vm": name]) } else { log.info(text) }
             if let request { answer(request, outcome) }
@@ -49,11 +48,11 @@ final class TrialDirector: LoopPart {
             guard let uuid = (request.kind as? StandInRequest)?.uuid else { continue }
             let seenAt = tasks[request.id]?.seenAt ?? now
             tasks[request.id] = (seenAt, nil)
-            let isChecked = tracker?.hasInspectedAll == true || now - seenAt > TrialDirector.calmTimeout
+            let isChecked = driver.hasInspectedAll || now - seenAt > TrialDirector.calmTimeout
             guard isChecked else { return }
-            if let refusal = tester.refusal(ofTrial: uuid) {
+            if let refusal = driver.refusal(ofTrial: uuid) {
                 answer(request.id, refusal)
-            } else if let obstacle = begin(uuid, request: request.id, tester) {
+            } else if let obstacle = begin(uuid, request: request.id) {
                 if now - seenAt > TrialDirector.calmTimeout {
                     answer(request.id, TrialOutcome(.notTried, obstacle))
                 }
@@ -63,10 +62,10 @@ final class TrialDirector: LoopPart {
         }
         guard now >= nextAt, let delay = core?.orders.record?.settings.trialDelay else { return }
         nextAt = now + TrialDirector.trialPause
-        guard view.liveset?.poolState == .active, !digest.hasPendingStarts, tracker?.hasInspectedAll == true,
-            let uuid = tester.dueTrial(after: .seconds(Double(delay)))
+        guard view.liveset?.poolState == .active, !digest.hasPendingStarts, driver.hasInspectedAll,
+            let uuid = driver.dueTrial(after: .seconds(Double(delay)))
         else { return }
-        _ = begin(uuid, request: nil, tester)
+        _ = begin(uuid, request: nil)
     }
 
     /// Why a stand-in would be in the way now; nil if it would not.
@@ -83,7 +82,7 @@ final class TrialDirector: LoopPart {
     }
 
     /// Returns why the trial cannot begin now.
-    private func begin(_ uuid: String, request: String?, _ tester: any FailoverTester) -> String? {
+    private func begin(_ uuid: String, request: String?) -> String? {
         if let trialObstacle { return trialObstacle }
         // libvirt puts the stand-in into the guests' cgroup. A host fences itself if a process appears there
         // while it leaves, and the permit rules that out.
@@ -94,7 +93,7 @@ final class TrialDirector: LoopPart {
         }
         current = (uuid, request)
         reporter.report(.pool)
-        tester.beginTrial(of: uuid, isAwaited: request != nil)
+        driver.beginTrial(of: uuid, isAwaited: request != nil)
         return nil
     }
 

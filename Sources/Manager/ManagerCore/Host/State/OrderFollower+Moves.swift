@@ -41,7 +41,7 @@ extension OrderFollower {
             let guest = report.guest(of: vm), guest.orderID == next.orderID,
             guest.state == .incoming, let address = guest.address
         else { return nil }
-        return .migrateOut(vm: vm.id, address: address, to: next.host)
+        return .migrateOut(vm: vm.uuid, address: address, to: next.host)
     }
 
     /// An empty host in maintenance leaves the liveset, and comes back when it is over.

@@ -262,7 +262,7 @@ package struct OrderFollower: Sendable {
 
     /// A migration failed: the guest keeps running here, and the host that prepared for it need not wait.
     package mutating func notMigrated(_ vm: String, _ text: String) {
-        let startOrders = (record?.vm(uuid: vm) ?? record?.vm(vm))?.startOrders ?? []
+        let startOrders = record?.vm(uuid: vm)?.startOrders ?? []
         guard let successor = startOrders.first(where: { $0.arrival != nil && $0.host != host }) else {
             return
         }

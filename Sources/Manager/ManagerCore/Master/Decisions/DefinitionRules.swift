@@ -5,23 +5,12 @@ enum DefinitionRules {
     /// The longest definition, in bytes; each snapshot adds a copy of the domain XML.
     static let limitBytes = 768 << 10
 
-    static func nameRefusal(_ name: String, _ needs: GuestNeeds?) -> String? {
-        guard needs?.uuid == nil else {
-            let isGood =
-                (1...255).contains(name.utf8.count) && !name.utf8.contains { $0 < 0x20 || $0 == 0x2F }
-            guard !isGood else { return nil }
-            let shown = String(decoding: name.utf8.map { $0 < 0x20 ? 0x3F : $0 }, as: UTF8.self)
-            return "'\(shown)' (\(name.utf8.count) bytes) is not a valid VM name: use 1 to 255 bytes,"
-                + " and neither '/' nor control characters"
-        }
-        let letters = Set("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-")
-        let isGood =
-            (1...64).contains(name.count) && name.allSatisfy(letters.contains)
-            && !".-".contains(name.first ?? ".")
-        return isGood
-            ? nil
-            : "'\(name)' is not a valid VM name: 1 to 64 letters, digits, '.', '_' or '-',"
-                + " not beginning with '.' or '-'"
+    static func nameRefusal(_ name: String) -> String? {
+        let isGood = (1...255).contains(name.utf8.count) && !name.utf8.contains { $0 < 0x20 || $0 == 0x2F }
+        guard !isGood else { return nil }
+        let shown = String(decoding: name.utf8.map { $0 < 0x20 ? 0x3F : $0 }, as: UTF8.self)
+        return "'\(shown)' (\(name.utf8.count) bytes) is not a valid VM name: use 1 to 255 bytes,"
+            + " and neither '/' nor control characters"
     }
 
     static func lengthRefusal(_ text: String) -> String? {
@@ -61,7 +50,7 @@ enum DefinitionRules {
         with others: [VMEntry],
         _ keys: DiskKeys
     ) -> String? {
-        guard let needs, let uuid = needs.uuid else { return nil }
+        guard let needs, let uuid = needs.uuid else { return "its definition has no UUID" }
         if let other = others.first(where: { $0.uuid == uuid }) {
             return "the VM '\(other.name)' has the uuid \(uuid) already; give a copy a uuid of its own"
         }

@@ -85,7 +85,7 @@ extension PoolRecord {
 extension RecordTransaction {
     /// The job that must end before a running VM can migrate; nil if it has none.
     func job(of vm: VMEntry) -> GuestJob? {
-        vm.startOrders.first.flatMap { input.reports[$0.host]?.hypervisor?.inspection.jobs?[vm.id] }
+        vm.startOrders.first.flatMap { input.reports[$0.host]?.hypervisor?.inspection.jobs?[vm.uuid] }
     }
 
     /// Why a running VM cannot leave its host as things are; nil when it can.

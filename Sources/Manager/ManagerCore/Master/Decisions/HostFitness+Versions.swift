@@ -7,7 +7,7 @@ extension HostFitness {
     /// in both directions between libvirt 9.0 and 11.3.
     func versionWarning(_ vm: VMEntry, on host: Int) -> String? {
         guard let source = vm.startOrders.first?.host, source != host,
-            let hasFlag = inspections[source]?.htFlags?[vm.id],
+            let hasFlag = inspections[source]?.htFlags?[vm.uuid],
             let versions = inspections[host]?.versions, let major = versions.qemu.first
         else { return nil }
         let isRefused =

@@ -104,14 +104,14 @@ struct HostFitness {
 
     /// Why the checks of `host` expect a start to fail.
     func warning(_ vm: VMEntry, on host: Int) -> String? {
-        gap(vm.needs, on: host) ?? vm.uuid.flatMap { inspections[host]?.obstacles[$0] }
+        gap(vm.needs, on: host) ?? inspections[host]?.obstacles[vm.uuid]
             ?? secretWarning(vm, on: host)
     }
 
     /// Why the driver of `host` expects a migration of the running VM to fail.
     func arrivalWarning(_ vm: VMEntry, on host: Int) -> String? {
         guard vm.startOrders.first?.isRunning == true else { return nil }
-        return vm.uuid.flatMap { inspections[host]?.unreceivable?[$0] } ?? versionWarning(vm, on: host)
+        return inspections[host]?.unreceivable?[vm.uuid] ?? versionWarning(vm, on: host)
     }
 
     /// The refusal, or else the warning.

@@ -7,8 +7,8 @@ extension RecordTransaction {
     /// The first report of a run counts. Later, a lost mount can uncover another file.
     mutating func followDiskHomes() {
         for vm in record.vms {
-            guard let uuid = vm.uuid, let order = vm.startOrders.first,
-                var homes = input.reports[order.host]?.hypervisor?.inspection.homes?[uuid],
+            guard let order = vm.startOrders.first,
+                var homes = input.reports[order.host]?.hypervisor?.inspection.homes?[vm.uuid],
                 homes.order == order.orderID.number
             else {
                 followLocalDisks(of: vm)
@@ -47,7 +47,7 @@ extension RecordTransaction {
 
     /// Notes that no manager watched the VM between `since` and the end of its run.
     mutating func noteUnwatched(_ vm: VMEntry, since: Int64?) {
-        guard vm.uuid != nil, let since else { return }
+        guard let since else { return }
         let now = input.wallSeconds
         amend(vm.name) { entry in
             var history = entry.diskHistory ?? DiskHistory()
@@ -76,21 +76,20 @@ extension RecordTransaction {
 
     /// Why libvirt would refuse to migrate the VM, although another host may be able to restart it.
     func migrationRefusal(of vm: VMEntry) -> String? {
-        guard let uuid = vm.uuid, let order = vm.startOrders.first else { return nil }
+        guard let order = vm.startOrders.first else { return nil }
         let local = vm.diskHomes?.files.filter {
             $0.value.localDevice != nil && vm.needs?.disks?[$0.key] != nil
         }
         return local?.keys.min().map { "its disk \($0) is not on a shared file system" }
-            ?? input.reports[order.host]?.hypervisor?.inspection.unmovable?[uuid]
+            ?? input.reports[order.host]?.hypervisor?.inspection.unmovable?[vm.uuid]
             ?? vm.outdatedDisk?.description
     }
 
     /// The host that keeps the memory of a stopped VM, which a boot from its disks would make stale.
     func hostWithSavedMemory(of vm: VMEntry) -> Int? {
-        guard let uuid = vm.uuid else { return nil }
         // Any other host than its home discards the image with its old definition.
-        return (vm.home.map { [$0.host] } ?? input.liveset.rows).first {
-            mayBeOn($0) && input.reports[$0]?.hypervisor?.inspection.saved?.contains(uuid) == true
+        (vm.home.map { [$0.host] } ?? input.liveset.rows).first {
+            mayBeOn($0) && input.reports[$0]?.hypervisor?.inspection.saved?.contains(vm.uuid) == true
         }
     }
 }
@@ -112,7 +111,7 @@ struct DiskUsers {
         }
         for vm in vms where !vm.startOrders.isEmpty {
             for (disk, use) in vm.needs?.disks ?? [:] {
-                users[disk, default: []].append((vm.id, "the VM '\(vm.name)'", keys.key(disk, of: vm), use))
+                users[disk, default: []].append((vm.uuid, "the VM '\(vm.name)'", keys.key(disk, of: vm), use))
             }
         }
     }
@@ -121,7 +120,7 @@ struct DiskUsers {
     func rival(of vm: VMEntry) -> String? {
         for (disk, use) in (vm.needs?.disks ?? [:]).sorted(by: { $0.key < $1.key }) {
             let other = users[disk]?.first {
-                $0.id != vm.id && $0.use.conflicts(with: use) && $0.key.mayBe(keys.key(disk, of: vm))
+                $0.id != vm.uuid && $0.use.conflicts(with: use) && $0.key.mayBe(keys.key(disk, of: vm))
             }
             guard let other else { continue }
             return "\(other.words) uses its disk \(disk), and two users would destroy it; stop one of them,"
@@ -135,9 +134,8 @@ extension PoolDisks {
     init(_ record: PoolRecord, reports: some Sequence<ManagerReport>) {
         self.init()
         for vm in record.vms {
-            guard let uuid = vm.uuid else { continue }
-            if !vm.startOrders.isEmpty { ordered.insert(uuid) }
-            unwatched[uuid] = vm.diskHistory?.unwatched
+            if !vm.startOrders.isEmpty { ordered.insert(vm.uuid) }
+            unwatched[vm.uuid] = vm.diskHistory?.unwatched
         }
         let guests = reports.flatMap { $0.hypervisor?.inspection.unmanaged ?? [] }
         foreign = Set(guests.filter { record.vm(uuid: $0.uuid) == nil }.flatMap(\.disks.keys))

@@ -4,14 +4,14 @@ import ManagerAPI
 /// Whether the record has the definition with which a VM last ran on a host that is lost ([REC-3]).
 extension RecordTransaction {
     /// Whether the host has booted again, and is about to report what it has kept of the run.
-    func awaitsKeptChanges(of vm: VMEntry, _ order: StartOrder, _ proof: CertificateReport) -> Bool {
-        guard vm.uuid != nil, order.mayHaveRun, !hasRecalled(order) else { return false }
+    func awaitsKeptChanges(of order: StartOrder, _ proof: CertificateReport) -> Bool {
+        guard order.mayHaveRun, !hasRecalled(order) else { return false }
         return proof.clause == .newBoot || input.liveset.members[order.host] ?? 0 > order.number
     }
 
     /// Why the last definition of the run is unknown; nil if the pool has it, as far as it can tell.
-    func hold(on vm: VMEntry, lost order: StartOrder) -> Hold? {
-        guard vm.uuid != nil, order.mayHaveRun, !hasRecalled(order) else { return nil }
+    func hold(forLost order: StartOrder) -> Hold? {
+        guard order.mayHaveRun, !hasRecalled(order) else { return nil }
         let host = name(order.host)
         guard let report = input.reports[order.host] else {
             return .definitionUnknown(cause: .reportLost(host: host))

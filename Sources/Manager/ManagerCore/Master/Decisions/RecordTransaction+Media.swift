@@ -6,7 +6,7 @@ extension RecordTransaction {
         for vm in record.vms {
             let order = vm.startOrders.first
             let missing = order.flatMap {
-                input.reports[$0.host]?.hypervisor?.inspection.missingMedia?[vm.id]
+                input.reports[$0.host]?.hypervisor?.inspection.missingMedia?[vm.uuid]
             }
             guard missing != vm.missingMedia else { continue }
             var text: String?

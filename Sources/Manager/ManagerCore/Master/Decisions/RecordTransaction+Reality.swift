@@ -37,7 +37,7 @@ extension RecordTransaction {
         var holds = drift.holds
         if let hold = drift.definition.flatMap({ follow($0, for: vm) }) { holds.add(hold) }
         let text = holds.reason.map { "it is not restarted without the operator: \($0)" }
-        amend(record.vm(uuid: vm.id)?.name ?? vm.name, text) {
+        amend(record.vm(uuid: vm.uuid)?.name ?? vm.name, text) {
             $0.holds.replace(endedBy: .runReported, with: holds)
         }
     }
@@ -57,7 +57,7 @@ extension RecordTransaction {
     /// Applies a live definition; returns why that is impossible.
     mutating func follow(_ live: NewDefinition, for vm: VMEntry) -> Hold? {
         guard live.isNew(for: vm, in: record) else { return nil }
-        guard vm.uuid == nil || vm.uuid == live.needs?.uuid else {
+        guard vm.uuid == live.needs?.uuid else {
             return .definitionUnknown(cause: .otherVM)
         }
         // Its host reports again once it has read the newer definition.
@@ -70,7 +70,7 @@ extension RecordTransaction {
         }
         add(.redefine(vm: vm.name, live))
         if let name = live.needs?.name, name != vm.needs?.name ?? name, record.vm(name) == nil,
-            DefinitionRules.nameRefusal(name, vm.needs) == nil
+            DefinitionRules.nameRefusal(name) == nil
         {
             add(.rename(vm: vm.name, to: name))
         }
@@ -105,7 +105,7 @@ extension RecordTransaction {
         // A forced start answers only for the hosts that cannot tell.
         let users = DiskUsers(self, vms: [], besides: vm.overrides?.trustsRecord == true ? input.silent : [])
         if let rival = users.rival(of: vm) { return "is not started: \(rival)" }
-        if vm.uuid != nil, vm.overrides?.trustsRecord != true {
+        if vm.overrides?.trustsRecord != true {
             let others = (index?.sharers(of: vm.needs).compactMap { record.vm($0) } ?? record.vms).filter {
                 $0.name != vm.name && (!$0.startOrders.isEmpty || $0.isWantedOn && $0.name < vm.name)
             }
@@ -118,7 +118,7 @@ extension RecordTransaction {
                     + " with 'virsh start', or discard it with 'virsh managedsave-remove'"
             }
         }
-        if vm.uuid != nil, vm.startOrders.isEmpty,
+        if vm.startOrders.isEmpty,
             case .inUse(let use) = evidence.ownership(of: vm, in: record).refusal(
                 of: .order,
                 on: -1,

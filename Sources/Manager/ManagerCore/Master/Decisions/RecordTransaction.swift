@@ -128,11 +128,11 @@ struct RecordTransaction {
     private func freeMiB(_ row: Int) -> Int {
         guard let report = evidence.report(of: row) else { return 0 }
         var taken: [String: Int] = [:]
-        for guest in report.running { taken[record.vm(of: guest)?.id ?? guest.id] = guest.memoryMiB }
-        for vm in record.vms where taken[vm.id] == nil {
+        for guest in report.running { taken[record.vm(of: guest)?.uuid ?? guest.id] = guest.memoryMiB }
+        for vm in record.vms where taken[vm.uuid] == nil {
             for startOrder in vm.startOrders
             where startOrder.host == row && startOrder.number == report.number {
-                taken[vm.id] = vm.spec.memoryMiB
+                taken[vm.uuid] = vm.spec.memoryMiB
             }
         }
         return report.totalMiB - taken.values.reduce(0, +)

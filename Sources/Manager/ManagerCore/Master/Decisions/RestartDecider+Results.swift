@@ -40,7 +40,7 @@ extension RestartDecider {
         case .hostDead(let proof):
             // Outside *active* nothing is restarted, so nothing needs to be known dead ([JOIN-3], [LEAVE-2]).
             guard transaction.isActive else { return }
-            if transaction.awaitsKeptChanges(of: vm, startOrder, proof),
+            if transaction.awaitsKeptChanges(of: startOrder, proof),
                 pacing.mayWaitForReport(on: startOrder.orderID, now: transaction.input.now)
             {
                 return
@@ -78,7 +78,7 @@ extension RestartDecider {
         )
         transaction.add(.release(vm: vm.name, startOrder.orderID, release, .hostLost, failures: 0))
         transaction.noteUnwatched(vm, lost: startOrder)
-        if let hold = transaction.hold(on: vm, lost: startOrder) {
+        if let hold = transaction.hold(forLost: startOrder) {
             transaction.amend(vm.name, "it is not restarted without the operator: \(hold)") {
                 $0.holds.add(hold)
                 $0.unreportedOrder = startOrder
@@ -173,7 +173,7 @@ extension RestartDecider {
             cause: .crashed,
             host: startOrder.host,
             text: "\(how) \(transaction.name(startOrder.host)): \(result.text)"
-                + (isShutDown && vm.home != nil && vm.spec.onGuestShutdown != .stayOff
+                + (isShutDown && vm.spec.onGuestShutdown != .stayOff
                     ? "; \(GuestShutdownRule.agentRemark)" : "")
         )
         transaction.add(.release(vm: vm.name, startOrder.orderID, release, .ended, failures: failures))

@@ -175,7 +175,6 @@ package struct RestartDecider: Sendable {
         guard answer.isAccepted else { return answer.text }
         switch request.kind {
         case is StartRequest, is MigrateRequest: pacing.forgive(request.vm)
-        case let change as VMSettingsChange where change.definition != nil: pacing.forgive(request.vm)
         case let change as MaintenanceRequest:
             for vm in transaction.record.vms(toLeave: change.host) { pacing.forgetFailedMoves(vm.name) }
         default: break
@@ -192,7 +191,7 @@ package struct RestartDecider: Sendable {
                 guard !vm.startOrders.contains(where: { $0.host == host && $0.number == report.number })
                 else { continue }
                 // The host of an arrival reports that itself, with the definition.
-                if vm.outdates(report) || report.homes?.entries(for: vm.id).contains(.arrival) == true {
+                if vm.outdates(report) || report.homes?.entries(for: vm.uuid).contains(.arrival) == true {
                     continue
                 }
                 // Only a forced stop that is asked for now may end such an emulator.
@@ -236,7 +235,7 @@ package struct RestartDecider: Sendable {
                     return "is off, but libvirt on \(host) has a paused emulator for it"
                 }
                 guard let host = vm.home?.host,
-                    let error = transaction.input.reports[host]?.homes?.errors[vm.id]
+                    let error = transaction.input.reports[host]?.homes?.errors[vm.uuid]
                 else { return "is off" }
                 return "is off, and libvirt on \(transaction.name(host)) does not define it: \(error)"
             }
@@ -277,7 +276,7 @@ package struct RestartDecider: Sendable {
                         "; \($0) has lost its uplink there"
                     },
                     stays.isEmpty ? vm.failedMoves.map { "; its last migration failed: \($0.text)" } : nil,
-                    transaction.input.reports[startOrder.host]?.homes?.errors[vm.id].map {
+                    transaction.input.reports[startOrder.host]?.homes?.errors[vm.uuid].map {
                         "; libvirt does not define it: \($0)"
                     },
                 ]

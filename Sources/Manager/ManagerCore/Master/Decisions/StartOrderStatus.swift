@@ -48,7 +48,7 @@ final class GuestIndex {
         func place(_ key: String) -> Int? {
             places[report.host]?[key]?.first { report.running[$0].isRun(of: vm) }
         }
-        return (place(vm.id) ?? place(vm.name)).map { report.running[$0] }
+        return (place(vm.uuid) ?? place(vm.name)).map { report.running[$0] }
     }
 
     /// There are few, so a VM that is off need not be looked for on every host.

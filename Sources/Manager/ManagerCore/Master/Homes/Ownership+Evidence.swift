@@ -37,14 +37,14 @@ extension Evidence {
     func ownership(of vm: VMEntry, in record: PoolRecord, asking: StartOrderID? = nil) -> Ownership {
         var ownership = Ownership(vm, mutation: mutation)
         ownership.ownerLacksDefinition =
-            vm.home.flatMap { reports[$0.host] }?.homes?.missing.contains(vm.id) == true
+            vm.home.flatMap { reports[$0.host] }?.homes?.missing.contains(vm.uuid) == true
         for order in vm.startOrders where order.orderID != asking && mayRun(vm, by: order) {
             ownership.uses.append(Ownership.Use(.order, on: order.host))
         }
         for host in liveset.rows {
             guard let report = reports[host], let homes = report.homes, counts(report, in: record)
             else { continue }
-            var kinds = homes.entries(for: vm.id).map(Ownership.Use.Kind.claim)
+            var kinds = homes.entries(for: vm.uuid).map(Ownership.Use.Kind.claim)
             // While a master acts, the order stands for its guest.
             if let guest = index.guest(of: vm, in: report), guest.orderID == nil || homes.mode == .off {
                 kinds.append(.guest)

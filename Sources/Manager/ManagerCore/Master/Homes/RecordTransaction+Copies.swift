@@ -7,8 +7,8 @@ extension RecordTransaction {
     /// The last report of a dead host counts too.
     mutating func followCopies() {
         let uuids = Set(input.reports.values.flatMap { ($0.homes?.otherDisks ?? [:]).keys })
-        for vm in record.vms where uuids.contains(vm.id) || vm.holds.contains(where: { $0.hostOfCopy != nil })
-        {
+        for vm in record.vms
+        where uuids.contains(vm.uuid) || vm.holds.contains(where: { $0.hostOfCopy != nil }) {
             let ownership = evidence.ownership(of: vm, in: record)
             let runs = runner(of: vm) != nil
             var next = vm
@@ -16,7 +16,7 @@ extension RecordTransaction {
             for row in input.liveset.rows {
                 // A manager that has just begun does not know its copies yet.
                 guard let homes = input.reports[row]?.homes, homes.others != nil else { continue }
-                next.follow(homes.otherDisks?[vm.id], on: row, named: name(row), runs: runs, ownership)
+                next.follow(homes.otherDisks?[vm.uuid], on: row, named: name(row), runs: runs, ownership)
             }
             amend(vm.name, next.holds.filter { !vm.holds.contains($0) }.reason) { $0 = next }
         }
@@ -114,7 +114,7 @@ struct CopyMonitor: Sendable {
         let former = exchange(&beats, with: [:])
         for (host, report) in transaction.input.reports.sorted(by: { $0.key < $1.key }) {
             for (uuid, other) in (report.homes?.otherDisks ?? [:]).sorted(by: { $0.key < $1.key }) {
-                guard let vm = transaction.record.vms.first(where: { $0.id == uuid }),
+                guard let vm = transaction.record.vms.first(where: { $0.uuid == uuid }),
                     vm.handovers?.overtakenCopies?[host] != other.digest,
                     let runner = transaction.runner(of: vm), runner.hypervisor?.isDown != true
                 else { continue }

@@ -81,7 +81,7 @@ extension RecordTransaction {
                 edit.basedOn = vm.definitionHash
                 let (hold, version) = (follow(edit, for: vm), record.version)
                 let endsAll = input.mutation.anyDiskEndsHolds && edit.needs?.disks != vm.needs?.disks
-                amend(record.vm(uuid: vm.id)?.name ?? vm.name) { entry in
+                amend(record.vm(uuid: vm.uuid)?.name ?? vm.name) { entry in
                     if endsAll { entry.holds = [] }
                     if let hold { entry.holds.replace(endedBy: .definitionFits, with: [hold]) }
                     if entry.failures > 0, entry.startOrders.isEmpty {
@@ -105,8 +105,7 @@ extension RecordTransaction {
 
     /// Moves each home to where its VM runs, and finds one for each VM that needs one.
     mutating func followHomes() {
-        guard input.reports.values.contains(where: { $0.homes != nil }) else { return }
-        for vm in record.vms where vm.uuid != nil {
+        for vm in record.vms {
             forgetHandovers(of: vm)
             guard let order = vm.startOrders.first else {
                 holdIfRemoved(vm)
@@ -135,7 +134,7 @@ extension RecordTransaction {
     private mutating func forgetHandovers(of vm: VMEntry) {
         for host in (vm.handovers?.beats ?? [:]).keys.sorted() {
             guard let report = input.reports[host], !vm.outdates(report), report.guest(of: vm) == nil,
-                report.homes?.entries(for: vm.id).isEmpty == true,
+                report.homes?.entries(for: vm.uuid).isEmpty == true,
                 !vm.startOrders.contains(where: { $0.host == host })
             else { continue }
             amend(vm.name) { $0.handovers?.beats[host] = nil }

@@ -20,7 +20,7 @@ extension Registration: MasterRequest {
     }
 
     func refusal(among others: [VMEntry], _ transaction: RecordTransaction) -> String? {
-        DefinitionRules.nameRefusal(name, needs) ?? spec.refusal
+        DefinitionRules.nameRefusal(name) ?? spec.refusal
             ?? DefinitionRules.lengthRefusal(definition)
             ?? DefinitionRules.memoryRefusal(spec.memoryMiB, needs)
             ?? DefinitionRules.clash(needs, on: host, isOn: isStarted, with: others, transaction.keys)
@@ -42,11 +42,9 @@ extension Registration: MasterRequest {
         entry.firmwareSerials = firmwareSerials
         entry.holds = holds
         entry.diskTrail = diskTrail
-        // Only a VM with a UUID can have been started by somebody else.
-        if entry.uuid != nil {
-            entry.search = .everyHost
-            entry.checkedFrom = record.version
-        }
+        // Somebody else may have started it.
+        entry.search = .everyHost
+        entry.checkedFrom = record.version
         entry.recordedSince = wallSeconds
         entry.homeHost = host
         entry.isWantedOn = isStarted
@@ -120,10 +118,8 @@ extension StartRequest: MasterRequest {
             if entry.startOrders.isEmpty {
                 entry.overrides = overrides
                 if let overrides { entry.endHolds(by: overrides) }
-                if entry.uuid != nil {
-                    entry.search = entry.search ?? .answeringHosts
-                    entry.checkedFrom = version
-                }
+                entry.search = entry.search ?? .answeringHosts
+                entry.checkedFrom = version
                 if entry.release?.cause == .moved { entry.release?.cause = .requested }
             }
             if overrides?.trustsRecord == true {
@@ -341,7 +337,7 @@ extension VMEntry {
 
     /// Whether the report of its home does not show yet that the host has the definition of that version.
     func awaitsHome(_ report: ManagerReport, _ version: RecordVersion) -> Bool {
-        report.seen < version || report.homes?.unsettled.contains(id) == true
+        report.seen < version || report.homes?.unsettled.contains(uuid) == true
     }
 
     var isMoving: Bool { moveTo != nil || startOrders.contains { $0.arrival != nil } }

@@ -109,7 +109,6 @@ extension VMEntry {
 
     /// Notes that the pool takes its run on `host` for ended by that host's failure.
     mutating func noteLoss(on host: Int) {
-        guard uuid != nil else { return }
         changeHandovers { $0.lostOn = Set(($0.lostOn ?? []) + [host]).sorted() }
     }
 

@@ -151,7 +151,7 @@ extension ManagerReport {
 
     /// Whether it has admitted a migration of the VM by hand, and has not seen the outcome.
     func isReceiving(_ vm: VMEntry) -> Bool {
-        homes?.claims?.contains { $0.uuid == vm.id && $0.isArriving && !$0.isForColdMove } == true
+        homes?.claims?.contains { $0.uuid == vm.uuid && $0.isArriving && !$0.isForColdMove } == true
     }
 
     /// Its hypervisor's stored definition of a VM whose home it is not.
@@ -163,16 +163,16 @@ extension PoolRecord {
 
     /// Remembers where the definition of a VM stays when it leaves the pool.
     mutating func noteRelease(of vm: VMEntry) {
-        guard let uuid = vm.uuid, let home = vm.home else { return }
+        guard let home = vm.home else { return }
         var entry = ReleasedVM(
-            uuid: uuid,
+            uuid: vm.uuid,
             host: home.host,
             autostarts: vm.autostarts == true && vm.holds.isEmpty
         )
         if vm.diskTrail?.left.isEmpty == false { entry.diskTrail = vm.diskTrail }
         let doubts = vm.holds.filter { !$0.candidates.isEmpty }
         if !doubts.isEmpty { entry.holds = doubts }
-        var all = Array(((released ?? []).filter { $0.uuid != uuid } + [entry]).suffix(ReleasedVM.limit))
+        var all = Array(((released ?? []).filter { $0.uuid != vm.uuid } + [entry]).suffix(ReleasedVM.limit))
         let withDisks = all.indices.filter { all[$0].diskTrail != nil || all[$0].holds != nil }
         for index in withDisks.dropLast(ReleasedVM.diskLimit) {
             all[index].diskTrail = nil

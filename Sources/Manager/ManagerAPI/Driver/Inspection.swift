@@ -1,45 +1,6 @@
 package import Health
 package import PoolModel
 
-/// What a driver offers in addition if other people and programs can start and change its guests.
-///
-/// No call blocks. The thread that owns the driver makes all of them.
-package protocol GuestTracker: DefinitionStore {
-    /// Why the hypervisor or this host's files rule out an operator's definition; nil if they do not.
-    ///
-    /// This call alone may wait, for at most 2 s in 10 s.
-    func obstacle(to definition: String) -> String?
-
-    /// Names the pool's VMs.
-    ///
-    /// The driver checks in the background whether this host could start each one.
-    func track(_ vms: [TrackedVM], disks: PoolDisks)
-    /// Names, by UUID, what other hosts report as `Inspection.processors`.
-    func track(processors: [String: String])
-    /// The results of those checks so far.
-    var inspection: Inspection { get }
-
-    /// Where this host has the tracked VMs' volumes, by their names in `GuestNeeds.storages`.
-    var volumes: [String: VolumePlace] { get }
-    /// Whether every tracked VM has been checked.
-    var hasInspectedAll: Bool { get }
-    /// Checks the disks of any domain that is about to start here, by their identities.
-    ///
-    /// It asks the hypervisor about no domain, because that waits for the hook. `request` names the start.
-    func checkDisks(of definition: String, request: String, isIncoming: Bool) -> DiskVerdict
-    /// Asks the hypervisor at `address` whether it is migrating the VM away. `request` names the arrival.
-    func checkSource(of uuid: String, at address: String, request: String) -> SourceVerdict
-    /// Resumes a guest that a disk error paused or that went to sleep, with a permit as in `start`.
-    func unpause(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError)
-    /// Aborts an outgoing migration.
-    ///
-    /// One that the pool has ordered is then reported as failed, unless it completes first. The caller
-    /// repeats the call until the migration is over. `address` is that of the destination's hypervisor.
-    func cancelMigration(_ uuid: String, to address: String?)
-    /// Asks the guest's agent, and returns when it last answered; nil for never.
-    func askGuestAgent(_ uuid: String) -> MonotonicInstant?
-}
-
 /// What the host that has a VM says, while that VM seems to migrate to this one.
 package enum SourceVerdict: Hashable, Sendable {
     case pending

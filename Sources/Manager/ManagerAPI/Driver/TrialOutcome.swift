@@ -1,25 +1,3 @@
-package import PoolModel
-
-/// What a driver offers in addition if it can prove a start with a *stand-in*: a paused copy without data.
-///
-/// There is one trial at a time. No call blocks. The thread that owns the driver makes all of them.
-package protocol FailoverTester: AnyObject {
-    /// A tracked VM that can be tried now, and has not been since a change that is at least `delay` old.
-    ///
-    /// A failed trial is due again after `delay`, and then after twice as long each time.
-    func dueTrial(after delay: TimeSpan) -> String?
-    /// Why this host does not try the VM now; nil if it can.
-    func refusal(ofTrial uuid: String) -> TrialOutcome?
-    /// The result of a trial that somebody waits for is reported at once, and others in batches.
-    func beginTrial(of uuid: String, isAwaited: Bool)
-    /// Whether a stand-in may exist.
-    var isTrying: Bool { get }
-    /// Kills the stand-in, so that the trial ends without a result.
-    func abortTrial()
-    /// How the last trial has ended, once `isTrying` is false.
-    var lastTrial: TrialOutcome { get }
-}
-
 package struct TrialOutcome: Codable, Hashable, Sendable {
     package enum Result: String, Codable, Sendable, CaseIterable {
         case proved, failed

@@ -1,0 +1,31 @@
+import ManagerAPI
+import PoolModel
+
+/// What the simulator does not model.
+///
+/// No check finds anything, so safety must follow from the record and the claims alone.
+extension SimulatedHypervisor {
+    var inspection: Inspection { Inspection() }
+    var volumes: [String: VolumePlace] { [:] }
+    var hasInspectedAll: Bool { true }
+
+    func obstacle(to definition: String) -> String? { nil }
+    func track(_ vms: [TrackedVM], disks: PoolDisks) {}
+    func track(processors: [String: String]) {}
+    func checkDisks(of definition: String, request: String, isIncoming: Bool) -> DiskVerdict {
+        .checked(shared: [:], local: [:])
+    }
+    func checkSource(of uuid: String, at address: String, request: String) -> SourceVerdict { .unreachable }
+    func unpause(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant) {}
+    /// The migration always ends first.
+    func cancelMigration(_ uuid: String, to address: String?) {}
+    func askGuestAgent(_ uuid: String) -> MonotonicInstant? { nil }
+
+    var isTrying: Bool { false }
+    var lastTrial: TrialOutcome { TrialOutcome(.notTried, "has no stand-ins") }
+
+    func dueTrial(after delay: TimeSpan) -> String? { nil }
+    func refusal(ofTrial uuid: String) -> TrialOutcome? { lastTrial }
+    func beginTrial(of uuid: String, isAwaited: Bool) { preconditionFailure("every trial is refused") }
+    func abortTrial() {}
+}
