@@ -6,9 +6,7 @@
 #   HOLDFAST_SCOPE   shipped, demo, test or all, which is the default; see Package.swift
 set -euo pipefail
 cd "$(dirname "$0")/.."
-# The compiler walks through gigabytes of small objects, which is faster on huge pages. Tests run without them.
-[ "${1:?usage: scripts/swift.sh build|test FOLDER [OPTION...]}" != build ] || export GLIBC_TUNABLES=glibc.malloc.hugetlb=1
 # One compiler run makes a module's code and its interface. A second run would check every declaration again, and hide the
 # bodies that other modules specialise.
-exec swift "$1" --scratch-path "${2:?}" -c release -debug-info-format none \
+exec swift "${1:?usage: scripts/swift.sh build|test FOLDER [OPTION...]}" --scratch-path "${2:?}" -c release -debug-info-format none \
     -Xswiftc -no-emit-module-separately-wmo -Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify "${@:3}"

@@ -179,7 +179,7 @@ def test_mixed_versions(pool):
         return pool.holdfast("pool", "check", "--vms", check=False).stdout
     within(90, "the versions are named", lambda: re.search("mixed-hypervisors.*libvirt 9.0.*libvirt 11.3", check(), re.S))
 
-    alias = FileGuest(pool, "alias", "<watchdog model='itco' action='reset'/>", machine="pc-q35-7.2")
+    alias = FileGuest(pool, "alias", machine="pc-q35-7.2")
     alias.start("lab2")
     expect("pc-q35-7.2" in alias.virsh("dumpxml") and trial(pool, "alias", "lab1")["result"] == "proved", "it still fits lab1")
 

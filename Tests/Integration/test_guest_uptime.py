@@ -27,7 +27,7 @@ def test_hung_manager(pool):
     pool.refuses("manager of this host does not answer", "status", on="lab1")
     pool.refuses("manager of lab1 is silent", "status")
     within(20, "it is alerted", lambda: pool.alerted("manager-silent", "lab1"))
-    script = 'mount -t tmpfs -o ro none "$1/run/guests" && exec "$2" --config "$1/holdfast.toml"'
+    script = 'mount -t tmpfs -o ro none "$1/state/guests" && exec "$2" --config "$1/holdfast.toml"'
     text = run("unshare", "-m", "sh", "-c", script, "-", pool.root / "lab2", pool.programs / "holdfast-manager", check=False).stdout
     expect("EROFS" in text and "another" not in text, f"a read-only directory is named: {text}")
 
@@ -60,13 +60,14 @@ def test_dead_hosts_lock(pool):
     """A dead host's disk lock is waited out. qemu-io holds it here, in place of an NFS server."""
     guest = FileGuest(pool, "locked").start("lab3")
     guest.counts_on()
-    before = guest.history().count("is to start it")
     pool.power_off("lab3")
     holder = pool.spawn("qemu-io", "-f", "raw", guest.disk, stdin=subprocess.PIPE)
     is_told = happens(60, lambda: "still locked for lab3, which is certified dead; an NFSv4 server lets go by" in guest.entry["note"])
+    # The first order became void when its host gave the gate up.
+    before = guest.history().count("is to start it")
     time.sleep(15)
     tries = guest.history().count("is to start it") - before
-    expect(tries == 1 and guest.entry["failures"] == 0, f"one order waits for the lock, not {tries}, and no failure is counted")
+    expect(tries == 0 and guest.entry["failures"] == 0, f"one order waits for the lock, not {tries + 1}, and no failure is counted")
     expect(is_told, "the VM says whose lock it is, and until when")
     expect("its disk is still locked for lab3" in " ".join(pool.holdfast("status", check=False).stdout.split()), "status says so too")
     holder.kill()
@@ -358,7 +359,7 @@ def test_audit(pool):
             pool.virsh(host, "autostart", name)
     pool.hide_libvirt("lab3", pool.address("lab1"))
     pool.inside("lab2", "mount", "-t", "tmpfs", "none", pool.shared)
-    Guest(pool, "web").start("lab1")
+    FileGuest(pool, "web").start("lab1")
     within(40, "lab2 lacks the disk", lambda: any("lab2" in text for _, text in found("vm-obstacle")))
     seen = found(*codes[:-1])
     expect([each[:-1] for each in seen] == [("autostart-twice", "lab2", "lab3"), ("autostart", "lab1"), ("no-migration", "lab1")]

@@ -11,12 +11,12 @@ package enum HostLaunch {
         }
         let boot = try LabJSON.decode(HostBoot.self, from: text)
         try Namespaces.enterNetwork(boot.networkNamespace)
-            try Namespaces.separateMountsAndPids()
-            try Namespaces.renewSys(stage: folder + "/sys")
-            if let other = boot.standsFor { try Namespaces.bind(folder, over: other) }
-            for (place, source) in boot.mounts ?? [:] {
-                try FileTree.makeFolder(place)
-                try Namespaces.bind(source, over: place)
+        try Namespaces.separateMountsAndPids()
+        try Namespaces.renewSys(stage: folder + "/sys")
+        if let other = boot.standsFor { try Namespaces.bind(folder, over: other) }
+        for (place, source) in boot.mounts ?? [:] {
+            try FileTree.makeFolder(place)
+            try Namespaces.bind(source, over: place)
         }
         guard let program = FileTree.link("/proc/self/exe") else {
             throw LabError("cannot read /proc/self/exe")

@@ -25,9 +25,13 @@ package struct LabClone: Codable, Equatable, Sendable {
 
     /// A file of a host as its clone needs it: with the clone's own addresses and cgroup.
     static func adapting(_ original: String, of host: Int, in plan: LabPlan) -> String {
-        func quoted(_ host: Int, _ link: LabLink) -> String { "\"\(NetworkPlan(plan).address(host, on: link))\"" }
+        func quoted(_ host: Int, _ link: LabLink) -> String {
+            "\"\(NetworkPlan(plan).address(host, on: link))\""
+        }
         var text = original
-        for link in LabLink.allCases { text.replace(quoted(host, link), with: quoted(number(of: host), link)) }
+        for link in LabLink.allCases {
+            text.replace(quoted(host, link), with: quoted(number(of: host), link))
+        }
         return text.replacing("/lab\(host)/guests\"", with: "/\(name(of: "lab\(host)"))/guests\"")
     }
 }

@@ -20,7 +20,6 @@ package struct NetworkPlan: Sendable {
     package let id: String
     package let hostCount: Int
 
-
     package init(id: String, hostCount: Int) {
         self.id = id
         self.hostCount = hostCount

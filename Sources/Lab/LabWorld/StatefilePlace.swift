@@ -36,7 +36,8 @@ struct StatefilePlace {
     var settings: [String: String] {
         switch plan.statefile {
         case .file, .block: ["statefile.late-write-wait": lateWriteWait]
-        case .iscsi: ["statefile.chap-file": paths.lab.chapSecrets, "statefile.initiator-name": initiatorName]
+        case .iscsi:
+            ["statefile.chap-file": paths.lab.chapSecrets, "statefile.initiator-name": initiatorName]
         case .nfs, .ceph: [:]
         }
     }

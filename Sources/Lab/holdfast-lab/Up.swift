@@ -49,7 +49,9 @@ struct Up: ParsableCommand {
     func run() throws {
         try orExplain { () throws(LabError) in
             try LabSession.up(plan())
-            Terminal.say("lab '\(choice.id)' is up in \(choice.folder); 'holdfast-lab down --id \(choice.id)' ends it")
+            Terminal.say(
+                "lab '\(choice.id)' is up in \(choice.folder); 'holdfast-lab down --id \(choice.id)' ends it"
+            )
         }
     }
 }

@@ -94,13 +94,9 @@ struct BootClockTests {
     @Test("a sleep ends at its instant, not before")
     func sleeps() {
         let clock = BootClock()
-        // A busy machine delays some tries, but a wrong timer delays all.
-        let isPunctual = (0..<20).contains { _ in
-            let until = clock.now() + .milliseconds(20)
-            clock.sleep(until: until)
-            #expect(clock.now() >= until)
-            return clock.now() - until < .seconds(2)
-        }
-        #expect(isPunctual)
+        let until = clock.now() + .milliseconds(20)
+        clock.sleep(until: until)
+        #expect(clock.now() >= until)
+        #expect(clock.now() - until < .seconds(2))
     }
 }

@@ -8,14 +8,10 @@ import Testing
 
     @Test func wakesAtTheInstantAskedFor() throws {
         var poller = try Poller(waker: try Waker())
-        // A busy machine delays some tries, but a wrong timer delays all.
-        let isPunctual = (0..<20).contains { _ in
-            let until = clock.now() + .milliseconds(30)
-            poller.wait(until: until)
-            #expect(clock.now() >= until)
-            return clock.now() - until < .seconds(2)
-        }
-        #expect(isPunctual)
+        let until = clock.now() + .milliseconds(30)
+        poller.wait(until: until)
+        #expect(clock.now() >= until)
+        #expect(clock.now() - until < .seconds(2))
     }
 
     @Test func aWakeEndsTheWait() throws {
@@ -24,8 +20,8 @@ import Testing
         let start = clock.now()
         waker.wake()
         waker.wake()
-        poller.wait(until: start + .seconds(240))
-        #expect(clock.now() - start < .seconds(120))
+        poller.wait(until: start + .seconds(60))
+        #expect(clock.now() - start < .seconds(10))
         // Both wakes are taken: the next wait lasts.
         poller.wait(until: clock.now() + .milliseconds(20))
         #expect(clock.now() - start >= .milliseconds(20))
@@ -39,8 +35,8 @@ import Testing
             BootClock().sleep(until: BootClock().now() + .milliseconds(20))
             waker.wake()
         }
-        poller.wait(until: start + .seconds(240))
-        #expect(clock.now() - start < .seconds(120))
+        poller.wait(until: start + .seconds(60))
+        #expect(clock.now() - start < .seconds(10))
         thread.join()
     }
 
@@ -55,19 +51,16 @@ import Testing
         let outcome = transport.send([1].span, to: HostIndex(0), over: 0)
         #expect(outcome == .sent)
         let start = clock.now()
-        poller.wait(until: start + .seconds(240))
-        #expect(clock.now() - start < .seconds(120))
+        poller.wait(until: start + .seconds(60))
+        #expect(clock.now() - start < .seconds(10))
     }
 
     @Test func anInstantInThePastDoesNotWait() throws {
         var poller = try Poller(waker: try Waker())
-        let isQuick = (0..<20).contains { _ in
-            let start = clock.now()
-            poller.wait(until: .distantPast)
-            poller.wait(until: start)
-            return clock.now() - start < .seconds(5)
-        }
-        #expect(isQuick)
+        let start = clock.now()
+        poller.wait(until: .distantPast)
+        poller.wait(until: start)
+        #expect(clock.now() - start < .seconds(5))
     }
 
     @Test func anOrdinaryThreadCanWaitForAWaker() throws {

@@ -4,7 +4,7 @@ import Testing
 
 /// With programs that do not feed: who runs, who is ended, and that a later daemon knows it for certain.
 @Suite struct WatchdogFeederTests {
-    private func deadline(_ span: TimeSpan = .seconds(120)) -> MonotonicInstant { BootClock().now() + span }
+    private func deadline(_ span: TimeSpan = .seconds(20)) -> MonotonicInstant { BootClock().now() + span }
 
     private func isRunning(_ process: Int32) -> Bool {
         // A zombie has no command line.
@@ -24,7 +24,7 @@ import Testing
     @Test func theOneThatRunsIsEndedAndThenGone() throws {
         let directory = TemporaryDirectory()
         let feeder = WatchdogFeeder(directory: directory.path)
-        let process = try start(feeder, "exec sleep 600")
+        let process = try start(feeder, "exec sleep 100")
         // The command line is also empty for a moment during exec.
         let end = deadline()
         while !isRunning(process) {
@@ -40,18 +40,15 @@ import Testing
         let directory = TemporaryDirectory()
         let feeder = WatchdogFeeder(directory: directory.path)
         let process = try start(feeder, "trap '' TERM; while :; do sleep 0.2; done")
-        // On a busy machine, the deadline can pass before the process is gone.
-        let hadOne = try? feeder.end(deadline: deadline(.seconds(4)))
-        if hadOne == nil { _ = try feeder.end(deadline: deadline()) }
-        #expect(hadOne != false)
+        #expect(try feeder.end(deadline: deadline(.seconds(4))))
         #expect(!isRunning(process))
     }
 
     @Test func aSecondOneIsRefusedWhileTheFirstRuns() throws {
         let directory = TemporaryDirectory()
         let feeder = WatchdogFeeder(directory: directory.path)
-        _ = try start(feeder, "exec sleep 600")
-        #expect(throws: SystemError.self) { _ = try start(feeder, "exec sleep 600") }
+        _ = try start(feeder, "exec sleep 100")
+        #expect(throws: SystemError.self) { _ = try start(feeder, "exec sleep 100") }
         #expect(try feeder.end(deadline: deadline()))
     }
 }
