@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Fetches the dependencies of the VM lab and the systemd test. Programs are installed with apt. Debian's
+# Fetches the dependencies of the cases on emulated machines and in containers. Programs are installed with apt. Debian's
 # kernels are only unpacked into a cache folder, never installed on this machine.
 #
 # usage: scripts/install-vm-deps.sh [--short | --xen] [--check]      (root, for apt)
-#   --short   only what CI's cases need: QEMU and the cloud kernel
+#   --short   only what the cases with a Linux guest need: QEMU and the cloud kernel
 #   --xen     only what test_xen.py needs: QEMU, the full kernel and Xen; Xen is only unpacked
 #   --check   say what is missing and install nothing; exit status 1 when something is
 #
-# The cache is $HOLDFAST_LAB_CACHE, or /var/cache/holdfast-lab. Below it: kernels/cloud, kernels/full and xen.
+# The cache is $HOLDFAST_LAB_CACHE, or /var/cache/holdfast-lab. Below it: kernels/{cloud,full,newer,uml} and xen.
 set -euo pipefail
 
 cache=${HOLDFAST_LAB_CACHE:-/var/cache/holdfast-lab}
@@ -63,6 +63,23 @@ fetch_kernel() {
     printf '%s\n' "$version" >"$folder/modules.ready"
 }
 
+# fetch_user_mode_linux: unpacks it, with links that give it the layout of the other kernels.
+fetch_user_mode_linux() {
+    local folder=$cache/kernels/uml
+    if [ -f "$folder/modules.ready" ]; then return 0; fi
+    [ "$check_only" != --check ] || { say "missing: user-mode Linux in $folder"; return 1; }
+    say "fetching user-mode-linux"
+    rm -rf "$folder"
+    install -d "$folder"
+    (cd "$folder" && { apt-get download -qq user-mode-linux 2>/dev/null ||
+        { apt-get update -qq; apt-get download -qq user-mode-linux; }; }) || fail "apt-get could not download user-mode-linux"
+    dpkg-deb -x "$folder"/*.deb "$folder" || fail "user-mode-linux cannot be unpacked"
+    rm "$folder"/*.deb
+    ln -s usr/lib/uml "$folder/lib"
+    ln -s usr/bin/linux.uml "$folder/vmlinuz"
+    ls "$folder/lib/modules" >"$folder/modules.ready"
+}
+
 # fetch_xen: unpacks Xen 4.17, the version of XCP-ng 8.3, with its tools and their libraries.
 fetch_xen() {
     local folder=$cache/xen archive
@@ -99,6 +116,7 @@ main() {
     [ "$purpose" = short ] || fetch_kernel full -amd64 || failed=1
     # Debian 12 also offers the kernel of Debian 13.
     if [ "$purpose" = all ] && grep -qs bookworm /etc/os-release; then fetch_kernel newer -6.12-cloud-amd64 || failed=1; fi
+    [ "$purpose" != all ] || fetch_user_mode_linux || failed=1
     [ "$purpose" != xen ] || fetch_xen || failed=1
     [ "$failed" -eq 0 ] || exit 1
     say "everything is there, in $cache"

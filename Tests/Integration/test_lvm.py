@@ -1,31 +1,32 @@
-"""The manager's code for logical volumes, on two emulated machines that share real LVM disks (docs/reference/libvirt.md)."""
+"""The manager's code for logical volumes, on two user-mode kernels that share real LVM disks (docs/reference/libvirt.md)."""
 import pytest
 
 from lab import run, within
-from lab.machines import Bench, Machine, pack
+from lab.machines import Bench, UserModeMachine, pack
 
 
 class LVMBench(Bench):
-    needs = ("qemu-system-x86_64", "qemu-img")
+    needs = ("qemu-img",)
 
 
 pytestmark = [pytest.mark.kernel, pytest.mark.pool(kind=LVMBench)]
 
 
-class Host(Machine):
+class Host(UserModeMachine):
     def __init__(self, pool, name, number, is_locked):
         self.probe = pool.programs / "holdfast-storage-probe"
         programs = ["/sbin/lvm", "/sbin/lvmlockd", "/usr/sbin/sanlock", "/usr/sbin/wdmd", "/usr/bin/qemu-img", self.probe]
-        initrd = pack(pool, "lvm", "virtio_blk dm-mod dm-mirror softdog", programs,
-                      "lvm2 lvm2-lockd sanlock libsanlock1 libsanlock-client1 libdevmapper-event1.02.1 libdlm3")
-        drives = [word for disk in "ab" for word in
-                  ("-drive", f"file={pool.work}/{disk}.img,format=raw,if=virtio,cache=none,file.locking=off")]
+        initrd = pack(pool, "lvm", "dm-mod dm-mirror softdog", programs,
+                      "lvm2 lvm2-lockd sanlock libsanlock1 libsanlock-client1 libdevmapper-event1.02.1 libdlm3", "uml")
+        # The flag c shares a disk.
+        drives = [f"ubd{disk}c={pool.work}/{disk}.img" for disk in "ab"]
         super().__init__(pool, name, number, initrd, *drives)
         settings = (f"activation {{ udev_sync=0 udev_rules=0 monitoring=0 }} devices {{ obtain_device_list_from_udev=0 }}"
                     f" global {{ use_lvmlockd={int(is_locked)} }} local {{ host_id={number} }}")
         self.shell(f"mkdir -p /etc/lvm /run/lvm /run/lock /run/sanlock /var/log; echo '{settings}' >/etc/lvm/lvm.conf; rm -f /etc/lvm/lvmlocal.conf")
         if is_locked:
-            self.shell("mkdir -p /dev/shm /run/wdmd; wdmd -G root; sleep 2")
+            # /dev/watchdog belongs to a driver of user-mode Linux that needs a helper outside.
+            self.shell("mkdir -p /dev/shm /run/wdmd; wdmd -G root -w /dev/watchdog0; sleep 2")
             self.shell("sanlock daemon -w 1 -U root -G root; sleep 2; lvmlockd -g sanlock -o 1; sleep 2")
 
     def refresh(self, path, kind="raw"):
@@ -47,13 +48,13 @@ def two_hosts(pool, is_locked=False):
 def test_stale_volumes(pool):
     """One host makes, grows and moves volumes. The other one sees each change only after a refresh."""
     a, b = two_hosts(pool)
-    a.shell("lvm vgcreate vg /dev/vda /dev/vdb && lvm lvcreate -y -n data -L 8M vg /dev/vda")
+    a.shell("lvm vgcreate vg /dev/ubda /dev/ubdb && lvm lvcreate -y -n data -L 8M vg /dev/ubda")
     a.write("/dev/vg/data", "mine")
     b.shell("test ! -e /dev/vg/data")
     b.refresh("/dev/vg/data")
     assert b.first_word("/dev/vg/data") == "mine"
 
-    a.shell("lvm pvmove -i 1 /dev/vda /dev/vdb && lvm lvcreate -y -n other -L 8M vg /dev/vda")
+    a.shell("lvm pvmove -i 1 /dev/ubda /dev/ubdb && lvm lvcreate -y -n other -L 8M vg /dev/ubda")
     a.write("/dev/vg/other", "else")
     assert b.first_word("/dev/vg/data") == "else", "without a refresh, the device shows another volume"
     a.shell("lvm lvextend -L 16M vg/data")
@@ -64,16 +65,16 @@ def test_stale_volumes(pool):
     a.shell("qemu-img create -f qcow2 -F raw -b /dev/vg/base /dev/vg/top && sync")
     assert b.refresh("/dev/vg/top", "qcow2") == "/dev/vg/top /dev/vg/base"
     b.shell("test -e /dev/vg/base")
-    assert b.refresh("/dev/vda") == "/dev/vda"
+    assert b.refresh("/dev/ubda") == "/dev/ubda"
     a.shell("lvm lvcreate -y -n new -L 8M vg")
     b.shell(f"{b.probe} contract /dev/vg/new LVMBackend /dev/vg/none")
-    b.shell(f"{b.probe} contract /dev/vda DeviceBackend /dev/vdz")
+    b.shell(f"{b.probe} contract /dev/ubda DeviceBackend /dev/ubdz")
 
 
 def test_under_lvmlockd(pool):
     """Both hosts can hold a volume, as a migration needs. One that another host holds alone is refused with the reason."""
     a, b = two_hosts(pool, is_locked=True)
-    a.shell("lvm vgcreate --shared vg /dev/vda /dev/vdb && lvm lvcreate -y -an -Zn -n data -L 8M vg", seconds=400)
+    a.shell("lvm vgcreate --shared vg /dev/ubda /dev/ubdb && lvm lvcreate -y -an -Zn -n data -L 8M vg", seconds=400)
     # Without udev, LVM makes this node only after lvmlockd has looked for it.
     b.shell("mkdir -p /dev/mapper; ln -s /dev/dm-0 /dev/mapper/vg-lvmlock; lvm vgchange --lock-start", seconds=400)
     a.refresh("/dev/vg/data")

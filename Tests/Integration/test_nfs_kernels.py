@@ -1,6 +1,6 @@
 """What real kernels and servers do when Holdfast's code shuts a host out. These cases need no pool, and time nothing.
 
-The hosts `old` and `new` are emulated machines. `old` is frozen, shut out by `new`, and thawed.
+The hosts `old` and `new` run user-mode Linux. `old` is frozen, shut out by `new`, and thawed.
 """
 
 import time
@@ -11,7 +11,7 @@ from lab import Broken, expect, run, within
 from lab.boards import ADDRESS
 from lab.machines import SERVER, Bench, Client, Server, start_ganesha
 
-pytestmark = [pytest.mark.kernel, pytest.mark.slow, pytest.mark.pool(kind=Bench)]
+pytestmark = [pytest.mark.kernel, pytest.mark.pool(kind=Bench)]
 
 OLD, NEW = "write -P 0x11 0 4096", "write -P 0x22 0 4096"
 

@@ -1,30 +1,30 @@
-"""The Debian packages on container hosts with a bare Debian, from `apt install` to the purge.
+"""The Debian packages on container hosts with a bare Debian or with libvirt, from `apt install` to the purge.
 
 The statefile is on a real tgt. The hosts cannot reach a Debian mirror, so apt's cache is filled beforehand.
 """
 
-import itertools
 import os
 import re
 import shutil
 import tempfile
 import time
 from collections import Counter
+from functools import cache
 from pathlib import Path
 
 import pytest
 
-from lab import TREE, Broken, expect, run, within
-from lab.debian import base_system, inside, reach_mirror, remove
+from lab import TREE, expect, run, within
+from lab.counting_guest import emulator_of
+from lab.debian import base_system, host_system, inside, reach_mirror, remove
 
 pytestmark = [pytest.mark.packages, pytest.mark.needs("dpkg-buildpackage", "dh", "chrpath", "apt-ftparchive", "gpg")]
 TARGET = "iqn.2026-01.invalid.holdfast:packages"
-# The VM appends its host's name and its own PID to a shared disk. Two copies would mix their lines.
-GUEST = 'while :; do echo "$(cat /etc/hostname) $$" >>/srv/disk; sleep 0.2; done'
-LIBVIRT = "libvirt-daemon-system", "libvirt-clients", "qemu-system-x86"
 DOMAIN = "<domain type='qemu'><name>{name}</name><memory unit='MiB'>16</memory><os><type>hvm</type></os></domain>"
 # Logs, caches and the records of apt and systemd.
 MAY_CHANGE = re.compile(r"\./(var/(log|cache|tmp|backups|lib/(apt|dpkg|systemd/(timers|catalog)))|tmp|run)(/|$)|\./etc/[a-z]+-$")
+# What libvirt keeps about its VMs.
+OF_LIBVIRT = re.compile(r"\./(etc|var/lib)/libvirt/(?!.*holdfast)")
 
 
 @pytest.fixture(scope="module")
@@ -43,31 +43,31 @@ def built(pytestconfig):
         remove(folder)
 
 
-@pytest.fixture(scope="module")
-def template(built):
-    """A bare Debian that knows the repository. It also has /opt/upgrade.deb: the same package with a higher version."""
-    root = built / "template"
-    run("cp", "-a", base_system(), root)
+@cache
+def template(built, system):
+    """A system that knows the repository. It also has /opt/upgrade.deb: the same package with a higher version."""
+    root, upgrade = built / system.name, built / f"{system.name}-upgrade"
+    run("cp", "-a", system, root)
     shutil.copytree(built / "apt", root / "opt/holdfast-apt")
     run("install", "-D", "-m", "644", built / "apt/holdfast.asc", root / "etc/apt/keyrings/holdfast.asc")
     source = "deb [signed-by=/etc/apt/keyrings/holdfast.asc] file:/opt/holdfast-apt ./\n"
     (root / "etc/apt/sources.list.d/holdfast.list").write_text(source)
     reach_mirror(root)
     inside(root, "apt-get", "install", "-y", "--download-only", "holdfast")
-    run("dpkg-deb", "--raw-extract", *built.glob("apt/holdfast_*.deb"), built / "upgrade")
-    control = built / "upgrade/DEBIAN/control"
+    run("dpkg-deb", "--raw-extract", *built.glob("apt/holdfast_*.deb"), upgrade)
+    control = upgrade / "DEBIAN/control"
     control.write_text(re.sub(r"(?m)^Version: .*", r"\g<0>+upgrade", control.read_text()))
-    run("dpkg-deb", "-Znone", "--build", built / "upgrade", root / "opt/upgrade.deb")
+    run("dpkg-deb", "-Znone", "--build", upgrade, root / "opt/upgrade.deb")
     return root
 
 
 @pytest.fixture
-def boot(new_containers, template):
+def boot(new_containers, built):
     """Boots this many hosts. The watchdog of lab3 cannot be stopped."""
-    def boot(count):
+    def boot(count, system):
         site = new_containers(count)
         for host in site.hosts:
-            host.make(template, nowayout=host.name == "lab3")
+            host.make(template(built, system), nowayout=host.name == "lab3")
             host.boot()
             host.bare_files = files(host)
         return site
@@ -75,7 +75,7 @@ def boot(new_containers, template):
 
 
 def files(host):
-    return {path for path in run("find", ".", cwd=host.root).stdout.splitlines() if not MAY_CHANGE.match(path)}
+    return {path for path in run("find", ".", cwd=host.root).stdout.splitlines() if not MAY_CHANGE.match(path) and not OF_LIBVIRT.match(path)}
 
 
 def apt(host, *words, **options):
@@ -101,25 +101,19 @@ class Disk:
     """What the VM has written."""
 
     def __init__(self, site):
-        self.site, self.file = site, site.shared / "disk"
-        self.file.touch()
-
-    def runs(self):
-        runs = [line for line, _ in itertools.groupby(self.file.read_text().split("\n")[:-1])]
-        if len(set(runs)) != len(runs):
-            raise Broken(f"two runs of the VM wrote in turns: {runs[:10]}")
-        return runs
+        self.site, self.guest = site, site.new_guest("web")
 
     def host(self):
-        return next(host for host in self.site.hosts if host.name == self.runs()[-1].split()[0])
+        host, = (host for host in self.site.hosts if host.is_on() and emulator_of(host, "web"))
+        return host
 
     def is_written(self):
-        before = self.file.stat().st_size
+        before = self.guest.counters()
         time.sleep(2)
-        return self.file.stat().st_size > before
+        return self.guest.counters() != before
 
     def expect_untouched(self):
-        expect(self.is_written() and len(self.runs()) == 2, f"the VM writes, and has run twice in all: {self.runs()}")
+        expect(self.is_written() and self.guest.boots() == 2, f"the VM writes, and has booted twice: {self.guest.counters()}")
 
 
 def start_storage(site):
@@ -143,20 +137,19 @@ def protect_a_vm_through_a_power_loss(site, disk):
         return host.run(*words).stdout
 
     begun, typed, (first, *others) = time.monotonic(), Counter(), site.hosts
+    disk.guest.start(first)
     type_in(first, "apt-get", "install", "-y", "holdfast")
-    text = type_in(first, "holdfast", "pool", "create", "--statefile", f"iscsi://10.90.0.10/{TARGET}/1", "--uses", "2", "--yes",
-                   "--driver", "process")
+    text = type_in(first, "holdfast", "pool", "create", "--statefile", f"iscsi://10.90.0.10/{TARGET}/1", "--uses", "2", "--yes")
     assert "run 'holdfast pool check'; it has" in text, "it points to the warnings, which `audit` reads"
     for host in others:
         type_in(host, "apt-get", "install", "-y", "holdfast")
-        type_in(host, "sh", "-c", re.search("holdfast pool join .* --token.*", text)[0] + " --yes --driver process")
+        type_in(host, "sh", "-c", re.search("holdfast pool join .* --token.*", text)[0] + " --yes")
     site.wait_until_whole()
-    type_in(first, "holdfast", "vm", "register", "web", "--memory", "64MiB", "--ha-restart-priority", "restart",
-            "--", "/bin/sh", "-c", GUEST)
-    within(30, "the VM runs", lambda: len(disk.runs()) == 1)
+    type_in(first, "holdfast", "vm", "protect", "web")
+    within(30, "the VM runs", lambda: disk.guest.boots() == 1)
     lost = disk.host()
     lost.power_off()
-    within(90, "the VM runs again", lambda: len(disk.runs()) == 2)
+    within(90, "the VM runs again", lambda: disk.guest.boots() == 2)
     assert disk.host() is not lost
     disk.expect_untouched()
     assert typed[first] <= 4 and all(typed[host] <= 2 for host in others)
@@ -236,9 +229,11 @@ def removal_with_a_vm_is_refused(site, disk):
 
 
 def purge_host_after_host(site, disk):
+    home = disk.host()
     site.hosts[0].run("holdfast", "vm", "stop", "web")
     within(90, "the VM has stopped", lambda: not disk.is_written())
-    within(20, "its host has no VM", lambda: not disk.host().status()["hasGuests"])
+    within(20, "its host has no VM", lambda: not home.status()["hasGuests"])
+    home.run("holdfast", "vm", "release", "web")
     for host in reversed(site.hosts):
         is_nowayout = host.name == "lab3"
         text = apt(host, "remove", "holdfast").stdout
@@ -252,23 +247,13 @@ def purge_host_after_host(site, disk):
         assert host.succeeds("test", *(["-e", "/run/holdfast/watchdog-feeder"] if is_nowayout else ["!", "-e", "/run/holdfast"]))
 
 
-@pytest.mark.slow
 @pytest.mark.libvirt
-def test_libvirt_vms_outlast_the_purge(new_containers, built, template):
+def test_libvirt_vms_outlast_the_purge(boot):
     """With Debian's own libvirtd service: one command protects, the hook is active, and every VM is given back."""
-    root = built / "with-libvirt"
-    run("cp", "-a", template, root)
-    run("chroot", root, "apt-get", "install", "-y", "--download-only", "--no-install-recommends", *LIBVIRT)
-    site = new_containers(2)
+    site = boot(2, host_system())
     start_storage(site)
     first, second = site.hosts
     for host in site.hosts:
-        host.make(root)
-        host.boot()
-        apt(host, "install", "--no-install-recommends", *LIBVIRT)
-        # A container can give its emulators neither devices nor namespaces.
-        (host.root / "etc/libvirt/qemu.conf").write_text("namespaces = []\ncgroup_controllers = []\nremember_owner = 0\n")
-        host.run("systemctl", "restart", "libvirtd")
         host.run("virsh", "define", "/dev/stdin", input=DOMAIN.format(name=f"on-{host}"))
         for verb in "start", "autostart":
             host.run("virsh", verb, f"on-{host}")
@@ -307,7 +292,7 @@ def test_lintian_and_rpmlint_find_nothing(built, pytestconfig):
 
 
 def test_without_a_pool_nothing_runs_and_a_purge_leaves_no_file(boot):
-    host, = boot(1).hosts
+    host, = boot(1, base_system()).hosts
     assert "nothing runs yet" in apt(host, "install", "holdfast").stdout
     assert not running_units(host)
     assert not run("find", host.root / "etc/systemd", "-type", "l", "-name", "holdfast*").stdout, "nothing is enabled"
@@ -319,19 +304,15 @@ def test_without_a_pool_nothing_runs_and_a_purge_leaves_no_file(boot):
     expect_clean_purge(host)
 
 
-@pytest.mark.slow
-@pytest.mark.needs("tgtd")
+@pytest.mark.needs("tgtd", "qemu-nbd")
 def test_a_pool_from_installation_to_purge(boot):
-    site = boot(3)
+    site = boot(3, host_system())
     start_storage(site)
     disk = Disk(site)
-    try:
-        setup = protect_a_vm_through_a_power_loss(site, disk)
-        audit(site)
-        upgrade_host_after_host(site, disk)
-        upgrade_with_a_broken_configuration(site, disk)
-        refusal = removal_with_a_vm_is_refused(site, disk)
-        purge_host_after_host(site, disk)
-    finally:
-        disk.runs()
+    setup = protect_a_vm_through_a_power_loss(site, disk)
+    audit(site)
+    upgrade_host_after_host(site, disk)
+    upgrade_with_a_broken_configuration(site, disk)
+    refusal = removal_with_a_vm_is_refused(site, disk)
+    purge_host_after_host(site, disk)
     expect(setup < 300 and refusal < 10, f"the setup takes under 300 s, and the refusal under 10 s: {setup:.0f} s, {refusal:.0f} s")

@@ -15,7 +15,7 @@ import pytest
 from lab import TREE, expect, run, within
 from lab.sites import REPOSITORY, CephSite, ContainerSite, MachineSite, make_vm
 
-pytestmark = [pytest.mark.packages, pytest.mark.slow]
+pytestmark = pytest.mark.packages
 in_containers = pytest.mark.needs("ganesha.nfsd", "rpcbind", "bindfs")
 ANSIBLE = TREE / "integrations/ansible"
 # Seconds for any one step. An emulated machine emulates its guest in turn.
@@ -240,8 +240,10 @@ def test_ceph_under_systemd(pytestconfig, new_containers):
     purge(site.hosts, 2)
 
 
+@pytest.mark.soak
 @pytest.mark.kernel
 def test_the_quick_start_on_machines(pytestconfig, new_pool):
+    """It repeats the case in containers, without any stand-in."""
     site = new_pool(kind=MachineSite).start(folder_of(pytestconfig, "--packages"))
     follow_the_readme(site)
     migrate_over_ssh(site)

@@ -1,8 +1,7 @@
-"""The units under a booted systemd, on two container hosts. Each host runs one VM."""
+"""The units under a booted systemd, on two container hosts with libvirt. Each host runs one VM."""
 
 import json
 import re
-import shutil
 import subprocess
 import threading
 import time
@@ -11,26 +10,17 @@ from functools import partial
 
 import pytest
 
-from lab import TREE, expect, run, within
-from lab.debian import base_system
+from lab import expect, run, within
+from lab.counting_guest import emulator_of
+from lab.debian import host_system, install_holdfast
+from lab.machines import folder_in_memory
+from lab.nfs.server import ganesha
 
-pytestmark = pytest.mark.packages
+pytestmark = [pytest.mark.packages, pytest.mark.needs("ganesha.nfsd", "rpcbind", "qemu-nbd")]
+STATEFILE = "nfs://10.90.0.10/export/holdfast"
 # A container shows the boot id of its machine. /run/boot_id changes with each boot of the container.
-# Nor has it a board, whose UUID would tell it from a clone.
-SETTINGS = ['host.boot-id-file="/run/boot_id"', 'host.hardware-id-file="/etc/board"',
-            'fencing.sysrq="/dev/holdfast-sysrq"', 'manager.memory="1 GiB"']
-
-
-def install(programs, host):
-    run(TREE / "scripts/install.sh", "install", programs, host.root, "/usr", "/etc", cwd=TREE)
-
-
-def copy_libraries(programs, host, names=("holdfastd", "holdfast-manager", "holdfast")):
-    for program in names:
-        for library in re.findall(r"(/\S+) \(0x", run("ldd", programs / program).stdout):
-            if not (copy := host.root / library[1:]).exists() and not copy.is_symlink():
-                copy.parent.mkdir(parents=True, exist_ok=True)
-                shutil.copy(library, copy)
+# Nor has it a board, whose UUID would tell it from a clone. Its sysrq must be the lab's stand-in.
+SETTINGS = ['host.boot-id-file="/run/boot_id"', 'host.hardware-id-file="/etc/board"', 'fencing.sysrq="/dev/holdfast-sysrq"']
 
 
 @pytest.fixture
@@ -38,24 +28,21 @@ def site(new_containers, programs, request):
     """The watchdog of lab2 cannot be stopped. Each host has a disk for its state."""
     site = new_containers(getattr(request, "param", 2))
     for host in site.hosts:
-        host.make(base_system(), nowayout=host.name == "lab2")
-        install(programs, host)
-        copy_libraries(programs, host)
+        host.make(host_system(), nowayout=host.name == "lab2")
+        install_holdfast(programs, host.root)
         (host.root / "etc/board").write_text(f"{uuid.uuid4()}\n")
         run("mke2fs", "-q", "-t", "ext4", image := host.root.with_name("state.img"), "32M")
         run("mount", "--mkdir", "-o", "loop", image, host.root / "var/lib/holdfast")
         request.addfinalizer(partial(run, "umount", "--lazy", host.root / "var/lib/holdfast"))
         host.boot()
-    run("truncate", "-s", "16M", site.shared / "statefile")
-    options = ["--yes", "--driver", "process", *(f"--set={setting}" for setting in SETTINGS)]
-    text = site.hosts[0].run("holdfast", "pool", "create", "--statefile", "/srv/statefile", "--hosts", 3, "--uses", 2, *options).stdout
+    ganesha(site, folder_in_memory(site, "export"), version=3, path="/export/holdfast", privileged=True)
+    options = ["--yes", *(f"--set={setting}" for setting in SETTINGS)]
+    text = site.hosts[0].run("holdfast", "pool", "create", "--statefile", STATEFILE, "--uses", 2, *options).stdout
     for host in site.hosts[1:]:
-        host.run("holdfast", "pool", "join", "/srv/statefile", "--token", text.split("--token ")[1].split()[0], *options)
+        host.run("holdfast", "pool", "join", STATEFILE, "--token", text.split("--token ")[1].split()[0], *options)
     site.wait_until_whole(90)
     for number, host in enumerate(site.hosts, 1):
-        site.hosts[0].run("holdfast", "vm", "register", f"web{number}", "--memory", "64MiB", "--host", host,
-                          "--ha-restart-priority", "restart", "--by", "test", "--", "/bin/sleep", f"100000{number}")
-        wait_for_vm(host, number, 60)
+        site.new_guest(f"web{number}").protect(host).wait_for_write(60)
     return site
 
 
@@ -70,8 +57,7 @@ def lab2(site):
 
 
 def vm(host, number):
-    """The process of the VM on this host; empty if it does not run there."""
-    return host.run("pgrep", "-f", f"^/bin/sleep 100000{number}$", check=False).stdout
+    return emulator_of(host, f"web{number}")
 
 
 def wait_for_vm(host, number, seconds=20):
@@ -144,7 +130,7 @@ def test_a_crash_keeps_the_member_and_starts_by_hand_are_no_crashes(lab1):
     crash(lab1)
 
 
-@pytest.mark.slow
+@pytest.mark.soak
 def test_thirty_upgrades_on_a_starved_host_with_a_stalled_disk(site, programs, request):
     def state():
         return [(host.status()["incarnation"]["number"], vm(host, number)) for number, host in enumerate(site.hosts, 1)]
@@ -153,7 +139,7 @@ def test_thirty_upgrades_on_a_starved_host_with_a_stalled_disk(site, programs, r
         request.addfinalizer(subprocess.Popen(["sh", "-c", "while :; do :; done"]).kill)
     before = state()
     for host in site.hosts:
-        install(programs, host)
+        install_holdfast(programs, host.root)
         host.run("systemctl", "daemon-reload")
         host.run("systemd-sysusers")
     for number in range(1, 31):
@@ -172,16 +158,10 @@ def test_thirty_upgrades_on_a_starved_host_with_a_stalled_disk(site, programs, r
         expect_alive(host)
 
 
-@pytest.mark.slow
-def test_the_gate_works_in_the_units_sandbox(site, lab1):
+def test_the_gate_works_in_the_units_sandbox(lab1):
     def are_gated():
         return expect(all(host.get("isGated") for host in lab1.status()["hosts"]), f"both use the gate: {lab1.status()['gate']}") or True
 
-    for number, host in enumerate(site.hosts, 1):
-        shutil.copy("/usr/sbin/nft", host.root / "usr/sbin")
-        copy_libraries(host.root / "usr/sbin", host, ["nft"])
-        lab1.run("holdfast", "vm", "stop", f"web{number}", "--force")
-    # A daemon that has missed nft looks again after 60 s.
     within(90, "the gate is in use", are_gated)
     assert "passed" in lab1.run("holdfast", "gate", "test", "--yes").stdout
     lab1.run("systemctl", "restart", "holdfastd")
@@ -261,9 +241,7 @@ def test_pool_reboot(site, lab1, loses_power):
     def places():
         return {vm["name"]: vm.get("host") for vm in ask("vm", "list")["vms"]}
     for number, host in enumerate(site.hosts, 4):
-        lab1.run("holdfast", "vm", "register", f"web{number}", "--memory", "64MiB", "--host", host,
-                 "--ha-restart-priority", "restart", "--by", "test", "--", "/bin/sleep", f"100000{number}")
-        wait_for_vm(host, number)
+        site.new_guest(f"web{number}").protect(host).wait_for_write(20)
     site.wait_until_whole()
     before = places()
     lab1.run("holdfast", "pool", "reboot", "--yes", "--no-wait")

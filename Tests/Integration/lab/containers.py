@@ -13,6 +13,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from lab.commands import expect, run, within
+from lab.counting_guest import LoggedGuest
 from lab.debian import remove
 
 # Containers share this machine's kernel. The stand-in is mounted over /proc/sysrq-trigger at boot, and the daemon does
@@ -58,6 +59,8 @@ class Host:
         (self.root / "etc/hostname").write_text(self.hostname + "\n")
         for name in ("etc/machine-id", "var/lib/dbus/machine-id"):
             (self.root / name).unlink(missing_ok=True)
+        if (self.root / "etc/libvirt/qemu.conf").exists():
+            self.prepare_libvirt()
         units = self.root / "etc/systemd/system"
         (units / "systemd-firstboot.service").symlink_to("/dev/null")
         for name, text in SYSRQ_GUARD.items():
@@ -68,6 +71,14 @@ class Host:
         if nowayout:
             hardware.stdin.write(b"nowayout\n")
         within(30, f"the hardware of {self} is up", (self.folder / "dev/watchdog").exists)
+
+    def prepare_libvirt(self):
+        # A container can give its emulators neither devices nor namespaces, and it has this machine's UUID.
+        (self.root / "etc/libvirt/qemu.conf").write_text("namespaces = []\ncgroup_controllers = []\nremember_owner = 0\n")
+        (self.root / "etc/libvirt/libvirtd.conf").write_text('host_uuid_source = "machine-id"\n')
+        (self.root / "etc/machine-id").write_text(uuid.uuid4().hex + "\n")
+        (self.root / "etc/resolv.conf").write_text("")
+        run("chroot", self.root, "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", "/etc/ssh/ssh_host_ed25519_key")
 
     def boot(self):
         groups = [self.cgroup]
@@ -146,7 +157,10 @@ class Containers:
         named = cgroup_mount("cgroup", "name=systemd")
         self.named_cgroup = named and named / self.cgroup.name
         self.hosts = [Host(self, number + 1) for number in range(count)]
-        self.has_failed, self.resettable = False, set()
+        self.has_failed, self.resettable, self.logged_guests = False, set(), []
+
+    def new_guest(self, name):
+        return LoggedGuest(self, name, f"{self.network}10")
 
     def may_reset(self, *hosts):
         """Declares that these hosts may reset themselves."""
@@ -176,6 +190,8 @@ class Containers:
             undeclared = [host.name for host in self.hosts if host.container and host.was_reset() and host not in self.resettable]
             if kind or self.has_failed or undeclared:
                 self.keep_logs()
+            for guest in self.logged_guests:
+                guest.counters()
             assert not undeclared, f"the case has not declared the resets of {undeclared} with may_reset"
         finally:
             self.take_down()
@@ -196,7 +212,7 @@ class Containers:
             child.kill()
             child.wait()
         time.sleep(0.5)
-        for folder in self.shared, *(host.folder / "dev" for host in self.hosts):
+        for folder in self.shared, self.work / "export", *(host.folder / "dev" for host in self.hosts):
             run("umount", "--lazy", folder, check=False)
         for netns in [self.switch, *(host.netns for host in self.hosts)]:
             run("ip", "netns", "delete", netns, check=False)
@@ -206,7 +222,7 @@ class Containers:
 
     def spawn(self, *words, log=None, stdin=subprocess.DEVNULL, **options):
         with open(log or self.work / "servers.log", "a") as file:
-            self.children.append(subprocess.Popen(list(map(str, words)), stdin=stdin, stdout=file, stderr=file, **options))
+            self.children.append(subprocess.Popen(list(map(str, words)), stdin=stdin, **{"stdout": file, "stderr": file, **options}))
         return self.children[-1]
 
     def is_whole(self):

@@ -6,9 +6,11 @@ import re
 import shutil
 from pathlib import Path
 
-from lab.commands import run
+from lab.commands import TREE, run
 
 CACHE = Path(os.environ.get("HOLDFAST_LAB_CACHE", "/var/cache/holdfast-lab"))
+# Programs that were built here need this machine's C library.
+RELEASE = "trixie" if "trixie" in Path("/etc/os-release").read_text() else "bookworm"
 
 
 def remove(folder):
@@ -56,16 +58,38 @@ def install(root, packages):
     policy.unlink()
 
 
+def install_holdfast(programs, root):
+    """Like `make install`. It also copies the libraries that the root lacks."""
+    run(TREE / "scripts/install.sh", "install", programs, root, "/usr", "/etc", cwd=TREE)
+    for program in "holdfastd", "holdfast-manager", "holdfast":
+        for library in re.findall(r"(/\S+) \(0x", run("ldd", programs / program).stdout):
+            if not (copy := root / library[1:]).exists() and not copy.is_symlink():
+                copy.parent.mkdir(parents=True, exist_ok=True)
+                shutil.copy(library, copy)
+
+
 @cached
 def base_system(root):
-    """A bare Debian 12 with systemd."""
+    """A bare Debian with systemd."""
     # The mount namespace takes debootstrap's mounts away, however it ends.
     result = run("unshare", "--mount", "debootstrap", "--variant=minbase",
-                 "--include=systemd,systemd-sysv,dbus,iproute2,procps", "bookworm", root, check=False, timeout=1200)
+                 "--include=systemd,systemd-sysv,dbus,iproute2,procps", RELEASE, root, check=False, timeout=1200)
     if result.returncode:
         assert (root / "debootstrap/debpaths").exists(), f"debootstrap failed: {result.stdout[-1000:]}"
         install_the_rest(root)
     shutil.rmtree(root / "debootstrap", ignore_errors=True)
+
+
+@cached
+def host_system(root):
+    """The base system with libvirt and an SSH server."""
+    run("cp", "-a", base_system(), root)
+    install(root, "libvirt-daemon-system libvirt-clients qemu-system-x86 qemu-utils openssh-server netbase nftables socat")
+    # libvirt would probe the second emulator too.
+    for file in *root.glob("etc/ssh/ssh_host_*"), root / "usr/bin/qemu-system-i386":
+        file.unlink()
+    for timer in root.glob("etc/systemd/system/timers.target.wants/*"):
+        timer.unlink()
 
 
 @cached

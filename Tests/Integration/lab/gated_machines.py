@@ -1,59 +1,161 @@
-"""Emulated machines that run the real daemon and manager with the gate, from a shell and without systemd."""
+"""Emulated machines that run libvirt and the real daemon and manager with the gate, from a shell and without systemd."""
 
 import json
 import os
+import shutil
+import socket
+import time
+import uuid
+from pathlib import Path
 
 from lab.boards import ADDRESS
-from lab.commands import run, within
-from lab.linux import linux_kernel
-from lab.machines import Machine, pack
+from lab.commands import expect, run, within
+from lab.counting_guest import define
+from lab.debian import host_system, install_holdfast, remove
+from lab.linux import linux_kernel, make_initrd, unpack
+from lab.machines import SHELL, Machine
 
 TARGET = "iqn.2026-01.invalid:disk"
-SETUP = "--yes --driver process --set fencing.allow-softdog=true --set host.hardware-id-file=/proc/sys/kernel/random/boot_id"
+LUN = "/dev/disk/by-id/scsi-lun"
+WITHOUT_LOCKS = "/usr/bin/qemu-without-locks"
+MODULES = "virtio_net virtio_blk virtio_rng crc32c_generic ext4 nf_tables nft_reject_inet bridge sch_ingress cls_bpf"
+STORAGE_MODULES = "nfsv4 iscsi_tcp sd_mod bonding"
+# The first process. It restarts the programs as their units do. /run/stopped stops that, and /run/caged forbids reboot(2).
+INIT = f"""#!/bin/bash
+    export PATH=/usr/sbin:/usr/bin LANG=C.UTF-8 SWIFT_BACKTRACE=enable=no
+    busybox sh -c 'mount -t proc none /proc; mount -t sysfs none /sys; mount -t devtmpfs none /dev; mount -t tmpfs none /run
+        mount -t cgroup2 none /sys/fs/cgroup; mkdir /sys/fs/cgroup/machine.slice /run/holdfast /run/lock; ln -s /proc/self/fd/0 /dev/stdin
+        mount -t ext4 /dev/vdb /var/lib/holdfast; mkdir -p /var/lib/holdfast/etc; mount --bind /var/lib/holdfast/etc /etc/holdfast
+        hostname $NAME; ip link set lo up; ip link set eth0 up; ip address add $ADDRESS/24 dev eth0'
+    keep() {{
+        echo $2 >/proc/self/oom_score_adj
+        while :; do
+            until [ -e /etc/holdfast/holdfast.toml -a ! -e /run/stopped ]; do busybox sleep 1; done
+            [ ! -e /run/caged ] || cage="setpriv --bounding-set=-sys_boot --inh-caps=-sys_boot"
+            $cage $1 --config /etc/holdfast/holdfast.toml
+            busybox sleep $3
+        done
+    }}
+    libvirtd &
+    keep holdfastd -1000 0.2 &
+    keep holdfast-manager -900 1 &
+    {SHELL}"""
+
+
+def system_disk(pool):
+    """The image from which all hosts of a case begin."""
+    image, root = pool.work / "root.img", pool.work / "root"
+    if image.exists():
+        return image
+    run("cp", "-a", host_system(), root)
+    install_holdfast(pool.programs, root)
+    for program in "/bin/busybox", pool.programs / "holdfast-storage-probe", Path(__file__).with_name("qemu-without-locks"):
+        shutil.copy(program, root / "usr/bin")
+    unpack("open-iscsi libopeniscsiusr libisns0", pool.work, root / "opt/iscsi")
+    # Without systemd, nothing starts virtlogd or makes a cgroup for each VM.
+    (root / "etc/libvirt/qemu.conf").write_text('stdio_handler = "file"\ncgroup_controllers = []\n')
+    for name in "resolv.conf", "machine-id":
+        (root / "etc" / name).write_text("")
+    (root / "var/lib/holdfast").mkdir()
+    (root / "init").write_text(INIT)
+    (root / "init").chmod(0o755)
+    # libvirt probes its emulators here, where that takes seconds and not minutes. Three unused drivers go.
+    run("unshare", "--mount", "--net", "--pid", "--kill-child", "chroot", root, "sh", "-ec", f"""mount -t proc -o ro proc /proc
+        mount -t sysfs -o ro none /sys; mount -t tmpfs none /run; systemd-sysusers
+        rm -f /usr/lib/*/libvirt/connection-driver/*_nodedev.so /usr/lib/*/libvirt/connection-driver/*_nwfilter.so
+        rm -f /usr/lib/*/libvirt/connection-driver/*_interface.so
+        libvirtd -d; virsh 'capabilities; domcapabilities --emulatorbin {WITHOUT_LOCKS}'""")
+    run("mke2fs", "-q", "-t", "ext4", "-d", root, image, "3G")
+    remove(root)
+    return image
 
 
 class Host(Machine):
-    megabytes, arguments = 1024, "no_timer_check"
+    """The kernel `full` gets a watchdog card, and the others softdog. Holdfast's own files have a second disk."""
 
-    def __init__(self, pool, name, number, *options, kernel="cloud"):
-        self.programs, self.kernel, self.cables = pool.programs, linux_kernel(kernel), [f"tap{number}"]
-        programs = [*(pool.programs / name for name in ("holdfast", "holdfastd", "holdfast-manager", "holdfast-storage-probe")),
-                    "/usr/sbin/nft", "/sbin/iscsistart"]
-        modules = "nfsv4 iscsi_tcp sd_mod softdog nf_tables nft_reject_inet bridge bonding sch_ingress cls_bpf"
-        initrd = pack(pool, "host", modules, programs, "netbase open-iscsi libopeniscsiusr libisns0", kernel)
-        super().__init__(pool, name, number, initrd, *options)
+    megabytes = 768
+
+    def __init__(self, pool, name, number, *options, kernel="cloud", modules="", nowayout=False):
+        self.kernel, self.cables, self.monitor_file = linux_kernel(kernel), [f"tap{number}"], pool.work / f"{name}.monitor"
+        self.watchdog, driver, card = ("card", "i6300esb", ["-device", "i6300esb"]) if kernel == "full" else ("softdog", "softdog", [])
+        # The kernel's test of its timer fails on a busy machine.
+        self.arguments = (f"no_timer_check loglevel=5 mitigations=off nokaslr softdog=nowayout={nowayout:d} "
+                          f"NAME={name} ADDRESS={self.network}{number}")
+        if not (initrd := pool.work / "initrd.img").exists():
+            make_initrd(pool.work, "exec sh -c 'mount -t ext4 -o noatime,noinit_itable /dev/vda /mnt && exec switch_root /mnt /init'",
+                        f"{MODULES} {driver} {modules}", [], kernel=kernel)
+        system, state = pool.work / f"{name}.qcow2", pool.work / f"{name}.state"
+        run("qemu-img", "create", "-f", "qcow2", "-F", "raw", "-b", system_disk(pool), system)
+        run("mke2fs", "-q", "-t", "ext4", state, "128M")
+        # Newer processors have vector instructions, which are slow to emulate.
+        super().__init__(pool, name, number, initrd, "-cpu", "Nehalem", "-uuid", uuid.uuid4(), "-device", "virtio-rng-pci", *card,
+                         "-drive", f"file={system},if=virtio,cache=unsafe", "-drive", f"file={state},format=raw,if=virtio,cache=unsafe",
+                         "-qmp", f"unix:{self.monitor_file},server=on", *options)
+
+    def power_on(self):
+        if self.console_file.exists():
+            self.console_file.rename(self.console_file.with_suffix(".former.console"))
+        super().power_on()
+        self.forgotten, self.monitor = 0, self.pool.endings.enter_context(socket.socket(socket.AF_UNIX))
+        within(60, "QEMU starts", lambda: self.monitor.connect_ex(str(self.monitor_file)) == 0, every=0.1)
+        self.monitor.sendall(b'{"execute": "qmp_capabilities"}')
+
+    def events(self):
+        """The time of each of QEMU's events. Ask once, after the reset."""
+        return {line["event"]: line["timestamp"]["seconds"] + line["timestamp"]["microseconds"] / 1e6
+                for line in map(json.loads, self.monitor.makefile()) if "event" in line}
+
+    def console(self):
+        return self.console_file.read_bytes()[self.forgotten:].decode(errors="replace")
+
+    def forget_console(self):
+        self.forgotten = self.console_file.stat().st_size
+
+    def prints(self, phrase, seconds=90):
+        """Waits for a phrase on the console, and returns the time."""
+        within(seconds, f"{self.name} prints '{phrase}'", lambda: phrase in self.console(), every=0.02)
+        return time.time()
+
+    def send(self, command):
+        """Does not wait for the command's end."""
+        self.process.stdin.write(f"{next(self.numbers)} {command}\n".encode())
 
     def mount(self):
         """NFS 4.2 would not work on Linux 6.12 (findings/ganesha-nfs42-reads-zeros.sh)."""
         self.shell(f"mount -t nfs -o vers=4.1,addr={ADDRESS},clientaddr={self.address} {ADDRESS}:/disks /mnt")
 
     def log_in(self):
-        self.shell(f"iscsistart -i iqn.2026-01.invalid:{self.name} -t {TARGET} -g 1 -a {ADDRESS} -P node.conn[0].timeo.noop_out_interval=0")
+        self.shell(f"""LD_LIBRARY_PATH=/opt/iscsi/usr/lib/x86_64-linux-gnu:/opt/iscsi/lib/x86_64-linux-gnu
+            PATH=/opt/iscsi/sbin:/opt/iscsi/usr/sbin iscsistart -i iqn.2026-01.invalid:{self.name} -t {TARGET} -g 1 -a {ADDRESS}
+            -P node.conn[0].timeo.noop_out_interval=0 && mkdir -p /dev/disk/by-id && ln -s ../../sda {LUN}""")
         within(60, "the LUN appears", lambda: self.shell("echo 600 >/sys/block/sda/device/timeout") == "")
 
-    def start_programs(self):
-        self.shell(f"""PATH=$PATH:{self.programs}; mount -t cgroup2 none /sys/fs/cgroup; echo root:x:0:0::/:/bin/sh >/etc/passwd;
-            for program in holdfastd holdfast-manager; do (until [ -e /etc/holdfast/holdfast.toml ]; do sleep 1; done;
-            while :; do $program --config /etc/holdfast/holdfast.toml; sleep 1; done) >>/tmp/$program.log 2>&1 & done""")
-        # The console keeps the reason of a reset.
-        self.shell("tail -F /tmp/holdfastd.log >/dev/console 2>&1 & true")
-
-    def register(self, name, *command):
-        self.shell(f"""echo '{json.dumps({"command": command, "passesGate": True})}' >/tmp/vm;
-            holdfast vm register {name} --memory 16MiB --ha-restart-priority restart --host {self.name} --definition /tmp/vm""")
+    def protect(self, name, disk):
+        """Starts and protects a counting guest on a file or a device. No lock stops a second emulator."""
+        kind, key = ("block", "dev") if disk.startswith("/dev/") else ("file", "file")
+        define(self, name, kind, f"<source {key}='{disk}'/>", WITHOUT_LOCKS)
+        self.shell(f"holdfast vm protect {name}")
 
     def report(self):
-        return json.loads(self.shell("holdfast status --json 2>/dev/null", check=False))
+        """Asks the daemon's socket, because a start of `holdfast` takes an emulated machine seconds."""
+        text = self.shell("""echo '{"id":1,"command":"status"}' | socat -t 5 - UNIX:/run/holdfast/holdfastd.sock""")
+        expect('"result"' in text, f"the daemon of {self.name} answers: {text}")
+        return json.loads(text)["result"]
 
     def cable(self, state):
         run("ip", "-n", self.pool.switch, "-batch", "-", input="".join(f"link set {cable} {state}\n" for cable in self.cables))
 
 
 def make_pool(hosts, place, options=""):
+    first, *others = hosts
+    # The cloud kernels have no driver for a watchdog card.
+    setup = "--yes" + " --allow-softdog" * (first.watchdog == "softdog")
     for host in hosts:
-        host.start_programs()
-    text = hosts[0].shell(f"holdfast pool create --statefile {place} --network 10.77.0.0/24 {options} {SETUP}", seconds=900)
-    hosts[1].shell(f"holdfast pool join {place} --token {text.split('--token ')[1].split()[0]} {SETUP}", seconds=900)
+        host.shell("tr -d - </proc/sys/kernel/random/uuid >/etc/machine-id; sync")
+        within(300, "libvirtd answers", lambda: host.shell("test -e /run/libvirt/libvirt-sock && virsh uri"), every=2)
+    text = first.shell(f"holdfast pool create --statefile {place} --network 10.77.0.0/24 --uses {len(others)} {options} {setup}", seconds=900)
+    for host in others:
+        host.shell(f"holdfast pool join {place} --token {text.split('--token ')[1].split()[0]} {setup}", seconds=900)
 
 
 def wait_for_gates(hosts):
@@ -62,8 +164,9 @@ def wait_for_gates(hosts):
 
 def serve_lun(pool, file):
     inside, control = ("ip", "netns", "exec", pool.switch), ("-C", os.getpid() % 30000 + 1)
-    pool.spawn(*inside, "tgtd", "-f", *control, "--iscsi", f"portal={ADDRESS}:3260")
+    server = pool.spawn(*inside, "tgtd", "-f", *control, "--iscsi", f"portal={ADDRESS}:3260")
     admin = (*inside, "tgtadm", *control, "--lld", "iscsi", "--tid", "1")
     within(10, "tgtd answers", lambda: run(*admin, "-m", "target", "-o", "new", "-T", TARGET))
     run(*admin, "-m", "logicalunit", "-o", "new", "--lun", "1", "-b", file)
     run(*admin, "-m", "target", "-o", "bind", "-I", "ALL")
+    return server

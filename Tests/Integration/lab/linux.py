@@ -24,12 +24,20 @@ def linux_kernel(kind="cloud"):
     return next(kernel_folder(kind).rglob("vmlinuz*"))
 
 
+def unpack(packages, work, folder):
+    """Packages that are only unpacked start no service here."""
+    for package in packages.split():
+        run("sh", "-c", f"apt-get download {package} && dpkg -x {package}_*.deb {folder}", cwd=work)
+
+
 def make_initrd(work, script, modules, programs, packages="", kernel="cloud"):
-    """Packs programs with their libraries. `packages` are only unpacked, so that their services do not run here."""
+    """Packs programs with their libraries. A script that begins with `exec` replaces the first process.
+
+    The kernel's argument `softdog` holds the parameters of that module.
+    """
     root = work / "initrd"
     root.mkdir()
-    for package in packages.split():
-        run("sh", "-c", f"apt-get download {package} && dpkg -x {package}_*.deb initrd", cwd=work)
+    unpack(packages, work, "initrd")
     files = ["/bin/busybox"]
     for program in programs:
         unpacked = Path(f"{root}{program}")
@@ -38,14 +46,15 @@ def make_initrd(work, script, modules, programs, packages="", kernel="cloud"):
         text = run("env", f"LD_LIBRARY_PATH={root}/lib/x86_64-linux-gnu", "ldd", unpacked if unpacked.exists() else program).stdout
         files += [path for path in re.findall(r"/\S+", text) if not path.startswith(str(root))]
     version = (kernel_folder(kernel) / "modules.ready").read_text().strip()
-    text = run("modprobe", "--show-depends", "-d", kernel_folder(kernel), "-S", version, "-a", "virtio_pci", *modules.split()).stdout
+    names = modules.split() if kernel == "uml" else ["virtio_pci", *modules.split()]
+    text = run("modprobe", "--show-depends", "-d", kernel_folder(kernel), "-S", version, "-a", *names).stdout
     drivers = list(dict.fromkeys(re.findall(r"insmod (\S+)", text)))
     run("cp", "--parents", "-L", *set(files), *drivers, root)
     (root / "init").write_text(f"""#!/bin/busybox sh
         /bin/busybox --install -s /bin; mkdir -p /proc /sys /mnt /run /tmp
         mount -t devtmpfs none /dev; mount -t proc none /proc; mount -t sysfs none /sys
-        for driver in {" ".join(drivers)}; do insmod $driver; done
-        ({script})
+        for driver in {" ".join(drivers)}; do case $driver in */softdog.ko) insmod $driver $softdog;; *) insmod $driver;; esac; done
+        {script if script.startswith("exec ") else f"({script})"}
         poweroff -f""")
     (root / "init").chmod(0o755)
     run("sh", "-c", "find . | busybox cpio -o -H newc >../initrd.img", cwd=root)

@@ -1,11 +1,15 @@
-"""Small emulated machines with Debian's kernel: NFS clients, and a server with nfsd."""
+"""Small machines with Debian's kernel, under QEMU or as user-mode Linux: NFS clients, and a server with nfsd."""
 
 import itertools
 import os
 import re
+import shlex
 import shutil
+import signal
 import subprocess
+import tempfile
 import time
+from contextlib import ExitStack, suppress
 
 from lab import Failed, Pool, expect, run, within
 from lab.linux import linux_kernel, make_initrd
@@ -22,7 +26,7 @@ def pack(pool, name, modules, programs, packages, kernel="cloud"):
     folder = pool.work / name
     if not folder.exists():
         folder.mkdir()
-        make_initrd(folder, SHELL, "virtio_net crc32c_generic " + modules, programs, packages, kernel)
+        make_initrd(folder, SHELL, f"{'' if kernel == 'uml' else 'virtio_net'} crc32c_generic {modules}", programs, packages, kernel)
         shutil.rmtree(folder / "initrd")
     return folder / "initrd.img"
 
@@ -35,18 +39,22 @@ class Machine:
     def __init__(self, pool, name, number, initrd, *options):
         self.pool, self.name, self.address, self.tap = pool, name, f"{self.network}{number}", f"tap{number}"
         self.log, self.numbers = pool.work / f"{name}.shell", itertools.count()
+        self.console_file = pool.work / f"{name}.console"
         run("ip", "-n", pool.switch, "tuntap", "add", self.tap, "mode", "tap")
         run("ip", "-n", pool.switch, "link", "set", self.tap, "master", "br-mgmt", "up")
         # The kernel holds the archive while it unpacks it, and gives its root file system half of the rest.
         megabytes = self.megabytes + 3 * os.path.getsize(initrd) // 2**20
-        self.command = [
-            "ip", "netns", "exec", pool.switch, "qemu-system-x86_64", "-accel", "tcg", "-cpu", "max", "-m", megabytes,
+        self.command = ["ip", "netns", "exec", pool.switch, *self.words(initrd, megabytes, f"02:77:00:00:01:{number:02x}"), *options]
+        self.power_on()
+
+    def words(self, initrd, megabytes, mac):
+        return [
+            "qemu-system-x86_64", "-accel", "tcg", "-cpu", "max", "-m", megabytes,
             "-nodefaults", "-display", "none", "-no-reboot", "-kernel", self.kernel or linux_kernel(), "-initrd", initrd,
             "-append", f"console=ttyS0 quiet panic=-1 cryptomgr.notests {self.arguments}",
-            "-serial", f"file:{pool.work}/{name}.console",
+            "-serial", f"file:{self.console_file}",
             "-chardev", f"stdio,id=line,logfile={self.log}", "-serial", "chardev:line",
-            "-nic", f"tap,ifname={self.tap},script=no,downscript=no,model=virtio,mac=02:77:00:00:01:{number:02x}", *options]
-        self.power_on()
+            "-nic", f"tap,ifname={self.tap},script=no,downscript=no,model=virtio,mac={mac}"]
 
     def power_on(self):
         self.log.write_text("")
@@ -81,20 +89,49 @@ class Machine:
             raise Failed(f"{self.name}: '{command}' exits with {self.status}: {output}")
         return output
 
+    def run(self, *words, check=True, timeout=1200):
+        """Like `run` of a container host."""
+        script = shlex.join(["env", "LANG=C.UTF-8", "HOME=/root", "DEBIAN_FRONTEND=noninteractive", *map(str, words)])
+        output = self.shell(script, check, timeout)
+        return subprocess.CompletedProcess(words, self.status, output)
+
     def freeze(self):
-        self.process.send_signal(19)
+        self.process.send_signal(signal.SIGSTOP)
 
     def thaw(self):
-        self.process.send_signal(18)
+        self.process.send_signal(signal.SIGCONT)
 
 
-class Client(Machine):
+class UserModeMachine(Machine):
+    """Linux as a process, on a `Bench`. It cannot have the gate, because its nftables lack the family `inet`."""
+
+    def words(self, initrd, megabytes, mac):
+        # To reboot, it executes its own name. The name `true` makes a reset end it, as it ends QEMU.
+        # Its consoles must be pipes, which it can poll.
+        return ["bash", "-c", f'exec -a true "$@" 3> >(cat >{self.log}) &> >(cat >{self.console_file})', "bash",
+                linux_kernel("uml"), f"mem={megabytes}M", f"initrd={initrd}", f"uml_dir={self.pool.work}", "quiet",
+                "con=null", "con0=null,fd:1", "ssl=null", "ssl1=fd:0,fd:3", f"eth0=tuntap,{self.tap},{mac}"]
+
+    def power_on(self):
+        self.log.write_text("")
+        # It consists of several processes, and signals its whole process group when it ends.
+        self.process = self.pool.spawn(*self.command, stdin=subprocess.PIPE, bufsize=0, start_new_session=True)
+        self.is_ready = False
+        self.pool.endings.callback(self.power_off)
+
+    def power_off(self):
+        with suppress(ProcessLookupError):
+            os.killpg(self.process.pid, signal.SIGKILL)
+        self.process.wait()
+
+
+class Client(UserModeMachine):
     """A host with the kernel's NFS client, qemu-io as its guest, and Holdfast's programs."""
 
     def __init__(self, pool, name, number):
         self.holdfast, self.probe = pool.programs / "holdfast", pool.programs / "holdfast-storage-probe"
         programs = ["/usr/bin/qemu-io", "/usr/bin/qemu-img", "/sbin/rpcbind", "/sbin/rpc.statd", self.holdfast, self.probe]
-        super().__init__(pool, name, number, pack(pool, "client", "nfsv3 nfsv4", programs, "libtirpc-common netbase"))
+        super().__init__(pool, name, number, pack(pool, "client", "nfsv3 nfsv4", programs, "libtirpc-common netbase", "uml"))
 
     def mount(self, server, path, options):
         self.shell("umount /mnt", check=False)
@@ -117,13 +154,13 @@ class Client(Machine):
         self.shell("kill -9 $guest; wait $guest; exec 7>&-", check=False)
 
 
-class Server(Machine):
+class Server(UserModeMachine):
     """Linux's nfsd, which exports /disks."""
 
     def __init__(self, pool):
         programs = ["/usr/sbin/rpc.nfsd", "/usr/sbin/rpc.mountd", "/usr/sbin/exportfs"]
         super().__init__(pool, "server", 200, pack(pool, "server", "nfsd", programs,
-                                                  "nfs-kernel-server libtirpc-common netbase"))
+                                                  "nfs-kernel-server libtirpc-common netbase", "uml"))
 
     def serve_nfs(self):
         self.shell("""mkdir -p /export /var/lib/nfs/v4recovery; touch /var/lib/nfs/etab /var/lib/nfs/rmtab;
@@ -139,6 +176,7 @@ class Bench(Pool):
     needs = ("qemu-system-x86_64", "qemu-io", "ganesha.nfsd", "rpcbind", "rpc.statd")
 
     def __enter__(self):
+        self.endings, self.logged_guests = ExitStack(), []
         self.work.mkdir(parents=True, mode=0o700)
         run("ip", "netns", "add", self.switch)
         run("ip", "-n", self.switch, "-batch", "-", input=f"""link set lo up
@@ -152,15 +190,26 @@ class Bench(Pool):
                 # The console also has the last lines of a machine that was reset.
                 for console in sorted(self.work.glob("*.console")):
                     print(console.name, *console.read_text(errors="replace").splitlines()[-150:], sep="\n")
+            for guest in self.logged_guests:
+                guest.counters()
         finally:
+            self.endings.close()
             self.take_down()
             run("ip", "netns", "delete", self.switch, check=False)
 
 
+def folder_in_memory(pool, name):
+    """A server's disk that does not wait for this machine's other writers. It is ext4, because nfs-ganesha 6.5 exports no tmpfs."""
+    with tempfile.NamedTemporaryFile(dir="/dev/shm") as image:
+        run("mke2fs", "-q", "-t", "ext4", "-b", 4096, image.name, "256M")
+        run("mount", "--mkdir", "-o", "loop", image.name, folder := pool.work / name)
+    (folder / "lost+found").rmdir()
+    return folder
+
+
 def start_ganesha(pool):
     """Serves NFSv3 with locks, and NFSv4. Returns the exported folder."""
-    folder = pool.work / "export"
-    folder.mkdir()
+    folder = folder_in_memory(pool, "export")
     (pool.work / "ganesha.conf").write_text(f"""
         NFS_CORE_PARAM {{ Protocols = 3, 4; Enable_RQUOTA = false; Allow_Set_Io_Flusher_Fail = true; }}
         NFSV4 {{ Graceless = true; RecoveryRoot = {pool.work}/recovery; }}

@@ -6,9 +6,7 @@ apt's cache is filled beforehand.
 
 import base64
 import re
-import shlex
 import shutil
-import subprocess
 import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
@@ -16,19 +14,12 @@ from concurrent.futures import ThreadPoolExecutor
 from lab import happens, run, within
 from lab.commands import shared_mount
 from lab.containers import Containers
+from lab.counting_guest import boot_sector
 from lab.debian import ceph_system, inside, libvirt_system, machine_system, reach_mirror, remove
 from lab.machines import SHELL, Bench, Machine
 from lab.nfs.server import ganesha
 
 REPOSITORY = "/opt/holdfast-apt"
-# The VM's boot sector. The next sector holds two counters: its writes, one a second, and its boots.
-BOOT_SECTOR = bytes.fromhex(
-    "31c0 8ed8 8ec0"        # ds = es = 0
-    "bb007e b90200 b600"    # the buffer, and the second sector
-    "b80102 cd13 ff4704"    # read it, and count a boot
-    "66ff07 b80103 cd13"    # again: count a write, and write it
-    "be1200 fb f4 4e 75fb"  # sleep for 18 timer ticks
-    "ebee").ljust(510, b"\0") + b"\x55\xaa"
 
 
 def make_template(system, root, packages):
@@ -46,17 +37,10 @@ def make_template(system, root, packages):
         timer.unlink()
 
 
-def finish_hosts(hosts, disk=None, prepare=lambda: None):
-    """Gives each host its SSH key, and makes the VM `web` on the first. `prepare` makes `disk` from /srv/web.img."""
-    for host in hosts:
-        host.run("sh", "-c", "ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key && systemctl reset-failed"
-                             " && systemctl restart ssh && sync -f /")
-    make_vm(hosts[0], "web", disk, prepare)
-
-
 def make_vm(host, name, disk=None, prepare=lambda: None):
+    """`prepare` makes `disk` from /srv/NAME.img."""
     image = f"/srv/{name}.img"
-    host.run("sh", "-c", f"echo {base64.b64encode(BOOT_SECTOR).decode()} | base64 -d >{image}"
+    host.run("sh", "-c", f"echo {base64.b64encode(boot_sector(ticks=18)).decode()} | base64 -d >{image}"
                          f" && truncate -s 1M {image} && chown libvirt-qemu: {image}")
     prepare()
     host.run("virt-install", "--name", name, "--memory", 32, "--virt-type", "qemu", "--osinfo", "generic", "--import",
@@ -71,9 +55,6 @@ class ContainerSite(Containers):
 
     def start(self, packages):
         make_template(self.system(), template := self.work / "template", packages)
-        # A container can give its emulators neither devices nor namespaces, and it has this machine's UUID.
-        (template / "etc/libvirt/qemu.conf").write_text("namespaces = []\ncgroup_controllers = []\nremember_owner = 0\n")
-        (template / "etc/libvirt/libvirtd.conf").write_text('host_uuid_source = "machine-id"\n')
         for name in "export", "disks":
             (self.work / name).mkdir()
         # A guest migrates only if its disk is on a file system that is known as shared.
@@ -82,13 +63,12 @@ class ContainerSite(Containers):
         ganesha(self, self.work / "export", version=3, path="/export/holdfast", privileged=True)
         for host in self.hosts:
             host.make(template)
-            (host.root / "etc/machine-id").write_text(uuid.uuid4().hex + "\n")
             host.boot()
         self.finish()
         return self
 
     def finish(self):
-        finish_hosts(self.hosts)
+        make_vm(self.hosts[0], "web")
 
 
 class CephSite(ContainerSite):
@@ -135,8 +115,8 @@ class CephSite(ContainerSite):
 
     def finish(self):
         monitors = "".join(f"xpath{number + 3}.set=./source/host[{number}]/@name={self.network}{number}," for number in (1, 2, 3))
-        finish_hosts(self.hosts, f"source.protocol=rbd,source.name=rbd/web,{monitors}xpath1.set=./auth/@username=libvirt,"
-                     f"xpath2.set=./auth/secret/@type=ceph,xpath3.set=./auth/secret/@uuid={self.secret}", self.make_cluster)
+        make_vm(self.hosts[0], "web", f"source.protocol=rbd,source.name=rbd/web,{monitors}xpath1.set=./auth/@username=libvirt,"
+                f"xpath2.set=./auth/secret/@type=ceph,xpath3.set=./auth/secret/@uuid={self.secret}", self.make_cluster)
 
 
 class DebianMachine(Machine):
@@ -153,12 +133,6 @@ class DebianMachine(Machine):
                           "systemd.default_timeout_start_sec=900 systemd.journald.forward_to_console=1")
         super().__init__(site, name, number, next(boot.glob("initrd.img-*")), "-cpu", "qemu64", "-uuid", uuid.uuid4(),
                          "-drive", f"file={disk},if=virtio", "-device", "i6300esb", "-device", "virtio-rng-pci")
-
-    def run(self, *words, check=True, timeout=1200):
-        """Like `run` of a container host."""
-        script = shlex.join(["env", "LANG=C.UTF-8", "HOME=/root", "DEBIAN_FRONTEND=noninteractive", *map(str, words)])
-        output = self.shell(script, check, timeout)
-        return subprocess.CompletedProcess(words, self.status, output)
 
 
 class MachineSite(Bench):
@@ -193,7 +167,9 @@ class MachineSite(Bench):
         for host in self.hosts:
             host.shell("echo 10.0.0.10:/export/disks /srv nfs defaults >>/etc/fstab; systemctl daemon-reload")
             within(300, "the disks are mounted", lambda: host.run("mount", "/srv"))
-        finish_hosts(self.hosts)
+            host.shell("""ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key && systemctl reset-failed
+                && systemctl restart ssh && sync -f /""", seconds=1200)
+        make_vm(self.hosts[0], "web")
         return self
 
     def calm_down(self):
