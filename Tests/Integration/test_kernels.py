@@ -1,4 +1,4 @@
-"""Fencing on real kernels. Each case makes one pool of emulated machines, and plays several trials on it.
+"""Fencing on real kernels. Each case makes one pool of machines, and plays several trials on it.
 
 A trial strikes the host that runs the VM. Afterwards the pool must be whole again, and no other host may have been reset.
 """
@@ -14,7 +14,7 @@ import pytest
 from lab import expect, happens, run, within
 from lab.boards import ADDRESS
 from lab.counting_guest import LoggedGuest, emulator_of
-from lab.gated_machines import TARGET, Host, make_pool, serve_lun
+from lab.gated_machines import TARGET, Host, UserModeHost, make_pool, serve_lun
 from lab.machines import Bench, folder_in_memory, start_ganesha
 
 pytestmark = [pytest.mark.kernel, pytest.mark.pool(kind=Bench), pytest.mark.needs("debootstrap", "qemu-nbd")]
@@ -38,8 +38,8 @@ KILL = "kill -KILL $(pidof holdfastd)"
 class Drill:
     """A pool with one VM. `victim` runs it when a trial begins, and `peer` is another host."""
 
-    def __init__(self, pool, count, place, *settings, **hardware):
-        self.pool, self.hosts = pool, [Host(pool, f"host{number + 1}", number + 1, **hardware) for number in range(count)]
+    def __init__(self, pool, count, place, *settings, kind=Host, **hardware):
+        self.pool, self.hosts = pool, [kind(pool, f"host{number + 1}", number + 1, **hardware) for number in range(count)]
         make_pool(self.hosts, place, " ".join([*SETTINGS, *settings]))
         within(300, "the pool is whole", self.is_whole, every=3)
         self.guest = LoggedGuest(pool, "web", ADDRESS).protect(self.hosts[1])
@@ -224,7 +224,7 @@ def file_system_hung(drill, host):
 # --- Trials in which something else resets a host
 
 def daemon_stopped(drill, host):
-    drill.expect_reset(host.watchdog, BY_WATCHDOG, drill.launch("kill -STOP $(pidof holdfastd)"))
+    drill.expect_reset(host.watchdog, BY_WATCHDOG, drill.launch(f"kill -STOP {host.shell('pidof holdfastd')}"))
 
 
 def kernel_panic(drill, host):
@@ -255,7 +255,8 @@ def watchdog_test(drill, host):
 
 
 def test_short(pool):
-    Drill(pool, 2, on_nfs(pool)).play(daemon_killed, told_afterwards, watchdog_only)
+    """softdog on hosts with the gate."""
+    Drill(pool, 2, on_nfs(pool)).play(daemon_killed, told_afterwards, watchdog_only, kernel_panic)
 
 
 @pytest.mark.needs("tgtd")
@@ -264,9 +265,9 @@ def test_softdog(pool):
     run("truncate", "-s", "64M", lun := folder_in_memory(pool, "target") / "lun")
     target = serve_lun(pool, lun)
     # By default, a host that alone loses the statefile stays.
-    drill = Drill(pool, 3, f"iscsi://{ADDRESS}/{TARGET}/1", "--set policy.on-storage-loss=fence")
+    drill = Drill(pool, 3, f"iscsi://{ADDRESS}/{TARGET}/1", "--set policy.on-storage-loss=fence", kind=UserModeHost)
     drill.target = target
-    drill.play(daemon_stopped, crash_limit, cpu_starved, kernel_panic, storage_of_one, storage_of_all, memory_exhausted,
+    drill.play(daemon_stopped, crash_limit, cpu_starved, storage_of_one, storage_of_all, memory_exhausted,
                file_system_hung, forced_reboot, watchdog_test)
 
 
@@ -276,4 +277,4 @@ def test_watchdog_card(pool):
 
 
 def test_watchdog_that_cannot_be_stopped(pool):
-    Drill(pool, 2, on_nfs(pool), nowayout=True).play(nowayout, daemon_stopped, sysrq)
+    Drill(pool, 2, on_nfs(pool), kind=UserModeHost, nowayout=True).play(nowayout, daemon_stopped, sysrq)

@@ -25,8 +25,7 @@ class Host(UserModeMachine):
                     f" global {{ use_lvmlockd={int(is_locked)} }} local {{ host_id={number} }}")
         self.shell(f"mkdir -p /etc/lvm /run/lvm /run/lock /run/sanlock /var/log; echo '{settings}' >/etc/lvm/lvm.conf; rm -f /etc/lvm/lvmlocal.conf")
         if is_locked:
-            # /dev/watchdog belongs to a driver of user-mode Linux that needs a helper outside.
-            self.shell("mkdir -p /dev/shm /run/wdmd; wdmd -G root -w /dev/watchdog0; sleep 2")
+            self.shell("mkdir -p /dev/shm /run/wdmd; wdmd -G root; sleep 2")
             self.shell("sanlock daemon -w 1 -U root -G root; sleep 2; lvmlockd -g sanlock -o 1; sleep 2")
 
     def refresh(self, path, kind="raw"):

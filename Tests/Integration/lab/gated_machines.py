@@ -1,4 +1,4 @@
-"""Emulated machines that run libvirt and the real daemon and manager with the gate, from a shell and without systemd."""
+"""Machines that run libvirt and the real daemon and manager, from a shell and without systemd."""
 
 import json
 import os
@@ -13,19 +13,19 @@ from lab.commands import expect, run, within
 from lab.counting_guest import define
 from lab.debian import host_system, install_holdfast, remove
 from lab.linux import linux_kernel, make_initrd, unpack
-from lab.machines import SHELL, Machine
+from lab.machines import SHELL, Machine, UserModeMachine
 
 TARGET = "iqn.2026-01.invalid:disk"
 LUN = "/dev/disk/by-id/scsi-lun"
 WITHOUT_LOCKS = "/usr/bin/qemu-without-locks"
-MODULES = "virtio_net virtio_blk virtio_rng crc32c_generic ext4 nf_tables nft_reject_inet bridge sch_ingress cls_bpf"
+MODULES = "virtio_net virtio_blk virtio_rng nf_tables nft_reject_inet bridge sch_ingress cls_bpf"
 STORAGE_MODULES = "nfsv4 iscsi_tcp sd_mod bonding"
 # The first process. It restarts the programs as their units do. /run/stopped stops that, and /run/caged forbids reboot(2).
 INIT = f"""#!/bin/bash
     export PATH=/usr/sbin:/usr/bin LANG=C.UTF-8 SWIFT_BACKTRACE=enable=no
     busybox sh -c 'mount -t proc none /proc; mount -t sysfs none /sys; mount -t devtmpfs none /dev; mount -t tmpfs none /run
         mount -t cgroup2 none /sys/fs/cgroup; mkdir /sys/fs/cgroup/machine.slice /run/holdfast /run/lock; ln -s /proc/self/fd/0 /dev/stdin
-        mount -t ext4 /dev/vdb /var/lib/holdfast; mkdir -p /var/lib/holdfast/etc; mount --bind /var/lib/holdfast/etc /etc/holdfast
+        mount -t ext4 ${{DISK}}b /var/lib/holdfast; mkdir -p /var/lib/holdfast/etc; mount --bind /var/lib/holdfast/etc /etc/holdfast
         hostname $NAME; ip link set lo up; ip link set eth0 up; ip address add $ADDRESS/24 dev eth0'
     keep() {{
         echo $2 >/proc/self/oom_score_adj
@@ -36,7 +36,7 @@ INIT = f"""#!/bin/bash
             busybox sleep $3
         done
     }}
-    libvirtd &
+    while :; do libvirtd; busybox sleep 1; done &
     keep holdfastd -1000 0.2 &
     keep holdfast-manager -900 1 &
     {SHELL}"""
@@ -70,40 +70,24 @@ def system_disk(pool):
     return image
 
 
-class Host(Machine):
-    """The kernel `full` gets a watchdog card, and the others softdog. Holdfast's own files have a second disk."""
+class PoolMachine(Machine):
+    """It has one disk for its system, and one for Holdfast's own files."""
 
-    megabytes = 768
+    megabytes, watchdog = 768, "softdog"
 
-    def __init__(self, pool, name, number, *options, kernel="cloud", modules="", nowayout=False):
-        self.kernel, self.cables, self.monitor_file = linux_kernel(kernel), [f"tap{number}"], pool.work / f"{name}.monitor"
-        self.watchdog, driver, card = ("card", "i6300esb", ["-device", "i6300esb"]) if kernel == "full" else ("softdog", "softdog", [])
-        # The kernel's test of its timer fails on a busy machine.
-        self.arguments = (f"no_timer_check loglevel=5 mitigations=off nokaslr softdog=nowayout={nowayout:d} "
-                          f"NAME={name} ADDRESS={self.network}{number}")
+    def __init__(self, pool, name, number, *options, kernel, modules):
+        self.arguments += f" loglevel=5 printk.time=1 NAME={name} ADDRESS={self.network}{number}"
         if not (initrd := pool.work / "initrd.img").exists():
-            make_initrd(pool.work, "exec sh -c 'mount -t ext4 -o noatime,noinit_itable /dev/vda /mnt && exec switch_root /mnt /init'",
-                        f"{MODULES} {driver} {modules}", [], kernel=kernel)
-        system, state = pool.work / f"{name}.qcow2", pool.work / f"{name}.state"
-        run("qemu-img", "create", "-f", "qcow2", "-F", "raw", "-b", system_disk(pool), system)
-        run("mke2fs", "-q", "-t", "ext4", state, "128M")
-        # Newer processors have vector instructions, which are slow to emulate.
-        super().__init__(pool, name, number, initrd, "-cpu", "Nehalem", "-uuid", uuid.uuid4(), "-device", "virtio-rng-pci", *card,
-                         "-drive", f"file={system},if=virtio,cache=unsafe", "-drive", f"file={state},format=raw,if=virtio,cache=unsafe",
-                         "-qmp", f"unix:{self.monitor_file},server=on", *options)
+            make_initrd(pool.work, "exec sh -c 'mount -t ext4 -o noatime,noinit_itable ${DISK}a /mnt && exec switch_root /mnt /init'",
+                        f"crc32c_generic ext4 {modules}", [], kernel=kernel)
+        run("mke2fs", "-q", "-t", "ext4", pool.work / f"{name}.state", "128M")
+        super().__init__(pool, name, number, initrd, *options)
 
     def power_on(self):
         if self.console_file.exists():
             self.console_file.rename(self.console_file.with_suffix(".former.console"))
+        self.forgotten = 0
         super().power_on()
-        self.forgotten, self.monitor = 0, self.pool.endings.enter_context(socket.socket(socket.AF_UNIX))
-        within(60, "QEMU starts", lambda: self.monitor.connect_ex(str(self.monitor_file)) == 0, every=0.1)
-        self.monitor.sendall(b'{"execute": "qmp_capabilities"}')
-
-    def events(self):
-        """The time of each of QEMU's events. Ask once, after the reset."""
-        return {line["event"]: line["timestamp"]["seconds"] + line["timestamp"]["microseconds"] / 1e6
-                for line in map(json.loads, self.monitor.makefile()) if "event" in line}
 
     def console(self):
         return self.console_file.read_bytes()[self.forgotten:].decode(errors="replace")
@@ -119,6 +103,54 @@ class Host(Machine):
     def send(self, command):
         """Does not wait for the command's end."""
         self.process.stdin.write(f"{next(self.numbers)} {command}\n".encode())
+
+    def report(self):
+        """Asks the daemon's socket, because a start of `holdfast` takes an emulated machine seconds."""
+        text = self.shell("""echo '{"id":1,"command":"status"}' | socat -t 5 - UNIX:/run/holdfast/holdfastd.sock""")
+        expect('"result"' in text, f"the daemon of {self.name} answers: {text}")
+        return json.loads(text)["result"]
+
+
+class UserModeHost(PoolMachine, UserModeMachine):
+    """A host with softdog and without the gate."""
+
+    def __init__(self, pool, name, number, nowayout=False):
+        self.arguments = f"DISK=/dev/ubd softdog=nowayout={nowayout:d}"
+        super().__init__(pool, name, number, f"ubda={pool.work}/{name}.cow,{system_disk(pool)}", f"ubdb={pool.work}/{name}.state",
+                         kernel="uml", modules="softdog")
+
+    def events(self):
+        """It ends with its last line on the console."""
+        return {"SHUTDOWN": self.console_file.stat().st_mtime}
+
+
+class Host(PoolMachine):
+    """A host under QEMU, with the gate. The kernel `full` gets a watchdog card, and the others softdog."""
+
+    # The kernel's test of its timer fails on a busy machine.
+    arguments = "DISK=/dev/vd no_timer_check mitigations=off nokaslr"
+
+    def __init__(self, pool, name, number, *options, kernel="cloud", modules=""):
+        self.kernel, self.cables, self.monitor_file = linux_kernel(kernel), [f"tap{number}"], pool.work / f"{name}.monitor"
+        self.watchdog, driver, card = ("card", "i6300esb", ["-device", "i6300esb"]) if kernel == "full" else ("softdog", "softdog", [])
+        run("qemu-img", "create", "-f", "qcow2", "-F", "raw", "-b", system_disk(pool), system := pool.work / f"{name}.qcow2")
+        # Newer processors have vector instructions, which are slow to emulate.
+        super().__init__(pool, name, number, "-cpu", "Nehalem", "-uuid", uuid.uuid4(), "-device", "virtio-rng-pci", *card,
+                         "-drive", f"file={system},if=virtio,cache=unsafe",
+                         "-drive", f"file={pool.work}/{name}.state,format=raw,if=virtio,cache=unsafe",
+                         "-qmp", f"unix:{self.monitor_file},server=on,wait=off", *options,
+                         kernel=kernel, modules=f"{MODULES} {driver} {modules}")
+
+    def power_on(self):
+        super().power_on()
+        self.monitor = self.pool.endings.enter_context(socket.socket(socket.AF_UNIX))
+        within(60, "QEMU starts", lambda: self.monitor.connect_ex(str(self.monitor_file)) == 0, every=0.1)
+        self.monitor.sendall(b'{"execute": "qmp_capabilities"}')
+
+    def events(self):
+        """The time of each of QEMU's events. Ask once, after the reset."""
+        return {line["event"]: line["timestamp"]["seconds"] + line["timestamp"]["microseconds"] / 1e6
+                for line in map(json.loads, self.monitor.makefile()) if "event" in line}
 
     def mount(self):
         """NFS 4.2 would not work on Linux 6.12 (findings/ganesha-nfs42-reads-zeros.sh)."""
@@ -136,19 +168,13 @@ class Host(Machine):
         define(self, name, kind, f"<source {key}='{disk}'/>", WITHOUT_LOCKS)
         self.shell(f"holdfast vm protect {name}")
 
-    def report(self):
-        """Asks the daemon's socket, because a start of `holdfast` takes an emulated machine seconds."""
-        text = self.shell("""echo '{"id":1,"command":"status"}' | socat -t 5 - UNIX:/run/holdfast/holdfastd.sock""")
-        expect('"result"' in text, f"the daemon of {self.name} answers: {text}")
-        return json.loads(text)["result"]
-
     def cable(self, state):
         run("ip", "-n", self.pool.switch, "-batch", "-", input="".join(f"link set {cable} {state}\n" for cable in self.cables))
 
 
 def make_pool(hosts, place, options=""):
     first, *others = hosts
-    # The cloud kernels have no driver for a watchdog card.
+    # Only the full kernel has a driver for a watchdog card.
     setup = "--yes" + " --allow-softdog" * (first.watchdog == "softdog")
     for host in hosts:
         host.shell("tr -d - </proc/sys/kernel/random/uuid >/etc/machine-id; sync")

@@ -26,8 +26,8 @@ def linux_kernel(kind="cloud"):
 
 def unpack(packages, work, folder):
     """Packages that are only unpacked start no service here."""
-    for package in packages.split():
-        run("sh", "-c", f"apt-get download {package} && dpkg -x {package}_*.deb {folder}", cwd=work)
+    if packages:
+        run("sh", "-ec", f"apt-get download {packages}; for name in {packages}; do dpkg -x ${{name}}_*.deb {folder}; done", cwd=work)
 
 
 def make_initrd(work, script, modules, programs, packages="", kernel="cloud"):

@@ -110,7 +110,9 @@ class UserModeMachine(Machine):
         # Its consoles must be pipes, which it can poll.
         return ["bash", "-c", f'exec -a true "$@" 3> >(cat >{self.log}) &> >(cat >{self.console_file})', "bash",
                 linux_kernel("uml"), f"mem={megabytes}M", f"initrd={initrd}", f"uml_dir={self.pool.work}", "quiet",
-                "con=null", "con0=null,fd:1", "ssl=null", "ssl1=fd:0,fd:3", f"eth0=tuntap,{self.tap},{mac}"]
+                "con=null", "con0=null,fd:1", "ssl=null", "ssl1=fd:0,fd:3", f"eth0=tuntap,{self.tap},{mac}",
+                # Its own watchdog driver needs a helper outside, and would take /dev/watchdog from softdog.
+                "initcall_blacklist=harddog_miscdev_init", *self.arguments.split()]
 
     def power_on(self):
         self.log.write_text("")
