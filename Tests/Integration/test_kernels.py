@@ -28,7 +28,7 @@ SETTINGS = [
 GRACE, WATCHDOG, FEED, FENCE, UNHEARD, HEARTBEAT = 30, 15, 1, 1, 20, 2
 # How far an emulated host may lag.
 SLACK = 1
-BY_SYSRQ, BY_WATCHDOG = FENCE + SLACK, WATCHDOG + FEED + SLACK
+BY_SYSRQ = FENCE + SLACK
 # What the kernel prints before each kind of reset.
 LAST_WORDS = {"sysrq": "sysrq: Resetting", "softdog": "softdog: Initiating system reboot", "reboot": "reboot: Restarting system",
               "panic": "Kernel panic"}
@@ -42,6 +42,8 @@ class Drill:
         self.pool, self.hosts = pool, [kind(pool, f"host{number + 1}", number + 1, **hardware) for number in range(count)]
         make_pool(self.hosts, place, " ".join([*SETTINGS, *settings]))
         within(300, "the pool is whole", self.is_whole, every=3)
+        # On user-mode Linux, the daemon sets a shorter timeout than the profile's.
+        self.by_watchdog = min(WATCHDOG, self.hosts[0].report()["fencing"]["timeoutMilliseconds"] / 1000) + FEED + SLACK
         self.guest = LoggedGuest(pool, "web", ADDRESS).protect(self.hosts[1])
         self.recover()
 
@@ -188,7 +190,7 @@ def watchdog_only(drill, host):
     """Neither sysrq nor reboot(2) works."""
     replace_daemon(host, "mount --bind /dev/null /proc/sysrq-trigger; touch /run/caged; kill -HUP $(pidof holdfastd)", 60)
     drill.fence()
-    drill.expect_reset(host.watchdog, BY_WATCHDOG)
+    drill.expect_reset(host.watchdog, drill.by_watchdog)
 
 
 def crash_limit(drill, host):
@@ -224,12 +226,12 @@ def file_system_hung(drill, host):
 # --- Trials in which something else resets a host
 
 def daemon_stopped(drill, host):
-    drill.expect_reset(host.watchdog, BY_WATCHDOG, drill.launch(f"kill -STOP {host.shell('pidof holdfastd')}"))
+    drill.expect_reset(host.watchdog, drill.by_watchdog, drill.launch(f"kill -STOP {host.shell('pidof holdfastd')}"))
 
 
 def kernel_panic(drill, host):
     """softdog stops in a panic, so there the kernel must reset the host."""
-    timeout, cause, bound = (0, "card", BY_WATCHDOG) if host.watchdog == "card" else (2, "panic", 2 + SLACK)
+    timeout, cause, bound = (0, "card", drill.by_watchdog) if host.watchdog == "card" else (2, "panic", 2 + SLACK)
     drill.expect_reset(cause, bound, drill.launch(f"echo {timeout} >/proc/sys/kernel/panic; echo c >/proc/sysrq-trigger"))
 
 
@@ -249,7 +251,7 @@ def watchdog_test(drill, host):
     drill.leave()
     drill.peer.shell("holdfast vm start web --wait 0")
     host.send("holdfast watchdog test --yes >/dev/console 2>&1")
-    drill.expect_reset(host.watchdog, BY_WATCHDOG, host.prints("and not fed"))
+    drill.expect_reset(host.watchdog, drill.by_watchdog, host.prints("and not fed"))
     drill.recover()
     assert re.search("last test: .*reset this host after", host.shell("holdfast watchdog info", check=False))
 

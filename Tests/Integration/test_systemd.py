@@ -218,6 +218,7 @@ def test_a_reboot_moves_the_vm_and_a_nowayout_watchdog_is_fed(site, lab1, lab2):
     lab2.boot()
     site.wait_until_whole(90)
     wait_for_vm(lab2, 2)
+    within(60, "the migration back has ended", lambda: not vm(lab1, 2) and "runs on lab2" in lab2.run("holdfast", "vm", "list").stdout)
     assert "web2 has migrated to lab1" in lab2.journal("holdfast-evacuate", "-o", "cat")
 
     lab2.run("holdfast", "vm", "migrate", "web2", "--host", "lab1")

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from lab.commands import expect, run, within
 from lab.counting_guest import LoggedGuest
-from lab.debian import remove
+from lab.debian import overlay, remove
 
 # Containers share this machine's kernel. The stand-in is mounted over /proc/sysrq-trigger at boot, and the daemon does
 # not start if it can see the real one.
@@ -55,7 +55,7 @@ class Host:
         """Gives the host its files and its hardware. With `nowayout`, an armed watchdog cannot be stopped."""
         for folder in (self.folder / "dev", self.folder / "log", self.cgroup):
             folder.mkdir(parents=True)
-        run("cp", "-a", template, self.root)
+        overlay(template, self.root)
         (self.root / "etc/hostname").write_text(self.hostname + "\n")
         for name in ("etc/machine-id", "var/lib/dbus/machine-id"):
             (self.root / name).unlink(missing_ok=True)
@@ -212,7 +212,7 @@ class Containers:
             child.kill()
             child.wait()
         time.sleep(0.5)
-        for folder in self.shared, self.work / "export", *(host.folder / "dev" for host in self.hosts):
+        for folder in self.shared, self.work / "export", *(host.folder / name for host in self.hosts for name in ("dev", "root")):
             run("umount", "--lazy", folder, check=False)
         for netns in [self.switch, *(host.netns for host in self.hosts)]:
             run("ip", "netns", "delete", netns, check=False)

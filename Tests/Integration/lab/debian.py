@@ -17,6 +17,15 @@ def remove(folder):
     run("rm", "-rf", "--one-file-system", folder)
 
 
+def overlay(system, root):
+    """Makes `root` a writable copy of a system. Where the kernel allows it, that is a mount, which copies nothing."""
+    upper, scratch = root.with_suffix(".upper"), root.with_suffix(".scratch")
+    for folder in root, upper, scratch:
+        folder.mkdir()
+    if run("mount", "-t", "overlay", "-o", f"lowerdir={system},upperdir={upper},workdir={scratch}", "none", root, check=False).returncode:
+        run("cp", "-aT", system, root)
+
+
 def cached(make):
     """Turns a function that fills a new folder into one that returns that folder from the cache."""
     def folder():

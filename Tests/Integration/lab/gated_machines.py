@@ -11,7 +11,7 @@ from pathlib import Path
 from lab.boards import ADDRESS
 from lab.commands import expect, run, within
 from lab.counting_guest import define
-from lab.debian import host_system, install_holdfast, remove
+from lab.debian import host_system, install_holdfast, overlay
 from lab.linux import linux_kernel, make_initrd, unpack
 from lab.machines import SHELL, Machine, UserModeMachine
 
@@ -47,7 +47,7 @@ def system_disk(pool):
     image, root = pool.work / "root.img", pool.work / "root"
     if image.exists():
         return image
-    run("cp", "-a", host_system(), root)
+    overlay(host_system(), root)
     install_holdfast(pool.programs, root)
     for program in "/bin/busybox", pool.programs / "holdfast-storage-probe", Path(__file__).with_name("qemu-without-locks"):
         shutil.copy(program, root / "usr/bin")
@@ -66,7 +66,6 @@ def system_disk(pool):
         rm -f /usr/lib/*/libvirt/connection-driver/*_interface.so
         libvirtd -d; virsh 'capabilities; domcapabilities --emulatorbin {WITHOUT_LOCKS}'""")
     run("mke2fs", "-q", "-t", "ext4", "-d", root, image, "3G")
-    remove(root)
     return image
 
 
