@@ -113,5 +113,6 @@ def test_the_switch_reboots_with_lacp_and_a_statefile_behind_the_kernel(pool, ha
         for host in hosts:
             host.cable(state)
         time.sleep(pause)
-    expect(boots_of_writers(disks, 120) == before and all(host.is_on() for host in hosts), "nobody is reset, and the same guests write again")
+    expect(boots_of_writers(disks, 120) == before and all(host.is_on() for host in hosts),
+           "nobody is reset, and the same guests write again")
     expect(all("lastIsolation" in host.report()["gate"] for host in hosts), "both have waited")

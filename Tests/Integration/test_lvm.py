@@ -26,7 +26,8 @@ class Host(UserModeMachine):
         self.shell(f"mkdir -p /etc/lvm /run/lvm /run/lock /run/sanlock /var/log; echo '{settings}' >/etc/lvm/lvm.conf; rm -f /etc/lvm/lvmlocal.conf")
         if is_locked:
             self.shell("mkdir -p /dev/shm /run/wdmd; wdmd -G root; sleep 2")
-            self.shell("sanlock daemon -w 1 -U root -G root; sleep 2; lvmlockd -g sanlock -o 1; sleep 2")
+            # A short I/O timeout saves minutes. With 1 s, a lease is shorter than wdmd's 10 s between tests, and wdmd never feeds.
+            self.shell("sanlock daemon -w 1 -U root -G root; sleep 2; lvmlockd -g sanlock -o 3; sleep 2")
 
     def refresh(self, path, kind="raw"):
         return self.shell(f"{self.probe} refresh {path} {kind}")

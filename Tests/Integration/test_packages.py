@@ -75,7 +75,8 @@ def boot(new_containers, built):
 
 
 def files(host):
-    return {path for path in run("find", ".", cwd=host.root).stdout.splitlines() if not MAY_CHANGE.match(path) and not OF_LIBVIRT.match(path)}
+    paths = run("find", ".", cwd=host.root).stdout.splitlines()
+    return {path for path in paths if not MAY_CHANGE.match(path) and not OF_LIBVIRT.match(path)}
 
 
 def apt(host, *words, **options):

@@ -178,7 +178,8 @@ def make_pool(hosts, place, options=""):
     for host in hosts:
         host.shell("tr -d - </proc/sys/kernel/random/uuid >/etc/machine-id; sync")
         within(300, "libvirtd answers", lambda: host.shell("test -e /run/libvirt/libvirt-sock && virsh uri"), every=2)
-    text = first.shell(f"holdfast pool create --statefile {place} --network 10.77.0.0/24 --uses {len(others)} {options} {setup}", seconds=900)
+    text = first.shell(f"holdfast pool create --statefile {place} --network 10.77.0.0/24 --uses {len(others)} {options} {setup}",
+                       seconds=900)
     for host in others:
         host.shell(f"holdfast pool join {place} --token {text.split('--token ')[1].split()[0]} {setup}", seconds=900)
 
