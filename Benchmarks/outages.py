@@ -22,7 +22,8 @@ from lab.bare import BarePool
 from lab.boards import ADDRESS
 from lab.cables import GatedCable, cables
 from lab.commands import expect, happens, run, within
-from lab.gated_machines import Host, make_pool, wait_for_gates
+from lab.counting_guest import make_disk
+from lab.gated_machines import STORAGE_MODULES, Host, make_pool, wait_for_gates
 from lab.guest import FileGuest
 from lab.machines import Bench, start_ganesha
 from pacemaker import start_cluster
@@ -138,14 +139,15 @@ def wake_up_nbd(name, programs):
 
 def wake_up_nfs(name, programs):
     with Bench(programs, name) as pool:
-        hosts, export = [Host(pool, f"host{number}", number) for number in (1, 2)], start_ganesha(pool)
+        hosts, export = [Host(pool, f"host{number}", number, modules=STORAGE_MODULES) for number in (1, 2)], start_ganesha(pool)
         (export / "statefile").mkdir()
-        (export / "disk").touch()
+        make_disk(export / "disk")
+        make_disk(export / "other")
         for host in hosts:
             host.mount()
         make_pool(hosts, f"nfs://{ADDRESS}{export}/statefile")
-        hosts[0].register("writer", "/bin/sh", "-c", "while sleep 0.5; do echo | dd of=/mnt/disk conv=notrunc,fsync; done")
-        hosts[1].register("sleeper", "/bin/sleep", "99999")
+        hosts[0].protect("writer", "/mnt/disk")
+        hosts[1].protect("other", "/mnt/other")
         wait_for_gates(hosts)
         times = times_to_write(export / "disk", lambda state: [host.cable(state) for host in hosts])
         expect(all(host.is_on() for host in hosts), "nobody is reset")

@@ -167,7 +167,7 @@ def test_second_copies(pool):
     guest.name, guest.xml = "other-name", guest.xml.replace("by-hand", "other-name")
     guest.restore(is_started=True)
     stays_single(guest, None)
-    guest.says("waits for lab3")
+    guest.says("waiting for lab3")
     pool.heal()
     within(30, "the pool takes libvirt's name", lambda: guest.entry["name"] == "by-hand")
     pool.holdfast("rule", "add", "first", guest.entry["name"], "--hosts", "lab1")

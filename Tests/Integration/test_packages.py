@@ -248,7 +248,6 @@ def purge_host_after_host(site, disk):
         assert host.succeeds("test", *(["-e", "/run/holdfast/watchdog-feeder"] if is_nowayout else ["!", "-e", "/run/holdfast"]))
 
 
-@pytest.mark.libvirt
 def test_libvirt_vms_outlast_the_purge(boot):
     """With Debian's own libvirtd service: one command protects, the hook is active, and every VM is given back."""
     site = boot(2, host_system())

@@ -81,7 +81,7 @@ class Guest:
         return (xml or self.xml).replace(self.uuid, str(uuid.uuid4())).replace(f"<name>{self.name}", f"<name>{self.name}-clone")
 
     def wait_until_it_sends(self, host):
-        log = self.pool.root / f"{host}/state/libvirt/log/qemu/{self.name}.log"
+        log = self.pool.root / f"{host}/libvirt/log/qemu/{self.name}.log"
         within(40, "the migration begins", lambda: "initiating migration" in log.read_text(), every=0.01)
 
     def enter(self, host="lab1"):

@@ -172,7 +172,7 @@ class Server(UserModeMachine):
         self.shell("echo Y >/proc/fs/nfsd/v4_end_grace", check=False)
 
 
-class Bench(Pool):
+class Bench(Lab):
     """A switch for machines, without a lab or a pool."""
 
     needs = ("qemu-system-x86_64", "qemu-io", "ganesha.nfsd", "rpcbind", "rpc.statd")
