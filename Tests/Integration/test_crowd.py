@@ -1,5 +1,6 @@
 """Pools with so many VMs that their record has segments. Requests are counted here; Benchmarks/cost.py has the times."""
 
+import json
 import time
 
 import pytest
@@ -16,6 +17,11 @@ def fill(pool):
     pool.start_vms()
     add_crowd(pool, NAMES)
     within(180, "each has a home", lambda: all(vm.get("home") for vm in pool.vms()), every=3)
+
+
+def stopped_vms(pool):
+    """The definition of a VM that runs changes with each start."""
+    return [vm for vm in json.loads(pool.holdfast("pool", "export", "-").stdout)["vms"] if vm["name"] in NAMES]
 
 
 def test_a_pool_at_rest_is_quiet(pool):
@@ -42,11 +48,15 @@ def test_the_statefile_alone_has_the_record(new_pool, statefile):
     pool = new_pool(statefile=statefile)
     fill(pool)
     pool.holdfast("pool", "key", "rotate", "--yes")
-    before = pool.holdfast("pool", "export", "-").stdout
+    before = stopped_vms(pool)
     pool.fault("power-off", "all")
     for host in pool.hosts:
         (pool.root / host / "state/record.json").unlink()
     pool.fault("power-on", "all")
-    within(180, "all VMs run again", lambda: pool.guests() and pool.all_vms_run())
-    assert pool.holdfast("pool", "export", "-").stdout == before
+    # Its host cannot say what became of its disks.
+    guest = pool.lab_vms["vm-db"]
+    guest.says("has lost its state directory", seconds=180)
+    guest.ask("start", "--force")
+    guest.counts_on()
+    assert stopped_vms(pool) == before and len(before) == len(NAMES)
     assert not any("damaged" in pool.log(host, "holdfast-manager") for host in pool.hosts)

@@ -2,7 +2,9 @@
 
 import json
 import random
+import re
 import time
+from datetime import datetime
 
 import pytest
 
@@ -38,6 +40,13 @@ def gaps(pool):
     return found
 
 
+def boot_seconds(pool, name, first_write):
+    """From the start of the emulator, in libvirt's log, to that write. An outage ends between the two."""
+    texts = "".join(log.read_text() for log in pool.root.glob(f"lab?/libvirt/log/qemu/{name}.log"))
+    starts = [datetime.fromisoformat(at).timestamp() for at in re.findall("(.*): starting up", texts)]
+    return first_write - max(at for at in starts if at < first_write)
+
+
 def strike(pool, chance, kind):
     name, (host, pid) = chance.choice(sorted(pool.guests().items()))
     if kind == "kill":
@@ -69,6 +78,7 @@ def test_history_agrees_with_the_writes(pool, pytestconfig, faults, migrations):
                 least = most = (max(least, 0) + most) // 2
                 worst = max(worst, abs(ended - began - least))
                 least, most = least - 3, most + 3
+            most += boot_seconds(pool, name, ended)
             assert least <= ended - began <= most and abs(outage["began"]["earliest"] - began) < 8, (outage, began, ended)
     print(f"{len(before)} outages; the worst length is {worst:.1f} s off")
     pool.set("parallel-moves=3")

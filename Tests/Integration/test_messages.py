@@ -170,6 +170,7 @@ def test_every_command_in_every_state(pool):
     walk.json("host maintenance off --move-back")
     assert pool.status("lab3")["phase"] == "member", "the command waits until the host has joined"
     walk.reach(r"this host\) +1 +ok")
+    within(60, "its VM has migrated back", lambda: pool.vm("web")["note"] == "runs on lab3")
 
     pool.power_off("lab3")
     walk.reach(r"lab3 +0 +off.*lab3 stopped answering .*at [\d:]{8} UTC. After \d+ s it was certainly off. web restarted on lab", on="lab1")

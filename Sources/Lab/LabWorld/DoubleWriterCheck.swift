@@ -53,7 +53,7 @@ package struct DoubleWriterCheck: Sendable {
 
     /// Starts a check with these writes.
     ///
-    /// If hosts have their own clocks (virtual machines), the guests' timestamps cannot be compared. A write
+    /// If the guests are emulated PCs, their records have no time of the lab. A write
     /// then counts as issued when it reached the disk service, which is later by its transit time.
     package init(_ writes: [LoggedWrite] = [], guestsAreEmulated: Bool = false) {
         self.guestsAreEmulated = guestsAreEmulated

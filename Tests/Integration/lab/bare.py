@@ -46,7 +46,8 @@ class BarePool(LibvirtLab):
     @property
     def second(self):
         """Another place for the statefile."""
-        first = self.place("lab1")
+        # With the ports, as the daemons spell it.
+        first = self.place("lab1").replace(".100,", ".100:3260,").replace(".100/iqn", ".100:3260/iqn")
         places = {"nfs": first.replace("statefile?", "statefile/second?"), "iscsi": first.removesuffix("/1") + "/2"}
         return places.get(self.options["statefile"], f"{self.root}/disks/second-statefile")
 

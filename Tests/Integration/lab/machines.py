@@ -11,7 +11,8 @@ import tempfile
 import time
 from contextlib import ExitStack, suppress
 
-from lab import Failed, Pool, expect, run, within
+from lab import Failed, expect, run, within
+from lab.base import Lab
 from lab.linux import linux_kernel, make_initrd
 
 NETWORK = "10.77.0."
