@@ -148,7 +148,7 @@ def test_a_new_machine_inherits_nothing(pool):
     token = pool.form(3)
     before, file = pool.guests(), pool.root / "pool.toml"
     plain, agent = pool.ask("pool", "get")["toml"], '[[fencing.agent]]\nhost = "lab4"\nprogram = "fence_ipmilan"\n'
-    file.write_text(plain + agent * 450)
+    file.write_text(plain + agent * 1000)
     pool.refuses("shorten them", "pool", "set", "--file", file, "--yes")
     file.write_text(plain + agent)
     pool.holdfast("pool", "set", "--file", file, "--yes")

@@ -124,7 +124,7 @@ def test_a_migration_of_the_pool_ends_although_it_is_disabled_meanwhile(pool):
     stale = guest.disk
     guest.virsh("migrate-setspeed", 1)
     guest.ask("migrate", "--host", "lab3", "--no-wait")
-    within(30, "the migration begins", lambda: "is migrating" in pool.log("lab2", "holdfast-manager"), every=0.01)
+    guest.wait_until_it_sends("lab2")
     manager = pool.pid("lab2", "holdfast-manager")
     run("kill", "-STOP", manager)
     pool.holdfast("pool", "ha-disable", "--yes")
