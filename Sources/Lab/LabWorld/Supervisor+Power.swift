@@ -25,7 +25,7 @@ extension Supervisor {
             try FileTree.write(UUID().uuidString + "\n", to: host.paths.hardwareId)
         }
         FileTree.removeAll(host.paths.run)
-        for folder in [host.paths.run, host.paths.state, host.paths.logs] {
+        for folder in [host.paths.run, host.paths.run + "/guests", host.paths.state, host.paths.logs] {
             try FileTree.makeFolder(folder, mode: 0o700)
         }
         if plan.xapiStandIn == nil { try libvirt(of: host).prepare(plan, boot: host.boot) }
