@@ -16,7 +16,7 @@ def fill(pool):
     pool.grow(3)
     pool.start_vms()
     add_crowd(pool, NAMES)
-    within(180, "each has a home", lambda: all(vm.get("home") for vm in pool.vms()), every=3)
+    within(180, "the record has libvirt's form of each", lambda: all("<emulator>" in vm["definition"] for vm in stopped_vms(pool)), every=3)
 
 
 def stopped_vms(pool):

@@ -114,6 +114,9 @@ def test_a_host_that_is_off(pool):
     pool.refuses_recovery("lab3 does not answer")
     pool.recover("--off", "lab3")
     pool.fault("restore-storage", "all")
+    # Nobody knows what lab3 has done to its VM's disks meanwhile, so the operator confirms them.
+    pool.lab_vms["vm-batch"].says("the last report of lab3 is lost")
+    pool.lab_vms["vm-batch"].ask("start", "--force", "--no-wait")
     within(60, "the VMs of lab3 run elsewhere", lambda: len(pool.guests()) == len(before))
     pool.expect_untouched(before, besides=["lab3"])
     pool.heal()

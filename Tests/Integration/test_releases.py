@@ -67,6 +67,10 @@ class KeptPool(EmptyPool):
 
 
 def expect_refusal(pool):
+    """The daemon refuses the host's file first. Without the keys that are gone, it refuses the statefile."""
+    for host in pool.hosts:
+        within(60, f"the log of {host} names the way", lambda: "holdfast pool import" in pool.log(host))
+        run("sed", "-i", "/^driver /d; /^guest-directory /d", pool.configuration(host))
     for host in pool.hosts:
         within(60, f"{host} names the way", lambda: "holdfast pool import" in pool.status(host)["statefile"].get("error", ""))
         assert not pool.status(host)["fencing"]["isArmed"]
@@ -106,6 +110,10 @@ if __name__ == "__main__":
 
 
 class FormerPool(MixedBuilds, EmptyPool):
+    def setup(self, host):
+        """The default of 2.0.0 is a folder of this machine."""
+        return [*super().setup(host), f"--set=manager.guest-directory={self.root / host}/state/guests"]
+
     def stop_services(self, programs):
         """The lab has no systemctl. Its services now wait until a command has replaced their file, and then run `programs`."""
         for name in "holdfastd", "holdfast-manager":
@@ -121,7 +129,7 @@ class FormerPool(MixedBuilds, EmptyPool):
 
     def set_up(self, host, *words):
         """`words` end where the command takes the statefile."""
-        own = self.local_settings(host)
+        own = self.sample(host)
         place = own["statefile"].get("url") or own["statefile"]["path"]
         return run(*self.command(host, "pool", *words, place, "--force", *setup_words(own, self.configuration(host)))).stdout
 

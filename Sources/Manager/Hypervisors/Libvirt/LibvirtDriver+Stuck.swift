@@ -22,6 +22,11 @@ extension LibvirtDriver {
                 + " see 'journalctl -u libvirtd' on this host"
             run.step = .failing(.failed(name: run.record.name, reason: reason))
         }
+        // The start may wait for a new socket, which has no keepalive yet.
+        if run.step == .creating, monitor.connection?.isAlive != true, run.race.close() {
+            let reason = "the connection to libvirt broke before the start; see 'systemctl status libvirtd'"
+            run.step = .failing(.failed(name: run.record.name, reason: reason))
+        }
         guard run.isCondemned || run.wasStopped, run.isAwaited || error != nil else { return }
         guard run.record.process == nil else {
             if run.isNeverResumed { Emulator.kill(run.record.process) }
