@@ -67,7 +67,7 @@ def notices(pool):
         runs = []
         for _ in range(3):
             host = pool.other()
-            pool.place(host)
+            pool.vm_on(host)
             time.sleep(9)  # While the permit of a recent start is valid, no stop of the guests is proved.
             runs.append(pool.fail_over(host, prepare(pool, host))[0])
             pool.heal()

@@ -74,7 +74,7 @@ def test_verify_outlasts_its_terminal(pool):
     """The command is given on the very host that it switches off."""
     pool.set_agents(board.agent() for board in pool.boards(IPMI).values())
     host = pool.master()
-    name, boot = pool.place(host), pool.boot_id(host)
+    name, boot = pool.vm_on(host), pool.boot_id(host)
     job = pool.begin(pool.command(host, "fence", "verify", host, "--yes"))
     assert any("has begun" in line for line in job.stdout)
     job.kill()
@@ -92,7 +92,7 @@ def test_hung_hypervisor(pool):
     pool.set_agents(board.agent(power_on=True) for board in pool.boards(IPMI).values())
     master, host = pool.master(), pool.other()
     pool.verify(host)
-    name, begun = pool.place(host), time.time()
+    name, begun = pool.vm_on(host), time.time()
     with pool.hung_loop(master):
         pool.isolate(host)
         within(60, "the master alerts", lambda: pool.events("host-lost", begun, on=master))

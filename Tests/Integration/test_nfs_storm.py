@@ -46,7 +46,7 @@ def test_storm(pool, pytestconfig):
         lies = ["lies", "wrong"] if fault in (pool.power_off, pool.unplug_network) else []
         manner = chance.choice(["honest", "hangs", "hangs", "late", *lies])
         server = chance.choice(["honest", "honest", "restarts", "stalls", "loses locks"])
-        guest = guests[pool.place(host)]
+        guest = guests[pool.vm_on(host)]
         boards[host].behave(manner, switches=pool.other(host) if manner == "wrong" else None)
         if server == "loses locks":
             pool.drop_client(host)

@@ -71,7 +71,7 @@ class FencingPool(Pool):
         finally:
             libc.ptrace(detach, pid, None, None)
 
-    def place(self, host):
+    def vm_on(self, host):
         """Makes sure that a VM runs on the host, and returns its name."""
         if not any(vm.get("host") == host for vm in self.vms()):
             self.move("vm-db", host)
@@ -114,7 +114,7 @@ class FencingPool(Pool):
 
     def fail_over(self, host, fault):
         """Returns the seconds from the fault to the view, the certificate and the new copy's first write, and the proof."""
-        name = self.place(host)
+        name = self.vm_on(host)
         wall, clock = time.time(), time.clock_gettime(time.CLOCK_BOOTTIME)
         fault(host)
         self.wait_until_moved(name, host)
