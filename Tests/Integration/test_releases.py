@@ -42,7 +42,7 @@ def expect_kept(former, present, place="export"):
 def restore(pool, version):
     pool.fault("power-off", "all")
     run("tar", "-xf", RELEASES / f"{version}.tar.xz", "-C", pool.work)
-    run("dd", f"if={pool.work}/statefile", f"of={pool.root}/disks/statefile", "bs=1M", "conv=notrunc,sparse")
+    run("dd", f"if={pool.work}/statefile", f"of={pool.root}/disks/statefile", "bs=1M", "conv=notrunc")
     pool.hosts = pool.machines
     for host in pool.hosts:
         file = pool.configuration(host)

@@ -238,7 +238,7 @@ class Lab:
 
     # --- What the hosts report
 
-    def query(self, host, service, command):
+    def ask_socket(self, host, service, command):
         """Asks a socket directly. Waits do that, because a start of `holdfast` costs as much as a second of a whole lab."""
         try:
             with socket.socket(socket.AF_UNIX) as link:
@@ -253,7 +253,7 @@ class Lab:
 
     def status(self, host=None):
         """The daemon's status, whether the host is protected or not."""
-        return self.query(host, "holdfastd", "status")
+        return self.ask_socket(host, "holdfastd", "status")
 
     def conditions(self, host=None):
         return self.ask("status", on=host, check=False)["conditions"]
@@ -271,7 +271,7 @@ class Lab:
         return self.status(host)["incarnation"]["nonce"]
 
     def vms(self, on=None):
-        return self.query(on, "manager", "vm-list")["vms"]
+        return self.ask_socket(on, "manager", "vm-list")["vms"]
 
     def vm(self, name, on=None):
         found = [vm for vm in self.vms(on) if vm["name"] == name]
@@ -309,7 +309,7 @@ class Lab:
         for host in self.hosts:
             phase = self.status(host)["phase"]
             expect(phase == "member", f"{host} is a member, and not {phase}")
-        hosts = self.query(None, "manager", "host-list")["hosts"]
+        hosts = self.ask_socket(None, "manager", "host-list")["hosts"]
         expect(not any("obstacle" in host for host in hosts), f"every host takes VMs: {hosts}")
         return all(map(self.finds_hosts_well, self.hosts))
 

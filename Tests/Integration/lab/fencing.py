@@ -13,7 +13,8 @@ from lab.boards import SECRET, toml
 
 class FencingPool(Pool):
     def after_boot(self):
-        self.work.chmod(0o700)
+        os.chown(self.work, 0, 0)
+        self.work.chmod(0o711)
         self.write_secret("secret", SECRET)
         super().after_boot()
 

@@ -136,4 +136,4 @@ class Mount(fusepy.Operations):
 
 
 namespace, server, name, place, log = sys.argv[1:]
-fusepy.FUSE(Mount(namespace, server, name, log), place, foreground=True, direct_io=True, attr_timeout=0)
+fusepy.FUSE(Mount(namespace, server, name, log), place, foreground=True, direct_io=True, allow_other=True, attr_timeout=0)
