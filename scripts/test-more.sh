@@ -45,7 +45,7 @@ step 20 "the rest of the quick build" scripts/quick.sh build --build-tests
 step 20 "what the required cases need" scripts/prepare-cases.sh ci
 required=("${suite[@]}" --without=Tests/Integration/left-out.txt -m "not (soak or kernel or packages or ceph or page or quick)")
 cases 5 "count the cases that CI runs and leaves out" "${required[@]}" --collect-only
-cases 50 "integration cases" "${required[@]}" -n 4 --dist loadgroup
+cases 50 "integration cases" "${required[@]}" -n 3 --dist loadgroup
 steps_yield=6
 step 4 "the documentation site" scripts/site.sh "$programs"
 step 2 "no mutant in the programs" scripts/mutants.sh --absent-from "$programs"

@@ -14,7 +14,7 @@ from lab.nfs import client
 from lab.nfs.server import ganesha
 from lab.fencing import FencingPool
 
-pytestmark = [pytest.mark.pool(kind=FencingPool, vms=0), pytest.mark.needs("ganesha.nfsd")]
+pytestmark = [pytest.mark.pool(kind=FencingPool), pytest.mark.needs("ganesha.nfsd")]
 
 
 class Export:
