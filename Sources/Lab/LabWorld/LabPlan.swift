@@ -1,7 +1,7 @@
 import FoundationEssentials
 package import LabPlatform
 
-/// One guest of the lab. It writes its identity and a rising counter to its shared disk.
+/// One guest of the lab, which writes its identity and a rising counter to its shared disk.
 package struct GuestPlan: Codable, Equatable, Sendable {
     package var name: String
     /// `restart`, `best-effort` or empty.

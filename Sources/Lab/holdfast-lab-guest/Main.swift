@@ -1,4 +1,4 @@
-// A guest of the lab, started by the process driver of holdfast-manager.
+// The guest of the stand-in for XAPI.
 import LabPlatform
 import LabWorld
 

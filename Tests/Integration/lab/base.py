@@ -28,7 +28,7 @@ def lab_obstacle():
     if not Path("/dev/fuse").is_char_device():
         return "the lab needs /dev/fuse for its watchdogs and disks, and this machine has none"
     if run("unshare", "--net", "true", check=False).returncode:
-        return "this machine refuses a new network namespace (unshare --net); is CAP_SYS_ADMIN dropped?"
+        return "this machine refuses a new network namespace (unshare --net), which needs CAP_SYS_ADMIN"
     if not any(line.split()[2] == "cgroup2" and os.access(line.split()[1], os.W_OK) for line in open("/proc/mounts")):
         return "the lab needs a cgroup v2 file system that it may write to"
     if os.uname().machine != "x86_64":
