@@ -145,6 +145,7 @@ struct VMProtect: RequestCommand {
 
     func run() throws {
         let (before, spec) = (try choice.list(connection), try VMSpec(settings))
+        connection.noteBlindness(output)
         var outcome = ProtectionOutcome()
         var (new, seen) = ([VMReport](), Set<String?>())
         var found = (before.outside ?? []).filter(choice.includes)
