@@ -22,7 +22,7 @@ group() {
     [ "$status" -eq 5 ] || results+=$status
 }
 
-group labs "${LANES:-5}" "not (ceph or page or kernel or packages)"
+group labs "${LANES:-5}" "not (ceph or alone or page or kernel or packages)"
 group ceph 2 "ceph and not kernel"
-group alone 1 "page or kernel or packages"
+group alone 1 "alone or page or kernel or packages"
 [[ $results =~ ^0+$ ]]

@@ -104,6 +104,7 @@ def test_hung_hypervisor(pool):
     pool.heal()
 
 
+@pytest.mark.alone
 def test_two_supplies(pool):
     """With two agents on one level, one that confirms is no proof: the host is certified dead by time."""
     first, second = pool.boards(IPMI), pool.boards(IPMI, 6241)

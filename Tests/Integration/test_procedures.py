@@ -223,7 +223,7 @@ def short(name):
     return re.sub(r"\W+", "-", name)
 
 
-@pytest.mark.parametrize("walk", WALKS, ids=short)
+@pytest.mark.parametrize("walk", [pytest.param(name, marks=[pytest.mark.alone] * ("lost-statefile" in name)) for name in WALKS], ids=short)
 def test_procedures(new_pool, walk):
     pool = new_pool(kind=MadePool, **PLAYED[WALKS[walk][0]][1])
     for section in WALKS[walk]:

@@ -30,6 +30,7 @@ def test_a_wiped_statefile_is_not_read_without_pause(pool):
     pool.expect_recovered()
 
 
+@pytest.mark.alone
 def test_a_running_pool_is_recovered(pool):
     """The statefile is wiped and the managers restart. No VM stops, and a failover works afterwards."""
     pool.refuses_recovery("the statefile works")
@@ -55,6 +56,7 @@ def test_a_running_pool_is_recovered(pool):
 
 
 @pytest.mark.parametrize("kind", ["iscsi", "nfs"])
+@pytest.mark.alone
 def test_on_a_server(new_pool, kind):
     """The server forgets the statefile; the pool is recovered once it answers again, and then at the same address."""
     pool = new_pool(statefile=kind)
@@ -125,6 +127,7 @@ def test_a_host_that_is_off(pool):
 
 
 @pytest.mark.parametrize("step", ["the hosts abandon", "is formatted", "the hosts follow"])
+@pytest.mark.alone
 def test_the_plug_is_pulled(pool, step):
     """The command and its host die at a step. Running it again on another host is enough."""
     pool.wipe_statefile()
@@ -140,6 +143,7 @@ def test_the_plug_is_pulled(pool, step):
     pool.expect_recovered()
 
 
+@pytest.mark.alone
 def test_two_commands_at_once(pool):
     before = pool.guests()
     pool.wipe_statefile()
