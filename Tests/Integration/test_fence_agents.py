@@ -108,7 +108,7 @@ def test_hung_hypervisor(pool):
 def test_two_supplies(pool):
     """With two agents on one level, one that confirms is no proof: the host is certified dead by time."""
     first, second = pool.boards(IPMI), pool.boards(IPMI, 6241)
-    pool.set_agents(board.agent(timeout="6s") for board in [*first.values(), *second.values()])
+    pool.set_agents(board.agent(timeout="3s") for board in [*first.values(), *second.values()])
     host = pool.other()
     pool.verify(host)
     second[host].behave("hangs")
