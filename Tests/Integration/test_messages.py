@@ -173,7 +173,7 @@ def test_every_command_in_every_state(pool):
     within(60, "its VM has migrated back", lambda: pool.vm("web")["note"] == "runs on lab3")
 
     pool.power_off("lab3")
-    walk.reach(r"lab3 +0 +off.*lab3 stopped answering .*at [\d:]{8} UTC. After \d+ s it was certainly off. web restarted on lab", on="lab1")
+    walk.reach(r"lab3 +0 +off.*lab3 stopped answering .*at [\d:]{8} UTC. After \d+ s the pool went on without it. web restarted on lab", on="lab1")
     pool.fault("cut-network", "lab3", "--silent")
     pool.power_on("lab3")
     walk.through("joining")

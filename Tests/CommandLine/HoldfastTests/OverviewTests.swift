@@ -157,7 +157,7 @@ struct OverviewTests {
         (report.hosts[2].isHeard, report.hosts[2].isStorageLive) = (false, false)
         report.hosts[2].heartbeatAgeMilliseconds = 29_000
         let start = "lab3 stopped answering at 10:46:11 UTC."
-        #expect(overview.incident == start + " Its VMs wait until it is certainly off.")
+        #expect(overview.incident == start + " Its VMs wait until it is fenced.")
         #expect(overview.vms.hasPrefix("0 of 1") && overview.tolerance == nil)
 
         (report.hosts[2].standing, report.hosts[2].isInLiveset) = (.removed, false)
@@ -171,7 +171,9 @@ struct OverviewTests {
         (outage.hostOffAt, outage.ended, outage.nextHost) = (38_792, TimeRange(38_792, 38_793), "lab2")
         pool.ledger = LedgerReport()
         pool.ledger?.outages = [outage]
-        #expect(overview.incident == start + " After 21 s it was certainly off. web restarted on lab2.")
+        #expect(
+            overview.incident == start + " After 21 s the pool went on without it. web restarted on lab2."
+        )
         let row = try #require(details.split(separator: "\n").first { $0.hasPrefix("  lab3") })
         #expect(!row.contains("member") && !row.contains("ok"))
     }

@@ -133,11 +133,11 @@ struct IncidentStory {
             return "\(name(loss.row)) dropped out \(time(loss.began)), and came back without a reset."
         }
         guard let silentAt = loss.silentAt else {
-            return "\(name(loss.row)) failed, and was certainly off \(time(loss.began))."
+            return "\(name(loss.row)) failed, and the pool went on without it \(time(loss.began))."
         }
         return "\(name(loss.row)) stopped answering \(time(silentAt))."
-            + (loss.offAt.map { " After \(span(max(0, $0 - silentAt))) it was certainly off." }
-                ?? (loss.outages.isEmpty ? " Its VMs wait until it is certainly off." : ""))
+            + (loss.offAt.map { " After \(span(max(0, $0 - silentAt))) the pool went on without it." }
+                ?? (loss.outages.isEmpty ? " Its VMs wait until it is fenced." : ""))
     }
 
     private func outcomes(of loss: Loss) -> [String] {

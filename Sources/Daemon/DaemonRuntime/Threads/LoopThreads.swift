@@ -125,7 +125,7 @@ struct LoopThreads {
                 port: port.take(),
                 authenticator: authenticator.take()
             )
-            var brake = RoundBrake()
+            var brake = RoundBrake(spacing: ioDeadline / 10)
             while !exchange.isStopped {
                 if let beat = beat.read() { loop.carry(beat) }
                 let begun = BootClock().now()
@@ -141,27 +141,6 @@ struct LoopThreads {
             }
         }
         grants.append(("storage", thread.realtime))
-    }
-}
-
-/// Keeps an endless series of rounds from filling a processor at real-time priority.
-///
-/// The engine repeats a round at once if that got only part of its work done. On a wiped statefile, every
-/// round does. To the protocol, a pause is a slower disk.
-private struct RoundBrake {
-    /// Far more rounds than a ballot needs.
-    private static let burst = 50
-    private static let gap = TimeSpan.milliseconds(50)
-
-    private var count = 0
-    private var readyAt = MonotonicInstant.distantPast
-
-    /// The end of the pause that follows this round; nil if none does.
-    mutating func pause(afterRoundFrom begun: MonotonicInstant, to end: MonotonicInstant) -> MonotonicInstant?
-    {
-        count = begun - readyAt < Self.gap && end - begun < Self.gap ? count + 1 : 0
-        readyAt = count > Self.burst ? end + Self.gap : end
-        return readyAt > end ? readyAt : nil
     }
 }
 

@@ -106,12 +106,12 @@ extension LibvirtDriver {
             let result = Result { () throws(HypervisorError) in
                 let knowledge = inspector.knowledge(connection)
                 let xml = try checks.prepare(order, firmware: firmware, knowledge: knowledge, media: media)
-                guard connection.isAlive, race.pass() else {
+                guard connection.isAlive else { throw LibvirtDriver.brokenConnection(before: order.name) }
+                guard race.pass() else {
                     let reason =
-                        connection.isAlive
-                        ? "the start was withdrawn while it waited for libvirt or its disks; check them and"
-                        : "the connection to libvirt broke before the start; see"
-                    throw .failed(name: order.name, reason: reason + " 'systemctl status libvirtd'")
+                        "the start was withdrawn while it waited for libvirt or its disks; check them and"
+                        + " 'systemctl status libvirtd'"
+                    throw .failed(name: order.name, reason: reason)
                 }
                 do throws(LibvirtError) {
                     // A later 'virsh start' would put that old memory over newer disks.

@@ -10,6 +10,11 @@ extension LibvirtDriver {
     /// How long libvirt has to return after the emulator of a stuck start was killed.
     private static let unwindLimit = TimeSpan.seconds(5)
 
+    static func brokenConnection(before name: String) -> HypervisorError {
+        let reason = "the connection to libvirt broke before the start; see 'systemctl status libvirtd'"
+        return .failed(name: name, reason: reason)
+    }
+
     func breakStuckStart(_ run: DomainRun, _ now: MonotonicInstant) {
         guard run.record.phase == .starting, !run.isCutOff else { return }
         if run.step == .creating { run.progress.look(now: now) { emulator.process(of: run.record.name) } }
@@ -24,8 +29,7 @@ extension LibvirtDriver {
         }
         // The start may wait for a new socket, which has no keepalive yet.
         if run.step == .creating, monitor.connection?.isAlive != true, run.race.close() {
-            let reason = "the connection to libvirt broke before the start; see 'systemctl status libvirtd'"
-            run.step = .failing(.failed(name: run.record.name, reason: reason))
+            run.step = .failing(LibvirtDriver.brokenConnection(before: run.record.name))
         }
         guard run.isCondemned || run.wasStopped, run.isAwaited || error != nil else { return }
         guard run.record.process == nil else {

@@ -41,7 +41,6 @@ final class DefinitionFollower: LoopPart {
         // The list may have grown too old for an answer within this turn.
         if driver.revision == nil { homes.endRest() }
         hypervisor.drifts = drifts + withInherited(standIn(), record)
-        guard settings.awaitsChecks else { return hypervisor.checked = digest.checkedFrom }
         if checking == nil, hypervisor.checked < digest.checkedFrom { checking = (digest.checkedFrom, now) }
         if let (version, since) = checking, driver.hasListed(since: since),
             driver.hasInspectedAll || now - since > DefinitionFollower.inspectionLimit

@@ -15,8 +15,6 @@ package final class ManagerLoop: LoopPart {
         /// Where other hosts reach this one's libvirtd.
         package var migrationURI: String?
         package var mutation = Mutation()
-        /// False in the simulator, whose hosts check no VM and so report at once that they have.
-        package var awaitsChecks = true
 
         package init(host: String, boot: String, readInterval: TimeSpan, migrationURI: String? = nil) {
             self.host = host
