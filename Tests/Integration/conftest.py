@@ -12,12 +12,13 @@ import pytest
 from lab import TREE, Pool
 from lab.base import SERVERS, lab_obstacle
 from lab.containers import Containers, cgroup_mount
+from lab.guest import Guest
 
-pytest_plugins = ["lab.selection"]
+pytest_plugins = ["lab.selection", "lab.lanes"]
 
 HAS_FAILED, NEXT_CASE = pytest.StashKey(), pytest.StashKey()
-# The options with which a pool is not that of the README. A marker that has one must say `why`.
-DIFFERENCES = {"profile", "set", "statefile", "guest"}
+# The README's pool. Other values need the option `why`.
+USUAL = {"profile": "default", "statefile": "nfs", "guest": Guest}
 
 
 def pytest_addoption(parser):
@@ -87,8 +88,6 @@ def options_of(case):
     """The options in a case's `pool` markers. The nearest marker wins."""
     options = {}
     for marker in reversed(list(case.iter_markers("pool"))):
-        if (named := DIFFERENCES & marker.kwargs.keys()) and "why" not in marker.kwargs:
-            raise pytest.UsageError(f"{case.nodeid} changes {', '.join(named)} of the README's pool; add why=\"...\" to its marker")
         options.update(marker.kwargs)
     return options
 
@@ -99,10 +98,15 @@ def pytest_itemcollected(item):
 
 
 def pool_for(case, programs, name, **arguments):
-    options = options_of(case) | dict(word.split("=", 1) for word in case.config.getoption("lab")) | arguments
+    options = options_of(case) | arguments
+    kind = options.pop("kind", Pool)
+    named = kind.defaults | options
+    if (changed := [key for key, usual in USUAL.items() if named.get(key, usual) != usual]) and "why" not in named:
+        pytest.fail(f"the case changes {', '.join(changed)} of the README's pool; add the option why=\"...\"", pytrace=False)
+    options |= {key: value for key, value in (word.split("=", 1) for word in case.config.getoption("lab")) if key not in arguments}
     if case.get_closest_marker("xapi"):
         options["bundle"] = case.config.getoption("bundle")
-    pool = options.pop("kind", Pool)(programs, name, **options)
+    pool = kind(programs, name, **options)
     skip_without_lab(pool.options["statefile"])
     skip_without(*pool.needs)
     return pool

@@ -1,6 +1,5 @@
 """Pools with so many VMs that their record has segments. Requests are counted here; Benchmarks/cost.py has the times."""
 
-import json
 import time
 
 import pytest
@@ -21,7 +20,7 @@ def fill(pool):
 
 def stopped_vms(pool):
     """The definition of a VM that runs changes with each start."""
-    return [vm for vm in json.loads(pool.holdfast("pool", "export", "-").stdout)["vms"] if vm["name"] in NAMES]
+    return [vm for vm in pool.backup()["vms"] if vm["name"] in NAMES]
 
 
 def test_a_pool_at_rest_is_quiet(pool):
@@ -45,7 +44,7 @@ def test_a_pool_at_rest_is_quiet(pool):
 @pytest.mark.parametrize("statefile", ["iscsi", "nfs"])
 def test_the_statefile_alone_has_the_record(new_pool, statefile):
     """After a new key and a power failure in which every host has lost its own copy."""
-    pool = new_pool(statefile=statefile)
+    pool = new_pool(statefile=statefile, why="each transport stores the record in its own way")
     fill(pool)
     pool.holdfast("pool", "key", "rotate", "--yes")
     before = stopped_vms(pool)

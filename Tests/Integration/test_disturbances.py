@@ -100,7 +100,7 @@ def test_the_storage_switch_reboots_and_one_port_comes_late(pool):
 @WITHOUT_GATE
 def test_a_session_is_opened_over_a_busy_link(new_pool, statefile):
     """Row 20. One missed deadline ends the session, and a new one needs a dozen round trips."""
-    pool = new_pool(kind=TwoNetworks, hosts=2, statefile=statefile)
+    pool = new_pool(kind=TwoNetworks, hosts=2, statefile=statefile, why="each transport has its own sessions")
     with pool.queueing("stor2", 120):
         time.sleep(5)
         with pool.dropping("oifname near meta l4proto tcp"):

@@ -69,7 +69,6 @@ def test_a_neighbour_keeps_what_it_saw_in_an_outage(pool):
     guest.counts_on()
 
 
-@pytest.mark.alone
 def test_a_host_that_missed_a_recovery_brings_its_changes(pool):
     """A disk moves while the statefile is lost. Its host is off during the recovery, so the VM waits until it is back."""
     guest = FileGuest(pool, "db").start("lab3")

@@ -7,7 +7,6 @@ from functools import partial
 import pytest
 
 from lab import Broken, Pool, expect, run, wait_for, within
-from lab.bare import BarePool
 from lab.cables import are_gated
 from lab.storm import storm
 
@@ -83,8 +82,6 @@ def test_storm(pool, pytestconfig, count):
 
 class ChangingPool(Pool):
     """Its operator repeats a command that a fault has defeated."""
-
-    is_whole = BarePool.is_whole
 
     def insist(self, *words, besides):
         member = next(host for host in self.hosts if host != besides)

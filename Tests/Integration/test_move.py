@@ -50,7 +50,7 @@ pytestmark = pytest.mark.pool(kind=MovingPool, vms=1)
 
 @pytest.mark.parametrize("statefile", ["iscsi", "nfs"])
 def test_there_and_back(new_pool, statefile):
-    pool = new_pool(statefile=statefile)
+    pool = new_pool(statefile=statefile, why="each transport formats in its own way")
     add_crowd(pool, [f"off{number}" for number in range(120)])
     before = pool.guests()
     for _ in range(2):
@@ -109,9 +109,8 @@ def test_a_host_loses_power_once_the_new_statefile_is_declared(pool):
 
 
 @pytest.mark.pool(vms=3)
-def test_a_member_does_not_resume_on_the_former_statefile(new_pool):
+def test_a_member_does_not_resume_on_the_former_statefile(pool):
     """Its daemon crashes after the host has lost the new address."""
-    pool = new_pool(statefile="iscsi")
     pool.move_to(pool.other())
     pool.may_reset("lab3")
     (pool.root / "lab3/state/statefile").unlink()

@@ -45,12 +45,6 @@ def procedures():
     return found
 
 
-class MadePool(RecoveringPool):
-    """It is whole only when no change of its hosts and addresses is open."""
-
-    is_whole = BarePool.is_whole
-
-
 def run_web(pool):
     pool.virsh("lab1", "start", Guest(pool, "web").define("lab1").uuid)
 
@@ -130,8 +124,8 @@ PLAYED = {
     "maintenance: One host": (None, {}),
     "configure: Change a host's configuration": (None, {}),
     "maintenance: The whole pool": (None, {}),
-    "lost-statefile: Replace a lost statefile": (MadePool.wipe_statefile, {}),
-    "lost-portal: Remove a dead iSCSI portal": (lose_portal, {"statefile": "iscsi"}),
+    "lost-statefile: Replace a lost statefile": (RecoveringPool.wipe_statefile, {}),
+    "lost-portal: Remove a dead iSCSI portal": (lose_portal, {"statefile": "iscsi", "why": "only iSCSI has portals"}),
     "move-statefile: Move the statefile": (None, {}),
     "review-an-outage: What happened last night": (None, {}),
     "pool: remove a host for good": (expect_removal, {}),
@@ -223,9 +217,9 @@ def short(name):
     return re.sub(r"\W+", "-", name)
 
 
-@pytest.mark.parametrize("walk", [pytest.param(name, marks=[pytest.mark.alone] * ("lost-statefile" in name)) for name in WALKS], ids=short)
+@pytest.mark.parametrize("walk", WALKS, ids=short)
 def test_procedures(new_pool, walk):
-    pool = new_pool(kind=MadePool, **PLAYED[WALKS[walk][0]][1])
+    pool = new_pool(kind=RecoveringPool, **PLAYED[WALKS[walk][0]][1])
     for section in WALKS[walk]:
         play(pool, section, loses_power=False)
 
@@ -233,7 +227,7 @@ def test_procedures(new_pool, walk):
 @pytest.mark.parametrize("section", [pytest.param(name, id=short(name), marks=[pytest.mark.soak] * (name != "maintenance: One host"))
                                      for name in PLAYED])
 def test_a_power_loss_in_a_procedure(new_pool, section):
-    play(new_pool(kind=MadePool, **PLAYED[section][1]), section, loses_power=True)
+    play(new_pool(kind=RecoveringPool, **PLAYED[section][1]), section, loses_power=True)
 
 
 def play(pool, section, loses_power):
@@ -300,7 +294,7 @@ def stop_services(pool):
 def test_making_a_pool(new_pool, section, loses_power):
     """The host on which a step runs loses power. Its operator types the command again."""
     is_again, commands = "again" in section, procedures()[section]
-    pool = new_pool(kind=MadePool if is_again else BarePool, vms=1)
+    pool = new_pool(kind=RecoveringPool if is_again else BarePool, vms=1)
     pool.examples = {"FILE": str(pool.work / "backup.json"), "nfs://10.88.0.10/export/pool1": pool.place("lab1")}
     steps = [(command, *step) for command in commands for step in making_steps(pool, command)]
     chance = random.Random(f"{os.environ.get('HOLDFAST_SEED', 1)} {section}")

@@ -1,8 +1,6 @@
 """Lost and restored statefiles, dead portals, and restarts that must wait (docs/how-to/lost-statefile.md)."""
 import json
-import re
 import time
-from pathlib import Path
 
 import pytest
 
@@ -13,29 +11,22 @@ from lab.recovering import RecoveringPool
 pytestmark = pytest.mark.pool(kind=RecoveringPool, vms=2)
 
 
-@pytest.mark.pool(statefile="file", why="the kernel counts the reads of a file")
-def test_a_wiped_statefile_is_not_read_without_pause(pool):
-    """The storage thread has real-time priority, so it could starve the host."""
-    thread, = (task for task in Path(f"/proc/{pool.pid('lab1', 'holdfastd')}/task").iterdir()
-               if (task / "comm").read_text() == "hf-storage\n")
-
-    def reads():
-        return int(re.search(r"syscr: (\d+)", (thread / "io").read_text())[1])
-    pool.wipe_statefile()
-    time.sleep(15)
-    before = reads()
-    time.sleep(3)
-    assert 0 < reads() - before < 400
-    pool.recover()
-    pool.expect_recovered()
+def rounds_a_second(pool):
+    """Of each host. A round writes the main file once."""
+    file, seen, begun = pool.root / "disks/server/statefile/statefile", set(), time.monotonic()
+    while time.monotonic() < begun + 3:
+        seen.add(file.stat().st_mtime_ns)
+        time.sleep(0.005)
+    return len(seen) / (time.monotonic() - begun) / len(pool.hosts)
 
 
-@pytest.mark.alone
 def test_a_running_pool_is_recovered(pool):
     """The statefile is wiped and the managers restart. No VM stops, and a failover works afterwards."""
     pool.refuses_recovery("the statefile works")
     before = pool.guests()
     pool.wipe_statefile()
+    within(60, "the hosts repeat their rounds", lambda: rounds_a_second(pool) > 2)
+    within(20, "they pause between them, or their real-time threads would starve all else", lambda: rounds_a_second(pool) < 6)
     pool.fault("kill-manager", "all")
     for host in pool.hosts:
         within(30, f"{host} still has the definitions", lambda: pool.known(host) == pool.definitions)
@@ -56,10 +47,9 @@ def test_a_running_pool_is_recovered(pool):
 
 
 @pytest.mark.parametrize("kind", ["iscsi", "nfs"])
-@pytest.mark.alone
 def test_on_a_server(new_pool, kind):
     """The server forgets the statefile; the pool is recovered once it answers again, and then at the same address."""
-    pool = new_pool(statefile=kind)
+    pool = new_pool(statefile=kind, why="each transport formats in its own way")
     before = pool.guests()
     pool.fault("power-off", "all")
     pool.fault("server", "stopped")
@@ -127,7 +117,6 @@ def test_a_host_that_is_off(pool):
 
 
 @pytest.mark.parametrize("step", ["the hosts abandon", "is formatted", "the hosts follow"])
-@pytest.mark.alone
 def test_the_plug_is_pulled(pool, step):
     """The command and its host die at a step. Running it again on another host is enough."""
     pool.wipe_statefile()
@@ -143,7 +132,6 @@ def test_the_plug_is_pulled(pool, step):
     pool.expect_recovered()
 
 
-@pytest.mark.alone
 def test_two_commands_at_once(pool):
     before = pool.guests()
     pool.wipe_statefile()
@@ -241,7 +229,7 @@ def test_a_pool_without_daemons_alerts(pool):
 
 
 def test_an_import_waits_for_the_hosts_of_its_export(pool):
-    backup = pool.ask_plain("pool", "export", "-")
+    backup = pool.backup()
     backup["hosts"].append("former")
     (pool.work / "backup.json").write_text(json.dumps(backup))
     pool.holdfast("vm", "stop", "vm-web", "--force")

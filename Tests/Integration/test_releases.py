@@ -23,10 +23,6 @@ HOST_FILES = ["holdfast.toml", "host.key", "hardware_id", "state"]
 LEFT_OUT = {"record.json", "flight", "hooks", "log", "cache", "lib", "libvirtd.conf", "qemu.conf"}
 
 
-def contents(pool):
-    return json.loads(pool.holdfast("pool", "export", "-").stdout)
-
-
 def expect_kept(former, present, place="export"):
     """A later version may add keys."""
     if isinstance(former, dict):
@@ -95,7 +91,7 @@ def keep_release(programs):
         pool.set("stop-grace=10min", "ha-host-failures-to-tolerate=1")
         run("kill", "-KILL", *db.emulators())
         within(60, "db has had an outage", lambda: any("ended" in one for one in pool.ask("history")["outages"]))
-        (pool.work / "export.json").write_text(json.dumps(contents(pool), indent=1))
+        (pool.work / "export.json").write_text(json.dumps(pool.backup(), indent=1))
         version = pool.holdfast("--version").stdout.strip()
         pool.fault("power-off", "all")
         with tarfile.open(RELEASES / f"{version}.tar.xz", "x:xz") as archive:
@@ -163,7 +159,7 @@ def test_the_way_from_version_2_stops_no_vm(new_pool, programs, former_programs)
     former = json.loads(file.read_text())
     # The new pool has its own networks.
     del former["configuration"]
-    expect_kept(former, contents(pool))
+    expect_kept(former, pool.backup())
     pool.holdfast("vm", "start", "spare")
     spare.counts_on()
     db.fail_over()

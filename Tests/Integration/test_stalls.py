@@ -57,7 +57,7 @@ class GlusterPool(BarePool):
 @pytest.mark.parametrize("statefile, faults", [("nfs", "stopped killed removed"), ("iscsi", "stopped wrong-unit wrong-secret")],
                          ids=["nfs", "iscsi"])
 def test_an_outage_of_the_server_stops_no_host(new_pool, statefile, faults):
-    pool = new_pool(statefile=statefile)
+    pool = new_pool(statefile=statefile, why="each transport fails in its own way")
     before = pool.guests()
     for fault in faults.split():
         pool.fault("server", fault)
@@ -72,7 +72,7 @@ def test_an_outage_of_the_server_stops_no_host(new_pool, statefile, faults):
     pytest.param(kind, [30, 70, 110] * 3 + [30], marks=pytest.mark.soak) for kind in ("nfs", "iscsi"))], ids=["once", "nfs", "iscsi"])
 def test_a_death_that_stalls_the_storage_costs_no_other_host(new_pool, statefile, stalls):
     """Every second victim is the master [LEASE-Q]."""
-    pool = new_pool(statefile=statefile)
+    pool = new_pool(statefile=statefile, why="each transport fails in its own way")
     for number, seconds in enumerate(stalls):
         victim = next(host for host in pool.hosts if (host == pool.master()) == (number % 2 == 0))
         pool.move("vm-db", victim)

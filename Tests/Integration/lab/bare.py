@@ -58,8 +58,7 @@ class BarePool(LibvirtLab):
         usual = ["--statefile", self.place("lab1"), "--uses", len(self.machines), *(f"--network={one}" for one in self.networks)]
         if "profile" in self.options:
             usual += ["--profile", self.options["profile"]]
-        settings = [f"--set={one}" for one in self.options.get("set", [])]
-        return self.command("lab1", "pool", "create", *self.setup("lab1"), *usual, *settings, *words)
+        return self.command("lab1", "pool", "create", *self.setup("lab1"), *usual, *words)
 
     def create(self, *words):
         """Makes a pool of lab1, and returns the token for further hosts."""
@@ -138,11 +137,12 @@ class BarePool(LibvirtLab):
 
     def is_whole(self):
         self.restore_addresses()
+        for report in (reports := [self.ask_socket(host, "holdfastd", "pool-configuration") for host in self.hosts]):
+            found = report["configuration"]
+            expect({host["name"] for host in found["hosts"]} == set(self.hosts), f"the hosts are {self.hosts}: {found['hosts']}")
+            expect(not found.get("work") and not report["waitingFor"], "no change is open")
+            expect(found["epoch"] == reports[0]["configuration"]["epoch"], "all hosts have one configuration")
         expect(super().is_whole(), "every VM runs")
-        shown = [self.shown(host) for host in self.hosts]
-        expect(all(sorted(one["hosts"]) == sorted(self.hosts) for one in shown), f"the hosts are {self.hosts}: {shown}")
-        expect(not any(one.get("changing") or one["waitingFor"] for one in shown), "no change is open")
-        expect(len({one["configurationEpoch"] for one in shown}) == 1, "all hosts have one configuration")
         return {vm["name"] for vm in self.vms() if vm["isWantedOn"]} <= self.guests().keys()
 
     def sleep(self, seconds):

@@ -224,6 +224,10 @@ class Lab:
         expect(result.stdout.startswith(("{", "[")), f"{words} answers: {result.stdout}{result.stderr}")
         return json.loads(result.stdout)
 
+    def backup(self, on=None):
+        """What `pool export` saves."""
+        return json.loads(self.holdfast("pool", "export", "-", on=on, stderr=subprocess.PIPE).stdout)
+
     def refuses(self, phrase, *words, **options):
         result = self.holdfast(*words, check=False, **options)
         expect(result.returncode and phrase in result.stdout, f"{words} is refused with '{phrase}': {result.stdout}")

@@ -45,7 +45,7 @@ class RbdGuest(Guest):
 class CephPool(EmptyPool):
     """With `vms=3`, the lab's three VMs run on RBD, and the checker judges them by their images."""
 
-    defaults = {**EmptyPool.defaults, "statefile": "ceph", "ceph": "hosts", "guest": RbdGuest}
+    defaults = {**EmptyPool.defaults, "statefile": "ceph", "ceph": "hosts", "guest": RbdGuest, "why": "it is about Ceph"}
     needs = (*EmptyPool.needs, "ceph-mon", "ceph-mgr", "ceph-osd")
     # An administrator's client at the switch, and its handle of the pool `rbd`.
     cluster = objects = None

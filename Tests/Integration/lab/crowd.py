@@ -42,9 +42,7 @@ class MixedBuilds:
 
 
 class CrowdedPool(MixedBuilds, BarePool):
-    """Its statefile is on iSCSI, because tgt counts requests."""
-
-    defaults = {**BarePool.defaults, "statefile": "iscsi"}
+    defaults = {**BarePool.defaults, "statefile": "iscsi", "why": "tgt counts requests"}
 
     def grow(self, count, *words):
         if not self.hosts:

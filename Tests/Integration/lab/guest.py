@@ -1,7 +1,6 @@
 """A libvirt guest that writes a rising counter to its disk."""
 
 import itertools
-import json
 import re
 import subprocess
 import tempfile
@@ -180,8 +179,7 @@ class Guest:
         return within(seconds, f"{self.name} runs", runs)
 
     def recorded(self, on=None):
-        vms = json.loads(self.pool.holdfast("pool", "export", "-", on=on, stderr=subprocess.DEVNULL).stdout)["vms"]
-        return "".join(vm["definition"] for vm in vms if vm["needs"]["uuid"] == self.uuid)
+        return "".join(vm["definition"] for vm in self.pool.backup(on)["vms"] if vm["needs"]["uuid"] == self.uuid)
 
     def is_recorded(self, text):
         return str(text) in self.recorded()

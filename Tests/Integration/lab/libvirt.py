@@ -8,7 +8,6 @@ import json
 import os
 import re
 import shutil
-import subprocess
 import time
 
 from lab.base import Lab
@@ -94,8 +93,7 @@ class LibvirtLab(Lab):
 
     def restore(self, vms, **options):
         """Imports a backup of this pool that has just these VMs."""
-        backup = json.loads(self.holdfast("pool", "export", "-", stderr=subprocess.DEVNULL).stdout)
-        (self.work / "restored.json").write_text(json.dumps({**backup, "vms": vms}))
+        (self.work / "restored.json").write_text(json.dumps({**self.backup(), "vms": vms}))
         return self.holdfast("pool", "import", self.work / "restored.json", "--yes", "--wait", 600, timeout=1800, **options)
 
     def disable(self):

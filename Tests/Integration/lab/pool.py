@@ -1,13 +1,10 @@
 """The pool of the README: libvirt with QEMU, the statefile on NFS, and every setting as it is shipped."""
 
 from lab.bare import BarePool
-from lab.base import Lab
 
 
 class Pool(BarePool):
     """It runs the lab's usual VMs. lab1 has made it, and is its master."""
-
-    is_whole = Lab.is_whole
 
     def after_boot(self):
         super().after_boot()

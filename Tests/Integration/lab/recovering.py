@@ -1,7 +1,5 @@
 """A pool whose statefile is lost or restored, and the commands of an operator who recovers it."""
-import json
 import re
-import subprocess
 
 from lab import Pool, expect, run, within
 
@@ -15,10 +13,7 @@ class RecoveringPool(Pool):
     def known(self, on=None):
         """The name, UUID and disks in each definition, as a host has it. The pool rewrites the rest as a VM runs."""
         return {vm["name"]: re.findall(r"<uuid>.*</uuid>|<source [^>]*?(?:file|name)='[^']*'", vm["definition"])
-                for vm in self.ask_plain("pool", "export", "-", on=on)["vms"]}
-
-    def ask_plain(self, *words, on=None):
-        return json.loads(self.holdfast(*words, on=on, stderr=subprocess.DEVNULL).stdout)
+                for vm in self.backup(on)["vms"]}
 
     def recover_command(self, *words, place=None, on="lab1"):
         return self.command(on, "pool", "recover", "--statefile", place or self.second, *words, "--yes", "--by", "me",

@@ -21,7 +21,7 @@ LONGER_THAN_D = 15
 class XAPIPool(Lab):
     """`speed` shortens the stand-in's polls and delays. `bundle` is the output of packaging/xcp/build.sh; the hosts then run it."""
 
-    defaults = {"xapi": True, "statefile": "file"}
+    defaults = {"xapi": True, "statefile": "file", "why": "XAPI attaches the statefile, and passes its path"}
     needs = ("busybox",)
 
     def __init__(self, programs, name, speed=5, bundle=None, **options):

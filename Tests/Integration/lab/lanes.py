@@ -1,0 +1,37 @@
+"""A plug-in that runs as many labs side by side as the machine has room for.
+
+Labs mostly wait, but not while they start. Too many at once miss their deadlines, and too few leave the machine idle.
+"""
+
+import fcntl
+import os
+import time
+
+import pytest
+
+# So many lanes never wait.
+FREE_LANES = 2
+# Any other lane begins a case when that many processors have been spare for that many seconds, or when its patience ends.
+SPARE, SECONDS, PATIENCE = 0.5, 3, 600
+
+
+def spare_seconds():
+    """The processor time so far that was idle, or went to work with a low priority."""
+    with open("/proc/stat") as file:
+        _, _, nice, _, idle, waiting, *_ = file.readline().split()
+    return (int(nice) + int(idle) + int(waiting)) / os.sysconf("SC_CLK_TCK")
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_protocol():
+    if int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw")) < FREE_LANES:
+        return
+    deadline = time.monotonic() + PATIENCE
+    # One lane looks at a time, so each sees what the one before it has begun.
+    with open(__file__) as turn:
+        fcntl.flock(turn, fcntl.LOCK_EX)
+        while time.monotonic() < deadline:
+            before = spare_seconds()
+            time.sleep(SECONDS)
+            if spare_seconds() - before >= SPARE * SECONDS:
+                break
