@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""How much sooner a VM restarts with a fence agent, and after a host has made its end known.
+"""How much sooner a VM restarts with a fence agent, and after a host has made its end known. The hosts have no gate.
 
 usage: Benchmarks/failover.py PROGRAMS agents|notices      (root; after scripts/prepare-cases.sh)
 """
@@ -79,5 +79,5 @@ def notices(pool):
 
 if len(sys.argv) != 3 or sys.argv[2] not in ("agents", "notices"):
     sys.exit(__doc__)
-with FencingPool(sys.argv[1], "failover", vms=1, readmits=True) as lab:
+with FencingPool(sys.argv[1], "failover", vms=1, readmits=True, set=["fencing.gate=off"]) as lab:
     globals()[sys.argv[2]](lab)

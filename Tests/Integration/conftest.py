@@ -18,7 +18,7 @@ pytest_plugins = ["lab.selection", "lab.lanes"]
 
 HAS_FAILED, NEXT_CASE = pytest.StashKey(), pytest.StashKey()
 # The README's pool. Other values need the option `why`.
-USUAL = {"profile": "default", "statefile": "nfs", "guest": Guest}
+USUAL = {"profile": "default", "statefile": "nfs", "guest": Guest, "set": []}
 
 
 def pytest_addoption(parser):

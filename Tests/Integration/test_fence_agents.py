@@ -9,6 +9,7 @@ from lab.boards import IPMI, SECRET, Redfish, toml
 from lab.fencing import FencingPool
 
 pytestmark = [pytest.mark.pool(kind=FencingPool, vms=1, readmits=True), pytest.mark.needs("fence_ipmilan", "ipmitool", "ipmi_sim")]
+WITHOUT_GATE = pytest.mark.pool(set=["fencing.gate=off"], why="after the loss of one host with the gate, time is quicker than an agent")
 
 
 @pytest.mark.needs("fence_redfish", "sushy-emulator")
@@ -18,6 +19,13 @@ def test_redfish(pool):
     pool.set_agents([pool.boards(Redfish, 8001)[host].agent()])
     pool.verify(host)
     assert pool.levels(host, pool.master())[0]["isVerified"]
+
+
+def test_a_host_with_the_gate_is_not_switched_off_without_a_word(pool):
+    """The proof by time comes a second after the agent has begun."""
+    pool.set_agents([pool.boards(IPMI)["lab2"].agent()])
+    pool.fail_over("lab2", pool.isolate)
+    pool.told("power-switched", "of lab2")
 
 
 def test_checks(pool):
@@ -47,6 +55,7 @@ def test_checks(pool):
 
 
 @pytest.mark.pool(profile="conservative", why="two boards in turn must beat the proof by time")
+@WITHOUT_GATE
 def test_second_agent(pool):
     """The first board hangs; the second one switches off a master that is cut off and still runs, and on again."""
     first, second = pool.boards(IPMI), pool.boards(IPMI, 6241)
@@ -87,6 +96,7 @@ def test_verify_outlasts_its_terminal(pool):
     assert not pool.ask("history")["outages"]
 
 
+@WITHOUT_GATE
 def test_hung_hypervisor(pool):
     """A fence agent and the alert about the lost host do not wait for the thread that drives the master's guests."""
     pool.set_agents(board.agent(power_on=True) for board in pool.boards(IPMI).values())
@@ -104,11 +114,11 @@ def test_hung_hypervisor(pool):
     pool.heal()
 
 
-@pytest.mark.alone
+@WITHOUT_GATE
 def test_two_supplies(pool):
     """With two agents on one level, one that confirms is no proof: the host is certified dead by time."""
     first, second = pool.boards(IPMI), pool.boards(IPMI, 6241)
-    pool.set_agents(board.agent(timeout="3s") for board in [*first.values(), *second.values()])
+    pool.set_agents(board.agent() for board in [*first.values(), *second.values()])
     host = pool.other()
     pool.verify(host)
     second[host].behave("hangs")
@@ -140,6 +150,7 @@ def test_spared(pool):
     expect(not asked and all(pool.power(host) != "off" for host in pool.hosts), f"no agent was asked to switch: {asked}")
 
 
+@WITHOUT_GATE
 def test_liar(pool):
     """A board that says off for a running host is alerted, and no host asks it again until the operator trusts it."""
     boards = pool.boards(IPMI)
@@ -183,6 +194,7 @@ def test_set_ups_that_call_a_running_host_off_are_refused(pool):
     assert not pool.ask("fence", "list")["levels"]
 
 
+@WITHOUT_GATE
 def test_a_miswired_agent_is_not_verified(pool):
     """The board of one host switches another one. Before and after that, its word shortens nothing."""
     master = pool.master()

@@ -34,7 +34,7 @@ def test_protect_and_release(pool):
         pool.virsh("lab2", *words)
     emulator = web.emulators()
     within(20, "the VMs outside the pool are listed", lambda: len(pool.ask("vm", "list")["outside"]) == 4)
-    expect("Not protected: " in pool.holdfast("status", check=False).stdout and "3 VMs are not" in pool.status()["unprotected"], "status counts them")
+    expect("Not protected: " in pool.holdfast("status", check=False).stdout and "3 VMs are not" in pool.ask("status", check=False)["unprotected"], "status counts them")
     pool.refuses("no VM 'wob'", "vm", "protect", "web", "wob")
     pool.refuses("lab1 and lab3 have it", "vm", "protect", "cold")
     text = pool.holdfast("vm", "protect", "web").stdout + pool.holdfast("vm", "protect", "cold", "--host", "lab3").stdout

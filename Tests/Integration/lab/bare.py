@@ -58,6 +58,7 @@ class BarePool(LibvirtLab):
         usual = ["--statefile", self.place("lab1"), "--uses", len(self.machines), *(f"--network={one}" for one in self.networks)]
         if "profile" in self.options:
             usual += ["--profile", self.options["profile"]]
+        usual += [f"--set={one}" for one in self.options.get("set", [])]
         return self.command("lab1", "pool", "create", *self.setup("lab1"), *usual, *words)
 
     def create(self, *words):
@@ -137,12 +138,12 @@ class BarePool(LibvirtLab):
 
     def is_whole(self):
         self.restore_addresses()
+        expect(super().is_whole(), "every VM runs")
         for report in (reports := [self.ask_socket(host, "holdfastd", "pool-configuration") for host in self.hosts]):
             found = report["configuration"]
             expect({host["name"] for host in found["hosts"]} == set(self.hosts), f"the hosts are {self.hosts}: {found['hosts']}")
             expect(not found.get("work") and not report["waitingFor"], "no change is open")
             expect(found["epoch"] == reports[0]["configuration"]["epoch"], "all hosts have one configuration")
-        expect(super().is_whole(), "every VM runs")
         return {vm["name"] for vm in self.vms() if vm["isWantedOn"]} <= self.guests().keys()
 
     def sleep(self, seconds):

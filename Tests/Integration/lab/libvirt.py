@@ -9,6 +9,8 @@ import os
 import re
 import shutil
 import time
+import zlib
+from pathlib import Path
 
 from lab.base import Lab
 from lab.commands import TREE, expect, run, shared_mount, within
@@ -28,9 +30,14 @@ class LibvirtLab(Lab):
 
     @property
     def emulator_without_locks(self):
-        """The emulators' user may not reach the source tree."""
-        copy = self.work / "qemu-without-locks"
-        return copy if copy.exists() else shutil.copy(TREE / "Tests/Integration/lab/qemu-without-locks", copy)
+        """The emulators' user may not reach the source tree. All labs share one copy, because libvirt probes each new file."""
+        script = (TREE / "Tests/Integration/lab/qemu-without-locks").read_bytes()
+        copy = Path(f"/var/cache/holdfast-lab/qemu-without-locks-{zlib.crc32(script):x}")
+        if not copy.exists():
+            (draft := copy.with_suffix(f".{self.name}")).write_bytes(script)
+            draft.chmod(0o755)
+            draft.replace(copy)
+        return copy
 
     def before_boot(self):
         # Emulators make their sockets here. The disks' folder belongs to root, as on a real host.

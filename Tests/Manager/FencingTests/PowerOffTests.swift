@@ -87,7 +87,8 @@ struct PowerOffTests {
         bench.pass()
         bench.step(.callEnded(call.id, .done))
         bench.pass(10)
-        #expect(bench.orders == [.call(call), .cancel(call.id)])
+        #expect(bench.orders.dropLast() == [.call(call), .cancel(call.id)])
+        #expect(bench.notices == [.powerSwitched])
     }
 
     @Test("the power comes back only after the certificate, and only where asked", arguments: [true, false])

@@ -85,7 +85,12 @@ extension FenceAgentDecider {
             guard mayAct || host?.isCertified == true && level.agents.contains(where: \.powersOn) else {
                 calls.cancel(sequence.calls)
                 job.stage = .waiting(until: now)
-                return
+                return calls.log(
+                    .powerSwitched,
+                    name,
+                    "\(level.words) had begun to switch \(name) off, and was stopped before it answered."
+                        + " If \(name) stays off, switch it on by hand"
+                )
             }
             follow(sequence, of: level, &job, now: now)
         case .switchingOn(let sequence) where lives.host(named: name)?.isMember == true:
