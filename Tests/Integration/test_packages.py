@@ -18,7 +18,8 @@ from lab import TREE, expect, run, within
 from lab.counting_guest import emulator_of
 from lab.debian import base_system, host_system, inside, reach_mirror, remove
 
-pytestmark = [pytest.mark.packages, pytest.mark.needs("dpkg-buildpackage", "dh", "chrpath", "apt-ftparchive", "gpg")]
+pytestmark = [pytest.mark.packages, pytest.mark.xdist_group("packages"),
+              pytest.mark.needs("dpkg-buildpackage", "dh", "chrpath", "apt-ftparchive", "gpg")]
 TARGET = "iqn.2026-01.invalid.holdfast:packages"
 DOMAIN = "<domain type='qemu'><name>{name}</name><memory unit='MiB'>16</memory><os><type>hvm</type></os></domain>"
 # Logs, caches and the records of apt and systemd.

@@ -174,7 +174,7 @@ def test_off_and_on_by_the_advice(page):
     page.click("Dismiss")
     page.click("Run: holdfast pool ha-enable")
     page.click("Run")
-    page.sees("dialog pre", "armed", 120)
+    page.sees("dialog pre", "high availability is on: lab1, lab2, lab3", 120)
     page.look("advice")
     page.click("Close")
     page.sees("#verdict h2", "Protected", 120)

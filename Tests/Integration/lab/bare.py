@@ -58,7 +58,6 @@ class BarePool(LibvirtLab):
         usual = ["--statefile", self.place("lab1"), "--uses", len(self.machines), *(f"--network={one}" for one in self.networks)]
         if "profile" in self.options:
             usual += ["--profile", self.options["profile"]]
-        usual += [f"--set={one}" for one in self.options.get("set", [])]
         return self.command("lab1", "pool", "create", *self.setup("lab1"), *usual, *words)
 
     def create(self, *words):
@@ -84,6 +83,8 @@ class BarePool(LibvirtLab):
         token = self.create("--json", *words)
         for host in self.machines[1:count]:
             self.join(host, token, "--json")
+        if "set" in self.options:
+            self.set(*self.options["set"])
         self.start_vms()
         return token
 

@@ -13,6 +13,7 @@ import pytest
 FREE_LANES = 2
 # Any other lane begins a case when that many processors have been spare for that many seconds, or when its patience ends.
 SPARE, SECONDS, PATIENCE = 0.5, 3, 600
+INHERITS_LAB = pytest.StashKey()
 
 
 def spare_seconds():
@@ -23,8 +24,10 @@ def spare_seconds():
 
 
 @pytest.hookimpl(tryfirst=True)
-def pytest_runtest_protocol():
-    if int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw")) < FREE_LANES:
+def pytest_runtest_protocol(item, nextitem):
+    if nextitem and nextitem.path == item.path and all(case.get_closest_marker("xdist_group") for case in (item, nextitem)):
+        nextitem.stash[INHERITS_LAB] = True
+    if INHERITS_LAB in item.stash or int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw")) < FREE_LANES:
         return
     deadline = time.monotonic() + PATIENCE
     # One lane looks at a time, so each sees what the one before it has begun.

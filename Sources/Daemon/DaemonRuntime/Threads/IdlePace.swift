@@ -8,21 +8,24 @@ struct IdlePace {
     var flight = TimeSpan.milliseconds(100)
     /// How often an armed host looks whether it was disarmed, after which its statefile may be formatted.
     var format = TimeSpan.milliseconds(250)
-}
 
-extension DaemonSettings {
     /// A pool with long intervals is in no hurry.
     ///
     /// Under XAPI there is also no manager that needs a fresh status, and no cgroup to watch.
-    var pace: IdlePace {
-        let heartbeat = timing.derived.heartbeatInterval
-        guard xapi != nil || heartbeat >= .seconds(2) else { return IdlePace() }
-        let interval = min(heartbeat, .seconds(xapi == nil ? 1 : 2))
+    static func of(_ timing: Timing, isBelowXAPI: Bool) -> IdlePace {
+        let heartbeat = timing.heartbeatInterval
+        guard isBelowXAPI || heartbeat >= .seconds(2) else { return IdlePace() }
+        let interval = min(heartbeat, .seconds(isBelowXAPI ? 2 : 1))
         return IdlePace(
-            status: interval,
+            // With an older status, a punctual heartbeat would seem late.
+            status: min(interval, heartbeat / 2),
             bridge: interval,
-            flight: timing.derived.fenceLimit / 2,
+            flight: timing.fenceLimit / 2,
             format: .seconds(2)
         )
     }
+}
+
+extension DaemonSettings {
+    var pace: IdlePace { .of(timing.derived, isBelowXAPI: xapi != nil) }
 }
