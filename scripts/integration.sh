@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the integration suite on the release build: labs side by side, and then the cases that need the machine alone.
+# Runs the integration suite on the release build: labs side by side, and then the emulated machines, one case at a time.
 #
 # usage: scripts/integration.sh soak|"not soak" MARKERS [OPTION OF PYTEST...]      (make integration, make soak)
 # Exit status: 0 a case ran, and none failed; otherwise 1.
@@ -22,7 +22,6 @@ group() {
     [ "$status" -eq 5 ] || results+=$status
 }
 
-group labs "${LANES:-5}" "not (ceph or alone or page or kernel or packages)"
-group ceph 2 "ceph and not kernel"
-group alone 1 "alone or page or kernel or packages"
+group labs "${LANES:-12}" "not kernel"
+group kernels 1 kernel
 [[ $results =~ ^0+$ ]]

@@ -46,7 +46,7 @@ step 20 "what the required cases need" scripts/prepare-cases.sh ci
 required=("${suite[@]}" --without=Tests/Integration/left-out.txt)
 plain="not (soak or kernel or packages or ceph or page or quick)"
 cases 5 "count the cases that CI runs and leaves out" "${required[@]}" -m "$plain" --collect-only
-cases 55 "integration cases" "${required[@]}" -m "$plain and not alone" -n 3 --dist loadgroup
+cases 55 "integration cases" "${required[@]}" -m "$plain" -n 3 --dist loadgroup
 steps_yield=6
 step 4 "the documentation site" scripts/site.sh "$programs"
 step 2 "no mutant in the programs" scripts/mutants.sh --absent-from "$programs"
@@ -54,7 +54,6 @@ steps_yield=
 
 afterwards
 # These have deadlines that need a quiet machine.
-cases 10 "cases that run alone" "${required[@]}" -m "$plain and alone"
 step 15 "the driver on a real libvirtd" scripts/quick.sh test --skip-build --no-parallel --filter '^LibvirtTests\.'
 step 8 "statefile on a real tgt and nfs-ganesha" scripts/quick.sh test --skip-build --filter '^ServersTests\.'
 

@@ -93,6 +93,7 @@ def test_a_daemon_that_may_not_blocklist_stays_in_quarantine(pool):
 
 
 def test_off_and_on_again(pool):
+    """The second command follows at once, and must not find the pool still on."""
     pool.holdfast("pool", "ha-disable", "--yes")
     within(60, "the pool is enabled", lambda: pool.holdfast("pool", "ha-enable"))
     pool.wait_until_whole()

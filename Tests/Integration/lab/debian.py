@@ -97,8 +97,7 @@ def host_system(root):
     # libvirt would probe the second emulator too.
     for file in *root.glob("etc/ssh/ssh_host_*"), root / "usr/bin/qemu-system-i386":
         file.unlink()
-    for timer in root.glob("etc/systemd/system/timers.target.wants/*"):
-        timer.unlink()
+    shutil.rmtree(root / "etc/systemd/system/timers.target.wants")
 
 
 @cached

@@ -1,14 +1,17 @@
 import ArgumentParser
 import DaemonAPI
+import Health
+import LinuxPlatform
 import ManagerAPI
+import PoolModel
 
 /// `holdfast pool ha-disable` ([LEAVE-2]).
-struct PoolDisable: OrderCommand {
+struct PoolDisable: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "ha-disable",
         abstract: "Turn high availability off for the whole pool.",
         discussion: """
-            The pool decides a view that says *disabled*; each host disarms its watchdog when it adopts it. \
+            Each host disarms its watchdog, and the command waits up to 10 s for that. \
             Guests keep running, and nothing is restarted until 'holdfast pool ha-enable'.
 
             With --for, this host turns high availability on again after that time, even if it reboots in \
@@ -33,8 +36,24 @@ struct PoolDisable: OrderCommand {
         try confirmation.ask("No VM of this pool will be restarted until high availability is on again.")
         // Save the timer first, so that an interrupted command never leaves the pool disabled.
         let rearming = try planRearming()
-        try order(DisableCommand(by: asker.name))
+        _ = try connection.ask(.daemon, DisableCommand(by: asker.name))
+        try output.say(outcome())
         if let rearming, !output.json { print(rearming) }
+    }
+
+    /// Waits for the hosts, or a `ha-enable` right after this command would find the pool still on.
+    private func outcome() throws(CommandFailure) -> String {
+        let clock = BootClock()
+        let deadline = clock.now() + .seconds(10)
+        while true {
+            let status = try connection.ask(.daemon, StatusCommand())
+            let armed = status.hosts.filter { $0.phase == .member && status.sees($0) }.map(\.name)
+            if status.poolState == .disabled, armed.isEmpty { return "high availability is off" }
+            guard clock.now() < deadline else {
+                return "the request stands, but not every host has disarmed yet; see 'holdfast status'"
+            }
+            clock.sleep(until: clock.now() + .milliseconds(200))
+        }
     }
 
     /// Sets or clears the timer that enables the pool again, and returns any message for the operator.
