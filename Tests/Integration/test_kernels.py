@@ -145,7 +145,7 @@ def storage_of_all(drill, _):
 
 
 def memory_exhausted(drill, host):
-    """tail keeps the last line, which never ends."""
+    """tail keeps the last line, which never ends. User-mode Linux would run out of memory mappings first."""
     drill.launch("tail /dev/zero &")
     host.prints("Killed process", seconds=240)
     drill.expect_no_reset(2 * GRACE)
@@ -258,7 +258,7 @@ def watchdog_test(drill, host):
 
 def test_short(pool):
     """softdog on hosts with the gate."""
-    Drill(pool, 2, on_nfs(pool)).play(daemon_killed, told_afterwards, watchdog_only, kernel_panic)
+    Drill(pool, 2, on_nfs(pool)).play(daemon_killed, memory_exhausted, told_afterwards, watchdog_only, kernel_panic)
 
 
 @pytest.mark.needs("tgtd")
@@ -269,7 +269,7 @@ def test_softdog(pool):
     # By default, a host that alone loses the statefile stays.
     drill = Drill(pool, 3, f"iscsi://{ADDRESS}/{TARGET}/1", "--set policy.on-storage-loss=fence", kind=UserModeHost)
     drill.target = target
-    drill.play(daemon_stopped, crash_limit, cpu_starved, storage_of_one, storage_of_all, memory_exhausted,
+    drill.play(daemon_stopped, crash_limit, cpu_starved, storage_of_one, storage_of_all,
                file_system_hung, forced_reboot, watchdog_test)
 
 

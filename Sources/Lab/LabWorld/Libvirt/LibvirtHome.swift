@@ -97,11 +97,13 @@ package struct LibvirtHome: Sendable {
 
     /// Debian's file sets nothing, so emulators run as `libvirt-qemu`, and libvirt changes the disks' owners.
     ///
-    /// A lab host lacks virtlogd, systemd's cgroups and AppArmor's profiles.
+    /// A lab host lacks virtlogd, systemd's cgroups and AppArmor's profiles. Below sudo in a container,
+    /// libvirt 11.3 may not raise the limit on core files, and would start no guest.
     private var emulatorConfiguration: String {
         """
         stdio_handler = "file"
         cgroup_controllers = []
+        max_core = 0
         security_driver = "none"
         \(neighbours.isEmpty ? "migration_address = \"\(address)\"\nmigration_host = \"\(address)\"" : "")
         migration_port_min = \(port + 1)
