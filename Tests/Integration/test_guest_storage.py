@@ -109,8 +109,8 @@ def test_nfs_lock(pool):
 def test_lvm_overlays(pool):
     """The search for overlays works in a real volume group. VolumeGroupTests runs it in a Linux VM, without a pool."""
     quick = TREE / f"{os.environ.get('SCRATCH', '.build')}-quick/release"
-    tests = next(quick.resolve().glob("*.xctest"), None)
-    expect(tests, f"the tests are in {quick}: run 'scripts/quick.sh build --build-tests'")
+    run(TREE / "scripts/quick.sh", "build", "--build-tests", timeout=None)
+    tests, = quick.resolve().glob("*.xctest")
     script = f"""set -e; export DM_DISABLE_UDEV=1
         echo 'activation {{ monitoring = 0 }}' >/etc/lvm/lvm.conf
         lvm vgcreate my-vg /dev/vda

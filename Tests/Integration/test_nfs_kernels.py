@@ -53,8 +53,9 @@ def nfs4(old, new, label, server):
         take_over = f"{new.probe} take-over {server} {version[-1]}"
 
         def fence():
-            expect(not new.open("/mnt/disk", "none"), "the disk is locked")
-            new.close()
+            # If Linux's nfsd has given `old` a delegation, an open waits for the lease's end. The take-over must end that too.
+            said = new.shell("timeout -s KILL 8 qemu-io -f qcow2 -t none -c quit /mnt/disk", check=False)
+            expect('"write" lock' in said or new.status == 137, f"the disk is locked: {said}")
             new.shell(f"{take_over} '{client}'")
         shut_out(old, new, "/mnt/disk", cache, fence)
         print(f"  {label}, NFSv{version}, cache={cache}: after the take-over of '{client}', the thawed guest cannot write")

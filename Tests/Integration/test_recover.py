@@ -11,13 +11,17 @@ from lab.recovering import RecoveringPool
 pytestmark = pytest.mark.pool(kind=RecoveringPool, vms=2)
 
 
-def rounds_a_second(pool):
-    """Of each host. A round writes the main file once."""
-    file, seen, begun = pool.root / "disks/server/statefile/statefile", set(), time.monotonic()
-    while time.monotonic() < begun + 3:
-        seen.add(file.stat().st_mtime_ns)
-        time.sleep(0.005)
-    return len(seen) / (time.monotonic() - begun) / len(pool.hosts)
+def test_a_wiped_statefile_is_not_read_without_pause(pool):
+    """The storage thread has real-time priority, so it could starve the host. Such a round reads 64 files."""
+    def packets():
+        return json.loads(pool.ip("lab1", "-j", "-s", "link", "show", "stor").stdout)[0]["stats64"]["tx"]["packets"]
+    pool.wipe_statefile()
+    # The repetition begins after 8 s, and its first 50 rounds have no pause.
+    time.sleep(20)
+    begun, before = time.monotonic(), packets()
+    time.sleep(3)
+    print(rate := (packets() - before) / (time.monotonic() - begun), "packets a second")
+    assert 0 < rate < 700
 
 
 def test_a_running_pool_is_recovered(pool):
@@ -25,8 +29,6 @@ def test_a_running_pool_is_recovered(pool):
     pool.refuses_recovery("the statefile works")
     before = pool.guests()
     pool.wipe_statefile()
-    within(60, "the hosts repeat their rounds", lambda: rounds_a_second(pool) > 2)
-    within(20, "they pause between them, or their real-time threads would starve all else", lambda: rounds_a_second(pool) < 6)
     pool.fault("kill-manager", "all")
     for host in pool.hosts:
         within(30, f"{host} still has the definitions", lambda: pool.known(host) == pool.definitions)

@@ -144,7 +144,8 @@ class Client(UserModeMachine):
         """Starts the guest, and returns whether it got its disk. That is qcow2, because qemu-io shares a raw image."""
         self.shell("rm -f /tmp/orders; mkfifo /tmp/orders; exec 7<>/tmp/orders; : >/tmp/guest")
         self.shell(f"qemu-io -f qcow2 -t {cache} {path} </tmp/orders >>/tmp/guest 2>&1 & guest=$!")
-        within(120, "qemu-io starts", lambda: self.shell("grep qemu-io /tmp/guest"))
+        # Less than a lease, whose end would free the disk anyway.
+        within(40, "qemu-io starts", lambda: self.shell("grep qemu-io /tmp/guest"))
         return "qemu-io>" in self.shell("cat /tmp/guest")
 
     def order(self, command):

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Glibc
 import PoolModel
 import Testing
 
@@ -71,7 +72,10 @@ struct FenceAgentTests {
         #expect(phrase.map { said?.contains($0) == true } ?? (said == nil), "\(said ?? "none")")
     }
 
-    @Test("a secret is read only from a file that no other user can read, for a program that none can change")
+    @Test(
+        "a secret is read only from a file that no other user can read, for a program that none can change",
+        .enabled(if: geteuid() == 0, "the program must belong to root")
+    )
     func secrets() throws {
         let folder = "/tmp/holdfast-agents-\(UUID())"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)

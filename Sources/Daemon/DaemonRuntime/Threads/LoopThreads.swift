@@ -125,14 +125,15 @@ struct LoopThreads {
                 port: port.take(),
                 authenticator: authenticator.take()
             )
-            var brake = RoundBrake(spacing: ioDeadline / 10)
+            var brake = RoundBrake(ioDeadline: ioDeadline)
             while !exchange.isStopped {
                 if let beat = beat.read() { loop.carry(beat) }
-                let begun = BootClock().now()
+                let (begun, failures) = (BootClock().now(), loop.statistics.failedReadCount)
                 let served = exchange.serve { request, result in loop.perform(request, into: result) }
                 if served {
                     statistics.publish(loop.statistics)
-                    if let end = brake.pause(afterRoundFrom: begun, to: BootClock().now()) {
+                    let hasRead = loop.statistics.failedReadCount == failures
+                    if let end = brake.pause(afterRoundFrom: begun, to: BootClock().now(), hasRead: hasRead) {
                         BootClock().sleep(until: end)
                     }
                 } else {

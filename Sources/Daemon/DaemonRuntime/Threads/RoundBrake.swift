@@ -8,17 +8,21 @@ struct RoundBrake {
     /// Far more rounds than a ballot needs.
     private static let burst = 50
 
-    private let spacing: TimeSpan
+    private let ioDeadline: TimeSpan
     private var count = 0
     private var readyAt = MonotonicInstant.distantPast
 
-    /// After a burst, rounds begin `spacing` apart, so a disk that is slower than that gets no pause.
-    init(spacing: TimeSpan) { self.spacing = spacing }
+    init(ioDeadline: TimeSpan) { self.ioDeadline = ioDeadline }
 
     /// The end of the pause that follows this round; nil if none does.
-    mutating func pause(afterRoundFrom begun: MonotonicInstant, to end: MonotonicInstant) -> MonotonicInstant?
+    ///
+    /// It counts from the round's beginning, so a slow disk gets none. A round whose reads have worked gets a
+    /// short one, because a ballot may wait.
+    mutating func pause(afterRoundFrom begun: MonotonicInstant, to end: MonotonicInstant, hasRead: Bool)
+        -> MonotonicInstant?
     {
-        count = begun - readyAt < spacing / 5 ? count + 1 : 0
+        let spacing = ioDeadline / (hasRead ? 10 : 2)
+        count = begun - readyAt < ioDeadline / 20 ? count + 1 : 0
         readyAt = count > Self.burst ? max(end, begun + spacing) : end
         return readyAt > end ? readyAt : nil
     }
