@@ -10,7 +10,7 @@ import time
 import pytest
 
 # So many lanes never wait.
-FREE_LANES = 2
+FREE_LANES = 3
 # Any other lane begins a case when that many processors have been spare for that many seconds, or when its patience ends.
 SPARE, SECONDS, PATIENCE = 0.5, 3, 600
 INHERITS_LAB = pytest.StashKey()
