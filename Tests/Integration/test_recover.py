@@ -22,6 +22,8 @@ def test_a_wiped_statefile_is_not_read_without_pause(pool):
     time.sleep(3)
     print(rate := (packets() - before) / (time.monotonic() - begun), "packets a second")
     assert 0 < rate < 700
+    pool.recover()
+    pool.expect_recovered()
 
 
 def test_a_running_pool_is_recovered(pool):
