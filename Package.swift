@@ -224,7 +224,8 @@ let package = Package(
         library(
             "Manager/Hypervisors",
             [
-                "CLibvirt", "CXML", "CephAccess", "Health", "LinuxPlatform", "ManagerAPI", "Mounts",
+                "CLibvirt", "CXML", "CephAccess", "DaemonAPI", "Health", "LinuxPlatform", "ManagerAPI",
+                "MessageAuthentication", "Mounts",
                 "PoolModel", "StorageAccess",
             ]
         ),
@@ -387,7 +388,8 @@ let package = Package(
         tests(
             "CommandLine",
             [
-                "Commands", "Config", "Control", "DaemonAPI", "Health", "ManagerAPI", "MessageAuthentication",
+                "Commands", "Config", "Control", "DaemonAPI", "Health", "ManagerAPI", "ManagerCore",
+                "ManagerRuntime", "MessageAuthentication",
                 "PoolChange", "PoolModel", "Statefile", "StatefileLayout", "StorageAccess",
                 "holdfast-reference", argumentParser,
             ]

@@ -4,11 +4,13 @@ import json
 import random
 import re
 import time
+from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 
 import pytest
 
 from lab import run, within
+from lab.cables import are_gated, cables, is_isolated
 
 
 def outages(pool):
@@ -92,3 +94,46 @@ def test_history_agrees_with_the_writes(pool, pytestconfig, faults, migrations):
     report = pool.ask("history")
     assert report["outages"][:len(before)] == before
     assert any("set parallel-moves=3" in change["text"] for change in report["changes"])
+
+
+def watch(guest, is_over):
+    """The times of over 3 s in which the guest's counter has stood still."""
+    found, count, since = [], guest.count(), time.time()
+    while not is_over():
+        time.sleep(0.25)
+        if count != (count := guest.count()):
+            found += [(since, time.time())] * (time.time() - since > 3)
+            since = time.time()
+    return found
+
+
+@pytest.mark.pool(vms=1, set=["on-guest-storage-loss=20s"], why="the default would add a minute of waiting")
+def test_all_four_cables(pool):
+    guest, over = pool.lab_vms["vm-db"], []
+    with ThreadPoolExecutor() as threads:
+        watching = threads.submit(watch, guest, lambda: over)
+        try:
+            pool.fault("cut-storage", guest.host)
+            time.sleep(10)
+            pool.heal()
+            guest.counts_on()
+            cables(pool, "down", *pool.hosts)
+            within(60, "its host is isolated", lambda: is_isolated(pool, "lab1"))
+            cables(pool, "up", *pool.hosts)
+            pool.wait_until_whole()
+            for kind in "cut-storage", "cut-network", "power-off":
+                guest.counts_on()
+                strike(pool, random, kind)
+            guest.counts_on()
+        finally:
+            over.append(True)
+    print(pool.holdfast("history").stdout, [(time.strftime("%T", time.gmtime(began)), ended - began) for began, ended in watching.result()])
+    told = outages(pool)
+    assert [one.get("hostCause", one["cause"]) for one in told] == ["disk-lost", "isolated", "guest-disk-lost", "partitioned", "crashed"]
+    assert "the operator asked for it" not in pool.log("lab1")
+    for began, ended in watching.result():
+        outage, = (one for one in told if one["began"]["earliest"] - 3 <= began <= one["began"]["latest"] + 3)
+        boot = boot_seconds(pool, guest.name, ended) if "hostCause" in outage else 0
+        assert outage["ended"]["earliest"] - 3 <= ended <= outage["ended"]["latest"] + boot + 3, (outage, began, ended)
+        told.remove(outage)
+    assert all(one["ended"]["earliest"] - one["began"]["latest"] <= 3 for one in told), "the history has an outage that never was"

@@ -135,7 +135,10 @@ def daemon_killed(drill, host):
     replace_daemon(host, KILL)
     drill.expect_no_reset(2 * WATCHDOG)
     after = host.report()
-    assert (after["epoch"], after["incarnation"]["number"]) == (before["epoch"], before["incarnation"]["number"])
+    assert (after["members"], after["incarnation"]["number"]) == (before["members"], before["incarnation"]["number"])
+    # A new daemon does without the gate until it has seen a heartbeat pass. That can take two views.
+    assert after["epoch"] - before["epoch"] in (0, 2)
+    assert [one.get("isGated") for one in after["hosts"]] == [one.get("isGated") for one in before["hosts"]]
 
 
 def storage_of_all(drill, _):

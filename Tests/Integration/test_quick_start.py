@@ -223,7 +223,7 @@ def test_ceph_under_systemd(pytestconfig, new_containers):
     first.run("systemctl", "--no-block", "poweroff", check=False)
     within(180, "host1 is off", lambda: not first.is_on())
     expect_writes([second, third], 1)
-    assert "--ignore-ceph" in second.run("holdfast", "host", "maintenance", "on", check=False).stdout
+    assert "--ignore-storage" in second.run("holdfast", "host", "maintenance", "on", check=False).stdout
     second.run("systemctl", "--no-block", "poweroff", check=False)
     time.sleep(40)
     assert second.is_on() and expect_writes([third], 1), "host2 waits for Ceph"

@@ -40,7 +40,7 @@ enum Server: String {
         let consequence =
             switch self {
             case .daemon:
-                "While it does not run, this host is not in the liveset and its guests are not protected."
+                "While it does not run, this host is not in the pool and its guests are not protected."
             case .manager: "While it does not run, no VM is restarted or placed by this host."
             }
         return """

@@ -1,5 +1,6 @@
-import DaemonAPI
+package import DaemonAPI
 package import LivesetEngine
+package import NodeRuntime
 package import PoolModel
 
 extension LivesetReport {
@@ -37,6 +38,17 @@ extension LivesetReport {
         hold = engine.hold
         self.isFencing = isFencing
         isVouched = engine.leaseGround == .vouched && engine.isolatedSince == nil
+        if let since = engine.isolatedSince {
+            cutOff = CutOff(
+                sinceNanoseconds: (since - engine.timing.grace).nanoseconds,
+                untilNanoseconds: nil
+            )
+        } else if engine.cutOffAt != .distantPast {
+            cutOff = CutOff(
+                sinceNanoseconds: engine.cutOffAt.nanoseconds,
+                untilNanoseconds: engine.returnedAt.nanoseconds
+            )
+        }
         guard liveset.count > members.count else { return }
         failed = IncarnationsReport(engine, hosts: hosts).hosts.filter { $0.hasFailed && !$0.isCertified }.map
         {
@@ -46,6 +58,40 @@ extension LivesetReport {
                 removedIn: $0.removedIn,
                 isPartitioned: $0.reason == .partitioned
             )
+        }
+    }
+}
+
+extension LossReport {
+    /// The newest certified loss of each host; nil if the run that began at `start` has seen none.
+    package static func all(_ figures: EngineFigures, _ engine: EngineStatus, since start: MonotonicInstant)
+        -> [LossReport]?
+    {
+        let hosts = figures.losses.hosts { $0.number != .none && $0.certifiedAt < .distantFuture }
+        guard !hosts.isEmpty else { return nil }
+        return hosts.map { host in
+            let (loss, peer) = (figures.losses[host], engine.peers[host])
+            var report = LossReport()
+            report.index = host.row
+            report.number = loss.number.rawValue
+            report.removedIn = loss.removedIn.rawValue
+            // A host that this run never heard has no last sign.
+            report.lastSignAtNanoseconds = max(loss.lastSignAt, start).nanoseconds
+            report.noticedAtNanoseconds = loss.noticedAt.nanoseconds
+            report.removedAtNanoseconds = loss.removedAt.nanoseconds
+            report.certifiedAtNanoseconds = loss.certifiedAt.nanoseconds
+            report.hasStayedUp = loss.hasStayedUp
+            report.removal = loss.removal.map { RemovalWord($0) }
+            report.fence = loss.fence.map { SelfFenceWord($0) }
+            if loss.fence != nil { report.fencedAtNanoseconds = loss.fencedAt.nanoseconds }
+            if loss.storageLostAt < .distantFuture {
+                report.storageLostAtNanoseconds = max(loss.storageLostAt, start).nanoseconds
+            } else if peer.phase == .fenced || loss.fence != nil, peer.incarnation.number == loss.number,
+                let fence = peer.lastFence, loss.fence ?? fence == fence
+            {
+                (report.fence, report.lastWords) = (SelfFenceWord(fence), peer.lastWords.text)
+            }
+            return report
         }
     }
 }

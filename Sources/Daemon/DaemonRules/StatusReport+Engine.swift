@@ -92,6 +92,7 @@ extension HostReport {
         isStorageLive = row.isStorageLive
         cannotPromise = row.cannotPromise ? true : nil
         isGated = entry.isGated && row.isGateInForce ? true : nil
+        restartAfterMilliseconds = engine.timing.certainlyDead(isGated: isGated == true).inMilliseconds
         mayBeOff = row.mayBeOff && row.isStorageLive ? true : nil
         netOK = row.netOK
         hasGuests = row.hasGuests

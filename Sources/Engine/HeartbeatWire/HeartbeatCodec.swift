@@ -91,7 +91,8 @@ public struct HeartbeatCodec: BitwiseCopyable, Sendable {
         writer.write(HeartbeatCodec.version, to: &datagram)
         writer.writeBigEndian(generation.rawValue, to: &datagram)
         writer.write(heartbeat.sender.rawValue, to: &datagram)
-        writer.write(heartbeat.phase.rawValue | (heartbeat.isIsolated ? isolatedBit : 0), to: &datagram)
+        let state = heartbeat.phase.rawValue + 10 * (heartbeat.fence?.rawValue ?? 0)
+        writer.write(state | (heartbeat.isIsolated ? isolatedBit : 0), to: &datagram)
         writer.write(HeartbeatCodec.flags(of: heartbeat), to: &datagram)
         writer.write(UInt8(hostCount), to: &datagram)
         writer.write(heartbeat.incarnation.number.rawValue, to: &datagram)
@@ -151,7 +152,11 @@ public struct HeartbeatCodec: BitwiseCopyable, Sendable {
         guard let sender = HostIndex(decoding: reader.readUInt8(from: datagram)), sender.row < hostCount
         else { return false }
         let phaseBits = reader.readUInt8(from: datagram)
-        guard let phase = HostPhase(rawValue: phaseBits & ~isolatedBit) else { return false }
+        let (fence, phaseNumber) = (phaseBits & ~isolatedBit).quotientAndRemainder(dividingBy: 10)
+        heartbeat.fence = SelfFenceReason(rawValue: fence)
+        guard let phase = HostPhase(rawValue: phaseNumber), fence == 0 || heartbeat.fence != nil else {
+            return false
+        }
         heartbeat.isIsolated = phaseBits & isolatedBit != 0
         heartbeat.sender = sender
         heartbeat.phase = phase

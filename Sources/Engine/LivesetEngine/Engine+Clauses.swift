@@ -112,7 +112,7 @@ extension Engine {
         case .removedFromView: mark(.fenceRemovedFromView)
         case .stalledFeed: mark(.fenceStalledFeed)
         case .watchdogUnavailable: mark(.fenceWatchdogUnavailable)
-        case .operatorRequest, .toolstackFailed: mark(.fenceOperatorRequest)
+        case .operatorRequest, .toolstackFailed, .guestDiskLost, .guestWriteHung: mark(.fenceOperatorRequest)
         case .crashLoop: mark(.fenceCrashLoop)
         }
     }

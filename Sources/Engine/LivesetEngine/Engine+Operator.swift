@@ -81,6 +81,9 @@ extension Engine {
             return .accepted
         case .giveUp: return stop(.crashLoop, now: now, into: &orders)
         case .fenceForToolstack: return stop(.toolstackFailed, now: now, into: &orders)
+        case .fenceForGuest(let hasLostDisk):
+            guard life == .member else { return .wrongPhase }
+            return stop(hasLostDisk ? .guestDiskLost : .guestWriteHung, now: now, into: &orders)
         case .shutDown: return stop(.operatorRequest, isShutdown: true, now: now, into: &orders)
         case .linksLost(let areLost): hasNoLinks = areLost
         case .restart(let isWanted): wantsRestart = isWanted

@@ -30,7 +30,8 @@ extension Engine {
     func certainlyDead(_ host: HostIndex, _ entry: ViewEntry) -> TimeSpan {
         let usual = CertificateRule.bound(peers[host.row], number: entry.number, largestD: settings.largestD)
         guard hasGatedBound(host, entry) else { return usual + restartTerm(of: host) }
-        let gated = timing.gatedDead - (mutation.gatedDeadEarly ? timing.roundInterval : .zero)
+        let gated =
+            timing.certainlyDead(isGated: true) - (mutation.gatedDeadEarly ? timing.roundInterval : .zero)
         return min(usual, gated) + restartTerm(of: host)
     }
 

@@ -172,6 +172,8 @@ public enum OperatorRequest: BitwiseCopyable, Sendable, Equatable {
     case viewShown(Epoch)
     /// Self-fence and record the reason, because XAPI has failed on this host.
     case fenceForToolstack
+    /// The manager cannot prove that a guest's writes are over ([WRITE-2]).
+    case fenceForGuest(hasLostDisk: Bool)
     /// [CONF-1]: have the next view name another pool configuration.
     case configure(ConfigurationChange)
     /// [CONF-2]: the pool configuration with this id is fully in force in this run.

@@ -98,6 +98,7 @@ extension OperatorRequest: StateCodable {
         case 14: self = .fenceForToolstack
         case 15: self = .shutDown
         case 24: self = .allAbandoned
+        case 26, 27: self = .fenceForGuest(hasLostDisk: code == 27)
         case 22, 23: self = .gate(code == 23)
         case 20, 21: self = .restart(code == 21)
         case 18, 19: self = .linksLost(code == 19)
@@ -129,6 +130,7 @@ extension OperatorRequest: StateCodable {
         case .releaseMaster: (13, HostIndex(0))
         case .viewShown(let epoch): (33 | epoch.rawValue << 8, HostIndex(0))
         case .fenceForToolstack: (14, HostIndex(0))
+        case .fenceForGuest(let hasLostDisk): (hasLostDisk ? 27 : 26, HostIndex(0))
         case .shutDown: (15, HostIndex(0))
         case .linksLost(let areLost): (areLost ? 19 : 18, HostIndex(0))
         case .restart(let isWanted): (isWanted ? 21 : 20, HostIndex(0))

@@ -68,13 +68,15 @@ extension Engine {
 private enum LastWordsText {
     static func sentence(_ reason: SelfFenceReason) -> String {
         switch reason {
-        case .leaseExpired: "no proof of life was renewed within G"
-        case .removedFromView: "the pool decided a view without this host"
+        case .leaseExpired: "it reached neither its storage nor enough hosts"
+        case .removedFromView: "the pool went on without this host"
         case .stalledFeed: "the fence loop was stopped too long between check and feed"
         case .watchdogUnavailable: "the watchdog could not be opened or fed"
         case .operatorRequest: "the operator asked for it"
         case .crashLoop: "the daemon crashed too often in a row"
         case .toolstackFailed: "XAPI failed, and a restart did not help"
+        case .guestDiskLost: "a VM lost its disk here, and only a reset lets it restart elsewhere"
+        case .guestWriteHung: "a write of a VM hung here, and only a reset lets it restart"
         }
     }
 

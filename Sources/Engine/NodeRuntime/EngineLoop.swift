@@ -254,6 +254,7 @@ public struct EngineLoop<
         switch verdict {
         case .accepted:
             watch.heard(heartbeat.sender, as: heartbeat.incarnation, now: now)
+            if let reason = heartbeat.fence { watch.heard(heartbeat.sender, fencing: reason, now: now) }
             noteHeard(heartbeat.sender, received.network, now: now)
             recorder?.take(heartbeat, at: now, before: &engine)
             engine.heartbeatReceived(heartbeat, now: now, into: &orders)
@@ -271,6 +272,7 @@ public struct EngineLoop<
             statistics.lastHeard[host][network], engine.settings.timing.heartbeatInterval
         )
         watch.heard(host, over: network, former: former, interval: interval, now: now)
+        watch.heard(host, over: network, sequence: heartbeat.sequence)
         statistics.lastHeard[host][network] = now
     }
 
@@ -359,7 +361,7 @@ public struct EngineLoop<
     // MARK: orders
 
     private mutating func carryOut(at place: Int) {
-        if publishesStatus { watch.take(orders.list[place], now: turnStartedAt) }
+        watch.take(orders.list[place], now: turnStartedAt)
         switch orders.list[place] {
         case .renewLease(let end): sink.renewLease(until: end)
         case .permitIsolation(let end): sink.permitIsolation(until: end)
@@ -378,8 +380,10 @@ public struct EngineLoop<
     }
 
     private mutating func broadcast() {
+        var outgoing = orders.heartbeat
+        outgoing.fence = watch.ownFence
         let byteCount = sendBuffer.withMutableBytes { bytes in
-            verifier.codec.encode(orders.heartbeat, into: &bytes, authenticator: &authenticator)
+            verifier.codec.encode(outgoing, into: &bytes, authenticator: &authenticator)
         }
         let own = orders.heartbeat.sender
         for row in 0..<verifier.codec.hostCount where row != own.row {

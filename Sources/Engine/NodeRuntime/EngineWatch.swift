@@ -17,6 +17,14 @@ public struct HostLoss: BitwiseCopyable, Sendable {
     public var certifiedAt = MonotonicInstant.distantFuture
     /// Its next life was heard in the same boot: it has withdrawn, and was never off ([LEAVE-5]).
     public var hasStayedUp = false
+    /// Why the view left it out; nil if its next life has taken its place.
+    public var removal: RemovalReason?
+    /// Why it has fenced itself, if one of its last heartbeats said so.
+    public var fence: SelfFenceReason?
+    /// When the first such heartbeat came; `distantFuture` without one.
+    public var fencedAt = MonotonicInstant.distantFuture
+    /// The last change of its slot, if it was heard for longer; `distantFuture` otherwise.
+    public var storageLostAt = MonotonicInstant.distantFuture
 
     /// No loss.
     public init() {}
@@ -36,6 +44,8 @@ public struct EngineFigures: BitwiseCopyable, Sendable {
     ///
     /// A clean leave is not a loss.
     public var losses = PerHost(repeating: HostLoss())
+    /// For each network: the peers of whose heartbeats about a tenth or more do not arrive.
+    public var lossyPeers = InlineArray<4, HostSet>(repeating: HostSet())
 
     /// Creates figures at zero.
     public init() {}
@@ -59,9 +69,15 @@ struct EngineWatch {
         var memberNumber = IncarnationNumber.none
         /// Its newest life that another one has followed in the same boot.
         var outlived = IncarnationNumber.none
+        /// Its newest life that has said that it fences itself.
+        var fence: (number: IncarnationNumber, reason: SelfFenceReason, at: MonotonicInstant)?
+        /// By network: its newest sequence, and which of its last 64 heartbeats came after a gap.
+        var arrivals = InlineArray<4, (sequence: UInt64, gaps: UInt64)>(repeating: (0, 0))
     }
 
     private(set) var figures = EngineFigures()
+    /// Why this host fences itself; nil while it does not.
+    private(set) var ownFence: SelfFenceReason?
     private var peers = PerHost(repeating: Peer())
     private var leaseEnd: MonotonicInstant?
     private var lowestOfMinute = TimeSpan.forever
@@ -78,6 +94,28 @@ struct EngineWatch {
             if figures.losses[host].number == former.number { figures.losses[host].hasStayedUp = true }
         }
         (peers[host].heardAs, peers[host].heardSince) = (incarnation, now)
+        peers[host].arrivals = InlineArray(repeating: (0, 0))
+    }
+
+    mutating func heard(_ host: HostIndex, fencing reason: SelfFenceReason, now: MonotonicInstant) {
+        let number = peers[host].heardAs.number
+        if peers[host].fence?.number != number { peers[host].fence = (number, reason, now) }
+        noteFence(of: host)
+    }
+
+    private mutating func noteFence(of host: HostIndex) {
+        guard let fence = peers[host].fence, fence.number == figures.losses[host].number else { return }
+        (figures.losses[host].fence, figures.losses[host].fencedAt) = (fence.reason, fence.at)
+    }
+
+    /// Counts gaps and not their lengths, so that one outage does not look like a bad link.
+    mutating func heard(_ host: HostIndex, over network: Int, sequence: UInt64) {
+        let former = peers[host].arrivals[network]
+        guard sequence > former.sequence else { return }
+        let gaps = former.gaps << 1 | (former.sequence > 0 && sequence > former.sequence + 1 ? 1 : 0)
+        peers[host].arrivals[network] = (sequence, gaps)
+        if gaps.nonzeroBitCount >= 7 { figures.lossyPeers[network].insert(host) }
+        if gaps & 0xFFFF_FFFF == 0 { figures.lossyPeers[network] = figures.lossyPeers[network].without(host) }
     }
 
     /// Counts the delay of a heartbeat; the one before it came over the same network at `former`.
@@ -97,8 +135,9 @@ struct EngineWatch {
         case .renewLease(let end): renewed(until: end, now: now)
         case .disarm: disarmed()
         case .announce(let announcement): take(announcement, now: now)
+        case .selfFence(let reason): ownFence = reason
         case .permitIsolation, .keepGateOpen, .broadcastHeartbeat, .startRound, .persist, .openWatchdog,
-            .selfFence, .fire:
+            .fire:
             break
         }
     }
@@ -137,6 +176,8 @@ struct EngineWatch {
         } else if case .viewAdopted(let view) = announcement {
             for row in 0..<HostIndex.limit {
                 follow(HostIndex(row), view.entries[HostIndex(row)], in: view.epoch, now)
+                // While high availability is off, a host may end or take a new number as it likes.
+                if view.state == .disabled { peers[HostIndex(row)].memberNumber = .none }
             }
         }
     }
@@ -160,7 +201,12 @@ struct EngineWatch {
             (loss.number, loss.removedIn, loss.removedAt) = (former, epoch, now)
             (loss.lastSignAt, loss.noticedAt) = (silence.lastSignAt, silence.noticedAt)
             loss.hasStayedUp = peers[host].outlived == former
+            loss.removal = entry.standing == .member ? nil : entry.reason
+            if let stale = peers[host].stale, peers[host].unheard?.lastSignAt ?? now > stale.noticedAt {
+                loss.storageLostAt = stale.lastSignAt
+            }
             figures.losses[host] = loss
+            noteFence(of: host)
         }
         // A view that no longer carries the life proves its death as well ([SAFE-1]).
         if entry.standing == .absent || entry.number != figures.losses[host].number { certify(host, now) }

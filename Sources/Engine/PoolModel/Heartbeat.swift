@@ -63,6 +63,8 @@ public struct Heartbeat: BitwiseCopyable, Equatable, Sendable {
     public var mayForgetUnguarded = false
     /// The sender has no lease, and waits behind its closed gate ([GATE-5]).
     public var isIsolated = false
+    /// Why the sender fences itself; it is for the history, and no engine reads or writes it.
+    public var fence: SelfFenceReason?
     /// The sequence of the sender's slot that it read back last.
     public var acknowledgedSlot: UInt64
     /// D of the sender, as in the slot.

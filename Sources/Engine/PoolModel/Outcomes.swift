@@ -14,6 +14,10 @@ public enum SelfFenceReason: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case crashLoop = 6
     /// XAPI failed on this host, and a restart did not help.
     case toolstackFailed = 7
+    /// A VM lost its disk on this host only, and nothing else could prove that its writes were over.
+    case guestDiskLost = 8
+    /// A VM had ended, and one of its writes did not ([WRITE-2]).
+    case guestWriteHung = 9
 }
 
 /// Which clause certified a host dead (section 7).

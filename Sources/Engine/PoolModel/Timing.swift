@@ -123,6 +123,8 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
         let reset = watchdog + feedPeriod + resetDelay + roundInterval
         return min(certainlyDead, max(grace + (drainTime ?? reset), reset) * Timing.clockStretch)
     }
+    /// From a host's last sign of life until its VMs may restart; the engine and every forecast use it.
+    public func certainlyDead(isGated: Bool) -> TimeSpan { isGated ? gatedDead : certainlyDead }
     /// How long one statefile I/O may take before it counts as failed.
     public var ioDeadline: TimeSpan { min(storageTimeout - roundInterval * 2, roundInterval * 2) }
     /// How soon the daemon must have done its first round after a crash.

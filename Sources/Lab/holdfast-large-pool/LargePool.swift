@@ -71,7 +71,7 @@ enum LargePool {
 
     private static func manager() throws -> AdminRouter {
         var liveset = LivesetSnapshot(hosts: names, own: 0, boot: "boot")
-        (liveset.ownNumber, liveset.isMember, liveset.phase) = (1, true, "member")
+        (liveset.ownNumber, liveset.isMember, liveset.phase) = (1, true, .member)
         (liveset.poolState, liveset.epoch) = (.active, epoch)
         liveset.members = Dictionary(uniqueKeysWithValues: names.indices.map { ($0, 1) })
         (liveset.liveset, liveset.storageLive) = (Set(names.indices), Set(names.indices))

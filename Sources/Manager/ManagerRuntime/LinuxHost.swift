@@ -4,6 +4,7 @@ package import Logging
 package import ManagerAPI
 package import ManagerCore
 package import PoolModel
+import Statefile
 import StorageAccess
 
 /// The manager's clocks and probes on Linux.
@@ -18,8 +19,18 @@ package struct LinuxHost: HostPort {
     package func now() -> MonotonicInstant { clock.now() }
     package var wallSeconds: Int64 { WallClock.secondsSince1970 }
 
-    package func missingStorages(of wanted: Set<String>) -> MissingStorages {
-        storages.missing(of: wanted, now: now())
+    package func missingStorages(of wanted: Set<String>, inUse: Set<String>) -> MissingStorages {
+        storages.missing(of: wanted, inUse: inUse, now: now())
+    }
+
+    package func servers(statefile: String) -> [String: [StorageServerName]] {
+        let hosts =
+            switch try? StatefileAddress(statefile) {
+            case .iscsi(let address): address.portals.map(\.host)
+            case .nfs(let address): [SocketAddress(address.server, defaultPort: 1)?.host ?? address.server]
+            case .path, .rados, nil: [String]()
+            }
+        return storages.servers(statefile: statefile.hasPrefix("/") ? [statefile] : hosts)
     }
     package func gatePassages(of wanted: Set<String>) -> [String: GatePassage] {
         storages.passages(of: wanted)

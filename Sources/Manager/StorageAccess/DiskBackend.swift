@@ -1,6 +1,6 @@
 import CephAccess
 package import DaemonAPI
-package import Health
+import Health
 import LinuxPlatform
 package import ManagerAPI
 package import Mounts
@@ -27,6 +27,9 @@ package protocol DiskBackend: Sendable {
     func writeLimit(of place: String) -> WriteLimit?
     /// Whether writes to the place pass this host's gate ([GATE-1]); `unknown` while it cannot be reached.
     func passage(of place: String) -> GatePassage
+    /// The names or addresses of which one must answer; empty for local storage and for a cluster.
+    func servers(of place: String) -> [String]
+
     /// Makes the storage drop a dead host's locks; false if the client is of another kind.
     ///
     /// If the host's next life would be the same client, it asks `obstacle` just before the last step.
@@ -93,6 +96,11 @@ package struct DiskBackends: Sendable {
         return (try? backend(of: place))?.passage(of: place) ?? .bypasses(GateObstacle(.vmDisk, place))
     }
 
+    /// Like `passage`, it runs no program.
+    func servers(of place: String) -> [String] {
+        (place.hasPrefix("/") ? FileBackend() : try? backend(of: place))?.servers(of: place) ?? []
+    }
+
     package func condition(of place: String, named disk: String, vm: String) -> Condition? {
         guard let backend = try? backend(of: place) else { return nil }
         if let code = backend.condition(of: place) { return Condition(code, .vm(vm), ["disk": disk]) }
@@ -116,15 +124,31 @@ package struct DiskBackends: Sendable {
 package final class StorageProbe: Sendable {
     private let wanted = Mutex<Set<String>>([])
     private let examined = Mutex<Set<String>>([])
+    private let watched = Mutex<(inUse: Set<String>, samples: Set<String>)>(([], []))
+    private let diskServers = Mutex<[String: [StorageServerName]]>([:])
+    private let resolver = Prober<[String], [StorageServerName]>(name: "hf-servers")
     private let prober = Prober<String, DiskFault>(name: "hf-storages", slack: .seconds(1))
     private let examiner = Prober<String, GatePassage>(name: "hf-passages", slack: .seconds(1))
 
     package init() {
+        resolver.start { statefiles, report in
+            for names in statefiles {
+                let servers = names.flatMap { $0.hasPrefix("/") ? FileBackend().servers(of: $0) : [$0] }
+                report(names, Self.resolve(servers), .seconds(60))
+            }
+        }
         prober.start { places, report in
             let backends = DiskBackends()
             for place in places {
                 let fault = backends.probe(place)
-                report(place, fault, DiskFault.pause(after: fault))
+                report(
+                    place,
+                    fault,
+                    DiskFault.pause(
+                        after: fault,
+                        isSample: self.watched.withLock { $0.samples.contains(place) }
+                    )
+                )
             }
         }
         examiner.start { places, report in
@@ -132,6 +156,10 @@ package final class StorageProbe: Sendable {
             for place in places {
                 // A disk that fails, or is not active yet, keeps its last answer if it has one.
                 let passage = backends.passage(of: place)
+                if passage != .unknown {
+                    let servers = Self.resolve(backends.servers(of: place))
+                    self.diskServers.withLock { $0[place] = servers.isEmpty ? nil : servers }
+                }
                 let isKept = passage == .unknown && self.examiner.poll().findings[place] == .passes
                 let unknown = GatePassage.bypasses(GateObstacle(.vmDisk, place))
                 report(
@@ -147,8 +175,25 @@ package final class StorageProbe: Sendable {
     package func passages(of places: Set<String>) -> [String: GatePassage] {
         if examined.withLock({ exchange(&$0, with: places) }) != places {
             examiner.track(Self.lanes(of: places))
+            diskServers.withLock { $0 = $0.filter { places.contains($0.key) } }
         }
         return examiner.poll().findings
+    }
+
+    /// The servers of the examined places, and of the statefile, which is given as its path or its servers.
+    package func servers(statefile: [String]) -> [String: [StorageServerName]] {
+        resolver.track([statefile: statefile.joined()])
+        var all = diskServers.withLock { $0 }
+        all[StorageServerName.statefile] = resolver.poll().findings[statefile]
+        return all
+    }
+
+    /// Behind a loopback address, each host has a server of its own.
+    private static func resolve(_ names: [String]) -> [StorageServerName] {
+        names.map { name in
+            let isLoopback = name.hasPrefix("127.") || ["::1", "localhost"].contains(name)
+            return StorageServerName(name: name, isOwn: !isLoopback && OwnHost.isNamed(name) == true)
+        }
     }
 
     /// The files of one mount hang together.
@@ -165,8 +210,15 @@ package final class StorageProbe: Sendable {
     }
 
     /// Which of `places` cannot be used; it does not block.
-    package func missing(of places: Set<String>, now: MonotonicInstant) -> MissingStorages {
+    package func missing(of places: Set<String>, inUse: Set<String> = [], now: MonotonicInstant)
+        -> MissingStorages
+    {
         if wanted.withLock({ exchange(&$0, with: places) }) != places { prober.track(Self.lanes(of: places)) }
+        if watched.withLock({ $0.inUse }) != inUse {
+            let samples = prober.poll().samples(of: inUse)
+            watched.withLock { $0 = (inUse, samples) }
+            prober.hurry(samples, isUrgent: false)
+        }
         return MissingStorages(prober.poll(), now: now)
     }
 }

@@ -51,20 +51,37 @@ final class BlockingJobs: Sendable {
                 watchdogObstacles: obstacles
             )
             findings.libvirt = HostProbes.libvirtFiles()
+            findings.addresses = (try? OwnPorts())?.hosts
+                .filter { !$0.hasPrefix("127.") && !$0.hasPrefix("fe80:") && $0 != "::1" }.sorted()
+            findings.availableMiB = HostMemory.availableMiB
             return .survey(findings)
+        case .trySystemDisk:
+            do throws(SystemError) { try trySystemDisk() } catch {
+                // Other writes report a full disk, and VMs can still start with one.
+                if error.name != "ENOSPC" { return job.failure(error.description) }
+            }
+            return .systemDisk(error: nil)
         case .duty(let source):
             do throws(CephError) {
                 return .duty(try RBDBackend(login: cephLogin).duty(source), error: nil)
             } catch {
                 return job.failure(error.description)
             }
-        case .audit(let status, let uris): return .audit(probes.measure(status, migrationURIs: uris))
+        case .audit(let status, let uris):
+            var audit = probes.measure(status, migrationURIs: uris)
+            audit.cpuModels = shared.view.cpuModels?.sorted()
+            return .audit(audit)
         case .save(let file):
             do throws(OwnFileError) { try files.write(file) } catch {
                 return job.failure("the file '\(file.name)' cannot be written: \(error)")
             }
             return .save(file, error: nil)
         }
+    }
+
+    private func trySystemDisk() throws(SystemError) {
+        let text = "\(WallClock.secondsSince1970)\n"
+        try WholeFile.write([Array(text.utf8)], as: "disk-check", in: settings.paths.stateDirectory)
     }
 
     private func answer(to call: AgentCall) -> AgentAnswer {

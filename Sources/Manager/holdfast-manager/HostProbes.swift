@@ -32,15 +32,13 @@ final class HostProbes: Sendable {
         var audit = HostAudit()
         var own: OwnPorts?
         do throws(SystemError) { own = try OwnPorts() } catch {
-            audit.warnings[Condition.Code.portsUnknown.rawValue] = [
-                "\(error): cables and MTU were not checked; allow AF_NETLINK in holdfast-manager.service"
-            ]
+            audit.warnings.append(Condition(.portsUnknown, ["error": "\(error)"]))
         }
         audit.networks = status.networks.map { measure($0, status, own) }
         audit.storage = storage(status.statefile, own)
         let daemon = AdminClient(path: settings.paths.daemonSocket, timeout: .seconds(2))
         if let figures = try? daemon.call(FiguresCommand()) { audit.take(figures, timing: status.timing) }
-        for warning in status.warnings { audit.warnings[warning.code, default: []].append(warning.message) }
+        audit.warnings += status.warnings
         examineCeph(status, own, into: &audit)
         audit.libvirt = libvirt(migrationURIs.filter { status.members.contains($0.key) })
         return audit
@@ -82,7 +80,7 @@ final class HostProbes: Sendable {
     private func storage(_ report: StatefileReport, _ own: OwnPorts?) -> HostAudit.Storage {
         var storage = HostAudit.Storage()
         storage.transport = report.transport ?? ""
-        storage.failedPaths = report.paths.filter { $0.state == "failed" }.map(\.name)
+        storage.failedPaths = report.paths.filter { $0.state == .failed }.map(\.name)
         storage.longestMilliseconds =
             (report.paths.compactMap(\.longestLatencyMicroseconds).max() ?? 0) / 1000
         storage.deadlineMilliseconds = settings.timing.derived.ioDeadline.inMilliseconds
@@ -105,7 +103,7 @@ final class HostProbes: Sendable {
     private func examineCeph(_ status: StatusReport, _ own: OwnPorts?, into audit: inout HostAudit) {
         guard let place = try? StatefileAddress(status.statefile.path) else { return }
         if status.statefile.isLive, let obstacle = StatefileSource(place).cephObstacle {
-            audit.warnings[Condition.Code.cephLock.rawValue] = [obstacle]
+            audit.warnings.append(Condition(.cephLock, ["reason": obstacle]))
         }
         guard case .rados(let address) = place else { return }
         let survey: CephPoolSurvey.Answer
@@ -113,7 +111,7 @@ final class HostProbes: Sendable {
             survey = try CephPoolSurvey(login: address.login, pool: address.pool)
                 .run(until: BootClock().now() + HostProbes.cephTimeout)
         } catch {
-            audit.warnings[Condition.Code.cephAccess.rawValue] = [error.description]
+            audit.warnings.append(Condition(.cephAccess, ["error": error.description]))
             return
         }
         var copies = HostAudit.CephCopies()
@@ -133,7 +131,8 @@ final class HostProbes: Sendable {
             extra: .milliseconds((survey.graceSeconds - CephPoolSurvey.usualGraceSeconds) * 1000)
         )
         if !cover.isEnough, status.members.count != 1 {
-            audit.warnings[Condition.Code.storageStall.rawValue] = ["\(cover)"]
+            audit.warnings.removeAll { $0.code == .storageStall }
+            audit.warnings.append(Condition(.storageStall, ["reason": "\(cover)"]))
         }
     }
 

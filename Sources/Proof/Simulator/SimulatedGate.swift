@@ -1,6 +1,7 @@
 import DaemonAPI
 import DaemonRules
 import LivesetEngine
+import ManagerAPI
 import NodeRuntime
 import PoolModel
 
@@ -60,6 +61,7 @@ extension World {
     /// Runs the shipped monitor; it stands still with the engine.
     func gateTurn(_ host: SimulatedHost) {
         guard let gate = host.gate, let run = host.run else { return }
+        followOutages(.isolated)
         gate.followPath()
         var next = host.now + .milliseconds(100)
         if !run.isFrozen(.engine, at: time), !run.isStoppedAtOrder {

@@ -49,6 +49,7 @@ extension World {
     func losePower(_ host: SimulatedHost) {
         if host.place < hosts.count { fencing.switchedOff[host.index.row] = nil }
         guard host.hasPower else { return }
+        forecastDeath(of: host)
         note(.poweredOff, on: host)
         host.hasPower = false
         tearOperations(of: host)

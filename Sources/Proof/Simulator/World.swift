@@ -53,6 +53,7 @@ package final class World {
     var truth = VMTruths()
     var explainedOrders: Set<LedgerKey> = []
     var finishedOrders: Set<StartOrderID> = []
+    var account = TrueAccount()
     /// Nil if the pool has a fixed host table.
     package internal(set) var pool: CreatedPool?
     var features = FeatureLog()

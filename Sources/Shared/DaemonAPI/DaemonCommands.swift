@@ -37,6 +37,16 @@ package struct FenceCommand: DaemonOrder {
     }
 }
 
+/// `fence-for-guest` ([WRITE-2]): the manager cannot prove that a guest's writes are over.
+package struct FenceForGuestCommand: AdminCommand {
+    package typealias Reply = Accepted
+    package static let name = "fence-for-guest"
+    /// This host had lost the guest's disk.
+    package var hasLostDisk: Bool
+
+    package init(hasLostDisk: Bool) { self.hasLostDisk = hasLostDisk }
+}
+
 /// `confirm-off` ([DEAD-4]): a fence agent or the storage target confirmed that a host is off.
 package struct ConfirmOffCommand: DaemonOrder {
     package typealias Reply = Accepted

@@ -75,6 +75,16 @@ package struct LossReport: Codable, Hashable, Sendable {
     package var certifiedAtNanoseconds: Int64 = 0
     /// It has come back without a boot.
     package var hasStayedUp = false
+    /// Why it was left out; nil if its next life has taken its place.
+    package var removal: RemovalWord?
+    /// Why it has fenced itself; nil unless a heartbeat or its slot has said so.
+    package var fence: SelfFenceWord?
+    /// When a heartbeat said so.
+    package var fencedAtNanoseconds: Int64?
+    /// Its last write to the statefile; nil unless it lived on without that.
+    package var storageLostAtNanoseconds: Int64?
+    /// Nil unless its slot has those of this life.
+    package var lastWords: String?
 
     package init() {}
 }

@@ -31,6 +31,8 @@ package struct HostReport: Codable, Sendable, Equatable {
     package var cannotPromise: Bool?
     /// It waits behind its gate when it is cut off, instead of resetting; nil for false.
     package var isGated: Bool?
+    /// If it died now: the time until its VMs may restart, in milliseconds.
+    package var restartAfterMilliseconds = 0
     /// It is not heard, and its last write may be older than its death; nil for false.
     package var mayBeOff: Bool?
     /// Whether it reports its network links as healthy.

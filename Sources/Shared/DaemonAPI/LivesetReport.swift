@@ -47,6 +47,10 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     package var recoveries: Int?
     /// A self-fence or the watchdog has ended this host's former boot.
     package var wasFenced = false
+    /// The life that failed in this host's former boot; nil after a clean end.
+    package var failedNumber: UInt32?
+    /// The present or the last time behind the closed gate; nil if this run of the daemon has had none.
+    package var cutOff: CutOff?
     /// By row: what the slots say of the managers.
     package var beats: [ManagerBeat?]?
     /// A service that restarts now would wait for a portal of the statefile.
@@ -76,5 +80,16 @@ package struct FailedLife: Codable, Hashable, Sendable {
 
     package init(row: Int, number: UInt32, removedIn: UInt64, isPartitioned: Bool = false) {
         (self.row, self.number, self.removedIn, self.isPartitioned) = (row, number, removedIn, isPartitioned)
+    }
+}
+
+/// A time in which a host had neither storage nor peers, in nanoseconds of its boot clock.
+package struct CutOff: Codable, Hashable, Sendable {
+    package var sinceNanoseconds: Int64
+    /// Nil while it lasts.
+    package var untilNanoseconds: Int64?
+
+    package init(sinceNanoseconds: Int64, untilNanoseconds: Int64?) {
+        (self.sinceNanoseconds, self.untilNanoseconds) = (sinceNanoseconds, untilNanoseconds)
     }
 }

@@ -48,7 +48,7 @@ package struct StatusReport: Codable, Sendable, Equatable {
     /// What was refused since the daemon's start, by place and cause; causes with count 0 are left out.
     package var rejections: [RejectionReport] = []
     /// What currently weakens protection here.
-    package var warnings: [WarningReport] = []
+    package var warnings: [Condition] = []
     /// How many VMs are not protected, as a sentence; the command line adds it.
     package var unprotected: String?
     /// True if XAPI restarts the VMs, so that there is no manager; absent otherwise.
@@ -128,10 +128,13 @@ package struct StatefileReport: Codable, Sendable, Equatable {
 }
 
 package struct StatefilePathReport: Codable, Sendable, Equatable {
+    package enum State: String, Codable, CaseIterable, Sendable {
+        case untried, connecting, active, standby, failed
+    }
+
     /// Where it leads.
     package var name = ""
-    /// The path's state: untried, connecting, active, standby or failed.
-    package var state = ""
+    package var state = State.untried
     /// How long it has been in that state.
     package var stateAgeMilliseconds: Int?
     /// How long its newest request took; nil before the first.
@@ -257,18 +260,5 @@ package struct RejectionReport: Codable, Sendable, Equatable {
         self.place = place
         self.cause = cause
         self.count = count
-    }
-}
-
-/// Something that weakens protection on this host.
-package struct WarningReport: Codable, Sendable, Equatable {
-    /// A stable word: `no-realtime`, `no-mlock`, `softdog`, `no-direct-io`, `limits-off`.
-    package var code: String
-    /// What it is, the consequence and the next step.
-    package var message: String
-
-    package init(code: String, message: String) {
-        self.code = code
-        self.message = message
     }
 }

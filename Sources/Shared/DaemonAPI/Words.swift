@@ -122,6 +122,10 @@ package enum SelfFenceWord: String, Codable, Sendable, CaseIterable {
     case crashLoop = "crash-loop"
     /// XAPI failed on this host.
     case toolstackFailed = "toolstack-failed"
+    /// A VM lost its disk on this host only.
+    case guestDiskLost = "guest-disk-lost"
+    /// A write of a VM that had ended hung.
+    case guestWriteHung = "guest-write-hung"
 
     /// The wire name of `reason`.
     package init(_ reason: SelfFenceReason) {
@@ -133,6 +137,8 @@ package enum SelfFenceWord: String, Codable, Sendable, CaseIterable {
         case .operatorRequest: self = .operatorRequest
         case .crashLoop: self = .crashLoop
         case .toolstackFailed: self = .toolstackFailed
+        case .guestDiskLost: self = .guestDiskLost
+        case .guestWriteHung: self = .guestWriteHung
         }
     }
 }

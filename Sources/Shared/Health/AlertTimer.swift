@@ -1,4 +1,4 @@
-import DaemonAPI
+package import DaemonAPI
 package import PoolModel
 
 /// Turns conditions into alerts: once when one has lasted for its delay, and once when it ends.

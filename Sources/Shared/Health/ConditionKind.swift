@@ -22,7 +22,7 @@ extension Condition {
         init(
             _ code: Code,
             _ severity: Severity,
-            _ message: String = "{message}",
+            _ message: String,
             consequence: String,
             remedy: String,
             xapiRemedy: String? = nil,
@@ -81,11 +81,6 @@ extension Condition {
         }
     }
 
-    /// A warning of the daemon; a code that this version lacks becomes `otherWarning`.
-    package init(_ warning: WarningReport, on host: String) {
-        self.init(Code(rawValue: warning.code) ?? .otherWarning, .host(host), ["message": warning.message])
-    }
-
     /// The sentence of the event for its end; nil if there is none.
     package var endText: String? {
         guard let end = kind.alert?.end else { return nil }
@@ -100,13 +95,4 @@ extension Condition.Code {
         guard let kind = Condition.Kind.byCode[self] else { preconditionFailure("\(self) has no row") }
         return kind
     }
-
-    /// Reads the code of a later version as `unknown`, so that the report of its host stays readable.
-    package init(from decoder: any Decoder) throws {
-        self = Condition.Code(rawValue: try decoder.singleValueContainer().decode(String.self)) ?? .unknown
-    }
-}
-
-extension WarningReport {
-    package init(_ code: Condition.Code, message: String) { self.init(code: code.rawValue, message: message) }
 }

@@ -1,167 +1,6 @@
-import DaemonAPI
+package import DaemonAPI
 import PoolModel
 
-extension Condition {
-    /// The names of the conditions, on which scripts may rely; each has one row in `Kind.all`.
-    package enum Code: String, Codable, CaseIterable, Sendable {
-        // The pool's state, and this host's place in it.
-        case poolNotActive = "pool-not-active"
-        case notMember = "not-member"
-        case left
-        case ownHoldOut = "own-hold-out"
-        case joiningWithFaults = "joining-with-faults"
-        case joining
-        case ownMaintenance = "own-maintenance"
-        case poolEnabling = "pool-enabling"
-        case cannotFailOver = "cannot-fail-over"
-        case watchdogNotArmed = "watchdog-not-armed"
-        case isolated
-        case isolatedEmpty = "isolated-empty"
-        case noLease = "no-lease"
-        case noLeaseHelp = "no-lease-help"
-        case oneHost = "one-host"
-        case twoHosts = "two-hosts"
-        case mixedVersions = "mixed-versions"
-        case unknown
-        // The other hosts.
-        case statefileAbandoned = "statefile-abandoned"
-        case hostUnguarded = "host-unguarded"
-        case heartbeatsLost = "heartbeats-lost"
-        case hostUnheard = "host-unheard"
-        case heartbeatsLate = "heartbeats-late"
-        case hostDeaf = "host-deaf"
-        case hostAbsent = "host-absent"
-        case hostJoining = "host-joining"
-        case hostHeldOut = "host-held-out"
-        case majorityWait = "majority-wait"
-        case hostInMaintenance = "host-in-maintenance"
-        case cannotArm = "cannot-arm"
-        case noAnswer = "no-answer"
-        case clockApart = "clock-apart"
-        case noCoordinator = "no-coordinator"
-        case coordinatorGone = "coordinator-gone"
-        case xapiFailed = "xapi-failed"
-        case xapiWaits = "xapi-waits"
-        case xapiUnreachable = "xapi-unreachable"
-        case fenceAgentLied = "fence-agent-lied"
-        case agentNotVerified = "agent-not-verified"
-        // The statefile.
-        case statefileLost = "statefile-lost"
-        case statefileUnusable = "statefile-unusable"
-        case storageLost = "storage-lost"
-        case majorityLease = "majority-lease"
-        case statefileHangs = "statefile-hangs"
-        case pathFailed = "path-failed"
-        case statefileDivided = "statefile-divided"
-        case statefileWentBack = "statefile-went-back"
-        case statefileMoved = "statefile-moved"
-        case hostNameTwice = "host-name-twice"
-        case multipathRepeatsDenied = "multipath-repeats-denied"
-        case cephLock = "ceph-lock"
-        case cephAccess = "ceph-access"
-        case cephMinSize = "ceph-min-size"
-        case storageStall = "storage-stall"
-        case onePortal = "one-portal"
-        case oneServer = "one-server"
-        case onePath = "one-path"
-        case slowStorage = "slow-storage"
-        case slowRound = "slow-round"
-        case noDirectIO = "no-direct-io"
-        case otherMajorityLease = "other-majority-lease"
-        // The heartbeat networks.
-        case networkHold = "network-hold"
-        case linkDown = "link-down"
-        case linkUnproved = "link-unproved"
-        case linkSettling = "link-settling"
-        case networkFailed = "network-failed"
-        case networkUnheard = "network-unheard"
-        case oneNetwork = "one-network"
-        case sharedPort = "shared-port"
-        case oneCable = "one-cable"
-        case bridgeSTP = "bridge-stp"
-        case slowLACP = "slow-lacp"
-        case bondUnmonitored = "bond-unmonitored"
-        case leasedAddress = "leased-address"
-        case smallMTU = "small-mtu"
-        case smallPathMTU = "small-path-mtu"
-        case mtuNotMeasured = "mtu-not-measured"
-        case longSilence = "long-silence"
-        case delayNotMeasured = "delay-not-measured"
-        case noLinkEvidence = "no-link-evidence"
-        case portsUnknown = "ports-unknown"
-        case portMissing = "port-missing"
-        case portUnused = "port-unused"
-        case witnessUnheard = "witness-unheard"
-        case smallSendBuffer = "small-send-buffer"
-        // The watchdog, and the daemon's own set-up.
-        case resetsNothing = "resets-nothing"
-        case maySleep = "may-sleep"
-        case otherTimes = "other-times"
-        case softdog
-        case softdogAllowed = "softdog-allowed"
-        case softdogPanic = "softdog-panic"
-        case virtualHost = "virtual-host"
-        case noGate = "no-gate"
-        case nowayout
-        case noRealtime = "no-realtime"
-        case noMlock = "no-mlock"
-        case noSysrq = "no-sysrq"
-        case noGuestCgroup = "no-guest-cgroup"
-        case noMachineProof = "no-machine-proof"
-        case sameMachineID = "same-machine-id"
-        case noPretimeout = "no-pretimeout"
-        case removalLimitOff = "removal-limit-off"
-        case selfFenceLimitOff = "self-fence-limit-off"
-        case crashLimitOff = "crash-limit-off"
-        case poolConfiguration = "pool-configuration"
-        case restartWaits = "restart-waits"
-        case otherWarning = "other-warning"
-        // The managers and their hypervisors.
-        case managerDown = "manager-down"
-        case managerSilent = "manager-silent"
-        case managerFailed = "manager-failed"
-        case notChecked = "not-checked"
-        case libvirtDown = "libvirt-down"
-        case noHook = "no-hook"
-        case guestsStartAtBoot = "guests-start-at-boot"
-        case autostartTwice = "autostart-twice"
-        case autostart
-        case noMigration = "no-migration"
-        case mixedHypervisors = "mixed-hypervisors"
-        // The VMs, and the room for them.
-        case vmTwice = "vm-twice"
-        case vmMayRunTwice = "vm-may-run-twice"
-        case vmMissing = "vm-missing"
-        case vmHalted = "vm-halted"
-        case vmDown = "vm-down"
-        case vmNotRunning = "vm-not-running"
-        case vmAtRisk = "vm-at-risk"
-        case vmCutOff = "vm-cut-off"
-        case vmOffBridge = "vm-off-bridge"
-        case ruleBroken = "rule-broken"
-        case overCommitted = "over-committed"
-        case noRoom = "no-room"
-        case noVMProtected = "no-vm-protected"
-        case noRoomReserved = "no-room-reserved"
-        case rackNotTolerated = "rack-not-tolerated"
-        case vmCannotStart = "vm-cannot-start"
-        case vmInDoubt = "vm-in-doubt"
-        case vmObstacle = "vm-obstacle"
-        case vmCannotMigrate = "vm-cannot-migrate"
-        case vmMedium = "vm-medium"
-        case deadUplink = "dead-uplink"
-        case localNetwork = "local-network"
-        case duplicateMAC = "duplicate-mac"
-        case nfsMount = "nfs-mount"
-        case shortDiskWait = "short-disk-wait"
-        case diskOnDRBD = "disk-on-drbd"
-        case untriedStorage = "untried-storage"
-        case vmNotChecked = "vm-not-checked"
-        case vmUnprotected = "vm-unprotected"
-    }
-}
-
-// A row without a message shows the one that its source has written.
 extension Condition.Kind {
     private typealias Alert = Condition.Alert
 
@@ -271,7 +110,7 @@ extension Condition.Kind {
         Self(
             .noLease,
             .error,
-            "{host} has no lease: it is about to fence itself",
+            "{host} reaches neither its storage nor enough hosts: it is about to fence itself",
             consequence: "Its VMs restart on other hosts.",
             remedy: ""
         ),
@@ -401,8 +240,31 @@ extension Condition.Kind {
         Self(
             .cannotArm,
             .error,
+            "it cannot be armed: {error}",
             consequence: "The host takes no part in high availability.",
-            remedy: "Repair what is named, then see 'holdfast status' on that host."
+            remedy: "Repair that, then see 'holdfast status' on {host}."
+        ),
+        Self(
+            .managerUnseen,
+            .error,
+            "its manager {silence}",
+            consequence: "It is not known whether the host can be armed.",
+            remedy:
+                "Start holdfastd and holdfast-manager there. If they run, their journal says why they cannot write."
+        ),
+        Self(
+            .otherStatefile,
+            .error,
+            "its configuration names the statefile {own}, not {path}",
+            consequence: "The host cannot be armed.",
+            remedy: "Change it there, and restart holdfastd."
+        ),
+        Self(
+            .daemonDown,
+            .error,
+            "its daemon does not answer: {error}",
+            consequence: "The host takes no part in high availability.",
+            remedy: "See 'systemctl status holdfastd' on {host}."
         ),
         Self(
             .noAnswer,
@@ -430,19 +292,21 @@ extension Condition.Kind {
         Self(
             .coordinatorGone,
             .critical,
-            "the coordinator {host} has left without a death certificate, so no VM is restarted",
+            "the coordinator {host} is gone, but not known to be off, so no VM is restarted",
             consequence: "No VM is restarted when its host fails.",
             remedy: "See 'holdfast why {host}'."
         ),
         Self(
             .xapiFailed,
             .critical,
+            "XAPI does not answer on {host}: {error}",
             consequence: "XAPI cannot start or stop VMs on that host.",
-            remedy: "Run 'xe-toolstack-restart' there."
+            remedy: "See /var/log/xensource.log there, and run 'xe-toolstack-restart'."
         ),
         Self(
             .xapiWaits,
             .critical,
+            "XAPI has just started, and waits up to 30 minutes for each disabled host: {hosts}",
             consequence: "No VM is restarted when its host fails.",
             remedy: "Enable that host with 'xe host-enable', or shut it down."
         ),
@@ -487,6 +351,15 @@ extension Condition.Kind {
             )
         ),
         Self(
+            .hostServesStatefile,
+            .critical,
+            "{host} itself serves the statefile",
+            consequence: "When it fails, no VM is restarted, and the other hosts are reset.",
+            remedy:
+                "Run 'holdfast statefile move' to storage outside the pool. If the address moves to a standby "
+                + "server, name it with 'holdfast pool set floating-addresses=ADDRESS'."
+        ),
+        Self(
             .statefileUnusable,
             .error,
             "the statefile {path} cannot be used: {error}",
@@ -515,13 +388,15 @@ extension Condition.Kind {
         Self(
             .majorityLease,
             .error,
-            "{message}; it fences itself then, unless the storage is back",
+            "storage is away; {host} lives on with {partners} for another {seconds} s; it fences itself then, "
+                + "unless the storage is back",
             consequence: "All VMs stop then.",
             remedy: ""
         ),
         Self(
             .statefileHangs,
             .error,
+            "the statefile does not answer: {error}",
             consequence: "The host is about to lose the statefile.",
             remedy: "Repair this host's path to the storage."
         ),
@@ -535,42 +410,50 @@ extension Condition.Kind {
         Self(
             .statefileDivided,
             .critical,
+            "{host} reads and writes another copy of the statefile than {hosts}",
             consequence: "Hosts use different copies of the statefile, and VMs may run twice.",
             remedy: "See docs/how-to/storage.md."
         ),
         Self(
             .statefileWentBack,
             .warning,
+            "the statefile went back to an older state: a snapshot was restored, or a replica fell back",
             consequence: "The pool may have lost decisions.",
             remedy: "See docs/how-to/storage.md."
         ),
         Self(
             .statefileMoved,
             .warning,
+            "the pool's statefile is {path} now, and {file} still names {former}",
             consequence: "A host that loses its state directory would use the old statefile.",
-            remedy: "Copy the line from the message into [statefile]."
+            remedy: "Write '{line}' into [statefile]."
         ),
         Self(
             .hostNameTwice,
             .critical,
+            "another machine writes to the statefile under the name of {host}, in the boot {boot}",
             consequence: "The pool cannot tell which of them runs its VMs.",
             remedy: "Stop holdfastd on the other machine."
         ),
         Self(
             .multipathRepeatsDenied,
             .critical,
-            consequence: "A running host can be certified dead.",
+            "statefile {path} is on multipath or NBD, which can repeat a write, but "
+                + "statefile.path-may-repeat-writes = false says that it does not",
+            consequence: "The VMs of a running host can be started a second time.",
             remedy: "Remove that setting."
         ),
         Self(
             .cephLock,
             .critical,
+            "a lock of Ceph can stall the statefile: {reason}",
             consequence: "When one host dies, no VM restarts for a long time, and all hosts may be reset.",
             remedy: "Run 'holdfast statefile move' with that address."
         ),
         Self(
             .cephAccess,
             .critical,
+            "Ceph does not answer the checks: {error}",
             consequence:
                 "A daemon that restarts cannot take over the statefile. The Ceph pool was not checked.",
             remedy: "Run the Ceph command that the message names."
@@ -589,6 +472,7 @@ extension Condition.Kind {
         Self(
             .storageStall,
             .warning,
+            "the pool may not outlast a stall of its storage: {reason}",
             consequence: "When one host dies, the VMs of all hosts may stop.",
             remedy: "Make one of these changes. Accept the finding only if you measured a shorter stall."
         ),
@@ -637,14 +521,16 @@ extension Condition.Kind {
         Self(
             .noDirectIO,
             .warning,
+            "statefile {path}: its filesystem refuses O_DIRECT",
             consequence: "The page cache may hide a lost path for a while.",
             remedy: "Use a block device, or a file system with O_DIRECT."
         ),
         Self(
             .otherMajorityLease,
             .warning,
+            "timing.majority-lease is {wanted}, but the statefile was formatted for {stated}",
             consequence: "A death that stalls the storage may reset all hosts.",
-            remedy: "Do what the message says."
+            remedy: "Run 'xe pool-ha-disable' and 'xe pool-ha-enable'."
         ),
     ]
 
@@ -688,6 +574,22 @@ extension Condition.Kind {
             remedy: "Check the cables and switch ports of the heartbeat networks."
         ),
         Self(
+            .addressMissing,
+            .error,
+            "{host} does not have its heartbeat address {address} on any interface",
+            consequence: "It is not heard on that network.",
+            remedy: "Bring the address back; 'ip address' shows what the host has.",
+            alert: .general
+        ),
+        Self(
+            .packetLoss,
+            .error,
+            "{host} loses many packets on the network {network}",
+            consequence: "If that gets worse, the host can be fenced.",
+            remedy: "Check its cable, card and switch port; 'ip -s link' shows errors.",
+            alert: .general
+        ),
+        Self(
             .networkUnheard,
             .warning,
             "it does not hear {peers} on network {network}",
@@ -697,6 +599,7 @@ extension Condition.Kind {
         Self(
             .oneNetwork,
             .warning,
+            "one heartbeat network: a single switch or cable can partition the pool",
             consequence: "One switch can divide the pool, and the smaller side is then fenced.",
             remedy: "Add a second heartbeat network on another switch."
         ),
@@ -718,6 +621,7 @@ extension Condition.Kind {
         Self(
             .bridgeSTP,
             .warning,
+            "the bridge {bridge} runs STP, and blocks a link for {seconds} s each time it comes back",
             consequence:
                 "A link that drops for a second is blocked for half a minute, which can fence the host.",
             remedy: "Turn STP off on that bridge: 'nmcli con mod NAME bridge.stp no', or 'bridge_stp off'."
@@ -725,6 +629,7 @@ extension Condition.Kind {
         Self(
             .slowLACP,
             .warning,
+            "the bond {bond} uses slow LACP",
             consequence:
                 "A member that stops forwarding is used for up to 90 s, and the VMs on it wait that long.",
             remedy: "Set lacp_rate=fast on the bond and on the switch."
@@ -732,14 +637,16 @@ extension Condition.Kind {
         Self(
             .bondUnmonitored,
             .warning,
+            "the bond {bond} does not monitor its links",
             consequence: "The bond keeps using a card that has lost its link, which can fence the host.",
             remedy: "Set miimon=100 on the bond."
         ),
         Self(
             .leasedAddress,
             .warning,
+            "the address {address}, which the heartbeats or the storage use, comes from DHCP or a router",
             consequence:
-                "If its lease ends during an outage, the host can stay cut off for minutes afterwards.",
+                "If the address expires during an outage, the host can stay cut off for minutes afterwards.",
             remedy: "Make the address static."
         ),
         Self(
@@ -782,39 +689,45 @@ extension Condition.Kind {
         Self(
             .noLinkEvidence,
             .warning,
+            "no port was found below a heartbeat address, and no network has a ping target",
             consequence: "When the network splits, the host with the broken cable may be the one that stays.",
             remedy: "Set 'interfaces' or 'ping-target'."
         ),
         Self(
             .portsUnknown,
             .warning,
+            "its network ports cannot be listed: {error}",
             consequence: "Cables and MTU were not checked.",
             remedy: "Allow AF_NETLINK in holdfast-manager.service."
         ),
         Self(
             .portMissing,
             .warning,
+            "a port that {file} names is missing: {port}",
             consequence: "That link does not count in a partition.",
             remedy: "Repair the port, or correct 'interfaces'."
         ),
         Self(
             .portUnused,
             .warning,
+            "heartbeat network {network}: port {port} has never had a carrier",
             consequence: "That link does not count in a partition.",
             remedy: "Connect the port and turn it on, or correct 'interfaces'."
         ),
         Self(
             .witnessUnheard,
             .warning,
+            "heartbeat network {network}: ping target {target} has not answered since the daemon's start",
             consequence: "The ping target does not count in a partition.",
             remedy: "Check it with 'ping', or correct 'ping-target'."
         ),
         Self(
             .smallSendBuffer,
             .warning,
+            "network {network}: its socket has a send buffer of {bytes} bytes, and {peers} peers need {needed}",
             consequence:
                 "While several peers are without power, the others may not hear this host for up to 3 s.",
-            remedy: "Run the daemon under its systemd unit, or set net.core.wmem_max as the message says."
+            remedy: "Run the daemon under its systemd unit, or set net.core.wmem_max = {needed}."
         ),
     ]
 
@@ -822,36 +735,43 @@ extension Condition.Kind {
         Self(
             .resetsNothing,
             .critical,
+            "watchdog {path} does not protect {host}: {reason}",
             consequence: "Its VMs may run twice.",
-            remedy: "Leave the pool, and load the module without that parameter."
+            remedy: "Run 'holdfast host maintenance on', and load {module} without that parameter."
         ),
         Self(
             .maySleep,
             .critical,
+            "systemd may suspend {host} while it is armed: {error}",
             consequence: "Its VMs may run twice when it wakes up.",
             remedy: "Run 'systemctl mask sleep.target'."
         ),
         Self(
             .otherTimes,
             .critical,
+            "the timing of {host} is {timing}, but the statefile was formatted for another choice",
             consequence: "A healthy host can be fenced because its heartbeats count as late.",
-            remedy: "Use the same timing on every host."
+            remedy: "Use the same timing on every host.",
+            xapiRemedy: "Run 'xe pool-ha-disable' and 'xe pool-ha-enable'."
         ),
         Self(
             .softdog,
             .warning,
+            "watchdog {path} is the kernel's software watchdog, which does not reset a host whose kernel hangs",
             consequence: "A hung kernel is not reset, and its VMs may then run twice.",
             remedy: "Use a hardware watchdog (docs/how-to/watchdogs.md)."
         ),
         Self(
             .softdogAllowed,
             .note,
+            "fencing.allow-softdog = true",
             consequence: "The host would accept a watchdog that cannot reset a hung kernel.",
             remedy: "Remove the setting if the host has a hardware watchdog."
         ),
         Self(
             .softdogPanic,
             .warning,
+            "watchdog {path} does not fire after a kernel panic, and kernel.panic = 0",
             consequence: "A host whose kernel has panicked hangs until somebody resets it.",
             remedy: "Set kernel.panic = 5 in /etc/sysctl.d."
         ),
@@ -866,12 +786,16 @@ extension Condition.Kind {
         Self(
             .virtualHost,
             .warning,
+            "it is itself a virtual machine: {evidence}",
             consequence: "Its clock does not count a pause, so its VMs may then run twice.",
-            remedy: "Never pause it, or restore it from a snapshot with memory, while it is a member."
+            remedy:
+                "Do not pause it, restore it from a snapshot with memory, or migrate it with a stop of more than "
+                + "{limit}."
         ),
         Self(
             .nowayout,
             .note,
+            "watchdog {path} cannot be stopped once it is armed (nowayout)",
             consequence:
                 "A process feeds it while the daemon is stopped. Killing that process resets the host.",
             remedy: "None is needed."
@@ -879,24 +803,28 @@ extension Condition.Kind {
         Self(
             .noRealtime,
             .warning,
+            "the {thread} thread: {error}",
             consequence: "A busy host may feed its watchdog late and be reset.",
             remedy: "Run the daemon under its systemd unit."
         ),
         Self(
             .noMlock,
             .warning,
+            "memory is not locked ({error})",
             consequence: "A host that swaps may feed its watchdog late and be reset.",
             remedy: "Run the daemon under its systemd unit."
         ),
         Self(
             .noSysrq,
             .note,
+            "{path} cannot be written",
             consequence: "Only the watchdog resets this host, which takes some seconds longer.",
             remedy: "Use a kernel with sysrq, or name its file in fencing.sysrq."
         ),
         Self(
             .noGuestCgroup,
             .note,
+            "fencing.guest-cgroup is not set",
             consequence: "The VMs of a host that fences itself restart later than they could.",
             remedy:
                 "On a host with cgroup v2, set fencing.guest-cgroup in holdfast.toml; for libvirt it is "
@@ -905,6 +833,7 @@ extension Condition.Kind {
         Self(
             .noMachineProof,
             .warning,
+            "nothing identifies its hardware: {reason}",
             consequence:
                 "After a power cut of the whole pool, this host waits for 'holdfast host confirm-dead'.",
             remedy: "Give the board a UUID, or name a file that differs in a clone in host.hardware-id-file."
@@ -912,51 +841,53 @@ extension Condition.Kind {
         Self(
             .sameMachineID,
             .warning,
+            "{host} has the same machine-id as {hosts}: they are clones of one disk",
             consequence: "systemd, DHCP and libvirt can mistake the hosts for one machine.",
             remedy: "Remove /etc/machine-id, run systemd-machine-id-setup and reboot."
         ),
         Self(
             .noPretimeout,
             .warning,
+            "fencing.watchdog-pretimeout is set, but watchdog {path} ({identity}) offers none",
             consequence: "No dump is written.",
             remedy: "Use another watchdog, or remove the setting."
         ),
         Self(
             .removalLimitOff,
             .warning,
+            "policy.removal-limit = 0",
             consequence: "A host that keeps failing is admitted again each time.",
             remedy: "Set policy.removal-limit."
         ),
         Self(
             .selfFenceLimitOff,
             .warning,
+            "policy.self-fence-limit = 0",
             consequence: "A host that keeps failing is admitted again each time.",
             remedy: "Set policy.self-fence-limit."
         ),
         Self(
             .crashLimitOff,
             .warning,
+            "policy.crash-limit = 0",
             consequence: "A host whose daemon keeps crashing is not fenced.",
             remedy: "Set policy.crash-limit."
         ),
         Self(
             .poolConfiguration,
             .warning,
+            "a change of the pool's configuration is held up: {error}",
             consequence: "Further changes of the pool wait.",
             remedy: "Repair what the message names."
         ),
         Self(
             .restartWaits,
             .warning,
+            "the requested restart waits, because the new daemon would fail: {error}",
             consequence: "The old daemon keeps running.",
             remedy: "Repair what the message names (docs/how-to/configure.md)."
         ),
-        Self(
-            .otherWarning,
-            .warning,
-            consequence: "This weakens the protection of the host's VMs.",
-            remedy: "Do what the message says."
-        ),
+
     ]
 
     private static let managers: [Self] = [
@@ -978,6 +909,7 @@ extension Condition.Kind {
         Self(
             .managerFailed,
             .error,
+            "the manager of {host} cannot do its work: {error}",
             consequence: "The host may not start VMs, or may forget their changes.",
             remedy: ""
         ),
@@ -994,6 +926,13 @@ extension Condition.Kind {
             "libvirtd cannot be used: {error}",
             consequence: "No VM can start on this host.",
             remedy: "See 'systemctl status libvirtd' on {host}."
+        ),
+        Self(
+            .systemDiskFailed,
+            .critical,
+            "{host} cannot write to its system disk: {error}",
+            consequence: "No VM can start on this host.",
+            remedy: "Run 'holdfast host maintenance on {host}', and repair the disk."
         ),
         Self(
             .noHook,
@@ -1045,6 +984,14 @@ extension Condition.Kind {
                 + " fit no older one.",
             remedy:
                 "Finish the upgrade (docs/how-to/upgrade-libvirt.md). Until then, define VMs on older hosts."
+        ),
+        Self(
+            .mixedProcessors,
+            .warning,
+            "the hosts' processors differ; every host has the CPU model {model}",
+            consequence:
+                "A VM with host-model or host-passthrough cannot migrate to a host that lacks one of its features.",
+            remedy: "Give such VMs that model with 'virsh edit', and restart them."
         ),
     ]
 
@@ -1099,12 +1046,61 @@ extension Condition.Kind {
             remedy: "See why with 'holdfast why {vm}'."
         ),
         Self(
+            .guestAgentMissing,
+            .error,
+            "{vm} runs, but its guest agent has not answered since its start",
+            consequence: "Its boot may hang, and guest-heartbeat does not watch it.",
+            remedy: "Look at its console. If it has no agent, install one or run 'holdfast vm set {vm} "
+                + "guest-heartbeat=off'.",
+            alert: .general
+        ),
+        Self(
+            .vmsUnknown,
+            .error,
+            "it is not known whether {vms} still run, because {host} does not report",
+            consequence: "A VM that crashes there is not restarted.",
+            remedy: "Run 'holdfast status' and 'virsh list' on {host}.",
+            alert: .general
+        ),
+        Self(
+            .vmInLine,
+            .pending,
+            "{vm} {state}, as planned",
+            consequence: "It starts when its turn has come.",
+            remedy: ""
+        ),
+        Self(
+            .vmStoppedForWork,
+            .pending,
+            "{vm} is stopped for work on {place}: {state}",
+            consequence: "It starts again by itself.",
+            remedy: "Finish the work on {place}.",
+            alert: Alert(.vmDown, after: .seconds(1800), end: (.vmBack, "{vm} is no longer down"))
+        ),
+        Self(
             .vmAtRisk,
             .critical,
             "no other host would restart {vm} if {place} failed: {reason}",
             consequence: "The VM is not protected.",
-            remedy: "See why with 'holdfast pool check --vms'.",
+            remedy: "Give another host what it lacks; 'holdfast why {vm}' lists that for each.",
             alert: Alert(.vmAtRisk)
+        ),
+        Self(
+            .hostServesDisk,
+            .critical,
+            "{vm} stops when {place} fails, which serves its disk",
+            consequence: "The VM is not protected.",
+            remedy:
+                "Move the disk to storage outside the pool. If the address moves to a standby server, name it with "
+                + "'holdfast pool set floating-addresses=ADDRESS'.",
+            alert: Alert(.vmAtRisk)
+        ),
+        Self(
+            .vmAtRiskForWork,
+            .pending,
+            "no other host would restart {vm} while {place} is in maintenance",
+            consequence: "The VM is not protected meanwhile.",
+            remedy: "Finish the work on {place}."
         ),
         Self(
             .vmCutOff,
@@ -1125,6 +1121,7 @@ extension Condition.Kind {
         Self(
             .ruleBroken,
             .error,
+            "a placement rule is broken: {reason}",
             consequence: "The VMs do not run where the operator wants them.",
             remedy: "See 'holdfast pool rebalance --dry-run'.",
             alert: Alert(.ruleBroken)
@@ -1171,32 +1168,45 @@ extension Condition.Kind {
             remedy: "'holdfast host what-if RACK' says why."
         ),
         Self(
+            .rackTooLarge,
+            .warning,
+            "the rack {rack} has half of the hosts or more",
+            consequence:
+                "The other hosts are no majority. They are reset if the storage stalls when that rack fails.",
+            remedy: "Spread the hosts over three racks or more."
+        ),
+        Self(
             .vmCannotStart,
             .warning,
+            "no host can start {vm}: {reason}",
             consequence: "The VM stays down once it stops.",
             remedy: "Repair the hosts, or correct the VM with 'virsh edit' on its home."
         ),
         Self(
             .vmInDoubt,
             .warning,
+            "it is not started without the operator: {reason}",
             consequence: "The VM is not started, also not after a host failure.",
-            remedy: "See 'holdfast why VM'."
+            remedy: "See 'holdfast why {vm}'."
         ),
         Self(
             .vmObstacle,
             .warning,
+            "it cannot restart everywhere: {reason}",
             consequence: "The VM cannot restart on that host.",
             remedy: "Give the host what it lacks, such as the same shared disk under the same path."
         ),
         Self(
             .vmCannotMigrate,
             .warning,
+            "it cannot migrate{reason}",
             consequence: "Maintenance and reboots of its host must stop the VM.",
             remedy: "Remove what binds the VM to its host, or accept the stop."
         ),
         Self(
             .vmMedium,
             .warning,
+            "{place} cannot read the medium {media}",
             consequence:
                 "On that host the VM runs with an empty drive. A cloud-init guest can lose its address.",
             remedy:
@@ -1205,12 +1215,14 @@ extension Condition.Kind {
         Self(
             .deadUplink,
             .warning,
+            "{network} has lost its uplink on {place}",
             consequence: "On that host the VM is cut off from its network. The host is its last choice.",
             remedy: "Check the cable and the switch port; 'ip link' shows NO-CARRIER."
         ),
         Self(
             .localNetwork,
             .warning,
+            "its network '{network}' ends at each host",
             consequence:
                 "On another host the VM loses its neighbours on that network, and its forwarded ports.",
             remedy: "Put the VM on a bridge that all hosts have, or keep the neighbours together with a rule."
@@ -1218,6 +1230,7 @@ extension Condition.Kind {
         Self(
             .duplicateMAC,
             .warning,
+            "the VM '{other}' has its MAC address {address} too",
             consequence: "On one network, the two VMs take each other's packets.",
             remedy: "Give one of them another address with 'virsh edit' on its home."
         ),
@@ -1250,6 +1263,7 @@ extension Condition.Kind {
         Self(
             .nfsMount,
             .warning,
+            "a mount of its disks is weak: {reason}",
             consequence: "The locks on the VM's disks delay its restart, or do not protect the disks.",
             remedy:
                 "Mount the export with vers=4.1 over TCP, and use unique host names."
@@ -1257,12 +1271,14 @@ extension Condition.Kind {
         Self(
             .vmNotChecked,
             .note,
+            "not checked: {parts}",
             consequence: "The VM can fail to start on another host, although the pool counts on that host.",
             remedy: "Compare that part on all hosts yourself, or start the VM once on each."
         ),
         Self(
             .vmUnprotected,
             .note,
+            "it {state}",
             consequence: "The VM stays down when its host fails.",
             remedy: "Run 'holdfast vm protect NAME'."
         ),

@@ -5,7 +5,7 @@ extension StatusReport {
     ///
     /// `managers` are those that its manager has found; there are none below XAPI.
     package func conditions(with managers: [Condition]) -> [Condition] {
-        let own = warnings.map { Condition($0, on: host) }
+        let own = warnings
         if hasLeft, managers.contains(where: { $0.code == .hostInMaintenance && $0.subject == .host(host) }) {
             return ([Condition(.ownMaintenance, .host(host))] + own).ranked
         }
@@ -110,8 +110,9 @@ private struct HostConditions {
             found.append(Condition(.noGate, own, ["reason": obstacle.description]))
         }
         if report.lease.ground == .none { found.append(Condition(.noLease, own)) }
-        if let sentence = report.lease.majoritySentence {
-            found.append(Condition(.majorityLease, own, ["message": sentence]))
+        if let partners = report.lease.partners, let left = report.lease.majorityLeftMilliseconds {
+            let details = ["partners": partners.joined(separator: ", "), "seconds": "\(left / 1000)"]
+            found.append(Condition(.majorityLease, own, details))
         }
         return found + (report.lease.partners ?? []).map { Condition(.storageLost, .host($0)) }
     }
@@ -119,10 +120,10 @@ private struct HostConditions {
     private var statefile: [Condition] {
         let statefile = report.statefile
         guard !statefile.isLive else {
-            let failed = statefile.paths.filter { $0.state == "failed" }
+            let failed = statefile.paths.filter { $0.state == .failed }
             let hang = statefile.isHanging ? statefile.error : nil
             return failed.map { Condition(.pathFailed, own, ["path": $0.name]) }
-                + [hang].compactMap { $0.map { Condition(.statefileHangs, own, ["message": $0]) } }
+                + [hang].compactMap { $0.map { Condition(.statefileHangs, own, ["error": $0]) } }
         }
         // Such a host only reads so far.
         let isWaiting = report.joinObstacle?.obstacle == .earlierLife || report.secondsToJoin != nil

@@ -49,6 +49,9 @@ package struct OwnPorts: Sendable {
         return addresses.first { $0.bytes == bytes && (zone == nil || zone == $0.port) }?.port
     }
 
+    /// Every address as text.
+    package var hosts: [String] { addresses.compactMap { SocketAddress(bytes: $0.bytes, port: 0)?.host } }
+
     /// Every address of the same kind, IPv4 or IPv6, for messages: `10.77.0.1 (eth0)`.
     package func list(ofByteCount byteCount: Int) -> [String] {
         addresses.filter { $0.bytes.count == byteCount }.compactMap { entry in

@@ -1,4 +1,5 @@
 import DaemonAPI
+import Health
 import ManagerAPI
 import Statefile
 import Testing
@@ -20,7 +21,7 @@ struct EnableCheckTests {
         var report = HostListReport()
         report.hosts = SampleReports.names.map { name in
             var host = HostSummary()
-            (host.name, host.state, host.reportAgeMilliseconds) = (name, "disabled", 2000)
+            (host.name, host.state, host.reportAgeMilliseconds) = (name, .disabled, 2000)
             host.facts = HostFacts(status, watchdogObstacles: [])
             return host
         }
@@ -45,7 +46,7 @@ struct EnableCheckTests {
             }
         )
         #expect(check.hosts.map { $0.obstacles.isEmpty } == [true, true, false])
-        #expect(check.hosts[2].obstacles[0].hasPrefix("its manager has written nothing for 45.0 s"))
+        #expect(check.hosts[2].obstacles[0].text().hasPrefix("its manager has written nothing for 45.0 s"))
     }
 
     @Test(
@@ -56,12 +57,14 @@ struct EnableCheckTests {
         let report = pool { hosts in
             hosts[0].facts?.unheard = ["lab2"]
             hosts[1].facts?.statefile = "/srv/other"
-            hosts[2].facts?.obstacles = ["/dev/watchdog is held by sbd (process 7)"]
+            hosts[2].facts?.obstacles = [Condition(.cannotArm, ["error": "sbd holds /dev/watchdog"])]
         }
         let check = EnableCheck(report, statefile: wanted)
         #expect(!check.isReady)
-        #expect(check.hosts[0].obstacles == ["it does not hear lab2 over any heartbeat network"])
-        #expect(check.hosts[1].obstacles[0].contains("names the statefile /srv/other, not /srv/statefile"))
+        #expect(check.hosts[0].obstacles.map { $0.text() } == ["lab1 does not hear lab2"])
+        #expect(
+            check.hosts[1].obstacles[0].text().contains("names the statefile /srv/other, not /srv/statefile")
+        )
         #expect(check.hosts[2].obstacles.count == 1)
         #expect(
             EnableCheck(report).hosts[1].obstacles.isEmpty,
@@ -81,7 +84,7 @@ struct EnableCheckTests {
         #expect(EnableCheck.refusals(in: failed("held"), since: pool()) == ["lab2 could not be armed: held"])
         #expect(EnableCheck.refusals(in: failed("held"), since: failed("no device")).count == 1)
         let reasons = EnableCheck(failed("held")).reasonsByHost(of: ["lab2", "lab3"])
-        #expect(reasons == ["lab2": "its watchdog failed last time: held"])
+        #expect(reasons == ["lab2": "the watchdog is not armed: held"])
     }
 
     @Test("another clock and an older version are remarks, and stop nothing")
@@ -93,16 +96,16 @@ struct EnableCheckTests {
             }
         )
         #expect(check.isReady)
-        #expect(check.hosts[1].remarks == ["its clock is 40 s behind: times in logs will not match"])
-        #expect(check.hosts[2].remarks == ["it runs version 0.9, others 1.0"])
+        #expect(check.hosts[1].remarks.map { $0.text() } == ["its clock is 40 s behind this host's"])
+        #expect(check.hosts[2].remarks.map { $0.text() } == ["the hosts run the versions 0.9, 1.0"])
     }
 
     @Test("the table names master, maintenance and troubles; a member that is well has no note")
     func table() {
         let report = pool { hosts in
-            for index in hosts.indices { hosts[index].state = "member" }
+            for index in hosts.indices { hosts[index].state = .member }
             (hosts[0].isMaster, hosts[1].isInMaintenance) = (true, true)
-            (hosts[2].state, hosts[2].facts, hosts[2].reportAgeMilliseconds) = ("lost", nil, nil)
+            (hosts[2].state, hosts[2].facts, hosts[2].reportAgeMilliseconds) = (.lost, nil, nil)
         }
         let lines = HostListText.of(report, Ink(isColoured: false)).split(separator: "\n")
         #expect(lines[1] == "lab1  master  0    0 MiB   0 MiB  1.0")

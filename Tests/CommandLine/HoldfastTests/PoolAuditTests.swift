@@ -48,7 +48,7 @@ struct PoolAuditTests {
         let names = ["lab1", "lab2", "lab3"]
         list.hosts = names.map { name in
             var host = HostSummary()
-            (host.name, host.state) = (name, "member")
+            (host.name, host.state) = (name, .member)
             host.facts = HostFacts(SampleReports.healthy(), watchdogObstacles: [])
             return host
         }
@@ -159,23 +159,26 @@ struct PoolAuditTests {
         #expect(found(report) == ["autostart-twice lab1 lab2", "autostart-twice lab1", "autostart lab1"])
     }
 
-    @Test("a warning of the daemon that the audit does not know is shown with its message")
+    @Test("a host that uses softdog is not also told that it may")
     func warnings() {
         let report = audit(results: { results in
-            results[0].warnings = [
-                "softdog": ["long"], "softdog-allowed": ["long"], "new": ["what happened"],
-            ]
+            results[0].warnings = [Condition(.softdog), Condition(.softdogAllowed)]
         })
-        #expect(found(report) == ["softdog lab1", "other-warning lab1"])
-        #expect(report.findings[1].text == "what happened")
+        #expect(found(report) == ["softdog lab1"])
     }
 
-    @Test("a disk that some hosts lack differs from a VM that no host can start")
-    func vms() {
-        var check = PoolCheckReport()
-        check.findings = ["web", "db"].map { .init(vm: $0, text: "lab2 lacks /disk", kind: .obstacle) }
-        check.unstartable = ["db"]
-        #expect(check.conditions.map(\.code) == [.vmObstacle, .vmCannotStart])
+    @Test("where processors differ, the newest model that all hosts have is named")
+    func processors() {
+        let report = audit(results: { results in
+            for host in 0..<3 {
+                results[host].cpuModels = ["486", "Haswell", "Nehalem"] + (host == 0 ? [] : ["Broadwell"])
+            }
+        })
+        #expect(
+            report.findings.map(\.text) == [
+                "the hosts' processors differ; every host has the CPU model Haswell"
+            ]
+        )
     }
 
     @Test("hosts share a finding, and an ignored one is counted but changes no exit status")

@@ -43,7 +43,7 @@ struct StatusTests {
         Weakness(words: "/srv/statefile cannot be used") { $0.statefile.isLive = false },
         Weakness(words: "over 10.0.0.2:3260 has failed") { report in
             var path = StatefilePathReport()
-            (path.name, path.state, path.failureCount) = ("10.0.0.2:3260", "failed", 1)
+            (path.name, path.state, path.failureCount) = ("10.0.0.2:3260", .failed, 1)
             report.statefile.paths = [path]
         },
         Weakness(words: "the storage thread hangs") { report in
@@ -90,9 +90,9 @@ struct StatusTests {
     @Test("a warning of the daemon is shown and leaves the host protected")
     func warnings() {
         var report = SampleReports.healthy()
-        report.warnings = [WarningReport(code: "softdog", message: "a hung kernel is not reset")]
+        report.warnings = [Condition(.softdog, .host("lab1"), ["path": "/dev/watchdog"])]
         #expect(report.conditions(with: []).isProtected)
-        #expect(StatusText(report).text.contains("~ softdog: a hung kernel is not reset"))
+        #expect(StatusText(report).text.contains("~ softdog: watchdog /dev/watchdog is"))
     }
 
     @Test("the matrix shows who hears whom, and a host that never spoke as unknown")

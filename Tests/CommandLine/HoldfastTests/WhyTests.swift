@@ -45,7 +45,7 @@ struct WhyTests {
         (report.hosts[2].standing, report.hosts[2].majorityWaitMilliseconds) = (.removed, 97_000)
         let text = explanation(report, 2)
         #expect(
-            text.contains("certified in at most 97 s") && text.contains("holdfast host confirm-dead lab3")
+            text.contains("restart in at most 97 s") && text.contains("holdfast host confirm-dead lab3")
         )
     }
 
@@ -55,7 +55,7 @@ struct WhyTests {
         report.hosts[2].standing = .removed
         report.hosts[2].removedFor = .silent
         report.hosts[2].removedIn = 4
-        report.hosts[2].lastWords = "fenced itself: no proof of life was renewed within G"
+        report.hosts[2].lastWords = "fenced itself: it reached neither its storage nor enough hosts"
         var certificate = CertificateReport(index: 0, host: "", number: 0, clause: .leaseExpiry, by: "lab1")
         certificate.number = 2
         certificate.clause = .leaseExpiry
@@ -63,7 +63,7 @@ struct WhyTests {
         certificate.issuedAtNanoseconds = 91_500_000_000
         certificate.boundMilliseconds = 11_009
         report.hosts[2].certificate = certificate
-        #expect(explanation(report, 2).contains("It is not certified dead yet"))
+        #expect(explanation(report, 2).contains("It may still run"))
         report.hosts[2].isInLiveset = false
         let text = explanation(report, 2)
         #expect(text.contains("lab3 was left out by view 4 because nobody heard it"))
@@ -81,7 +81,7 @@ struct WhyTests {
         var report = SampleReports.healthy()
         report.hosts[2].standing = .removed
         report.hosts[2].removedFor = .partitioned
-        #expect(explanation(report, 2).contains("It is not certified dead yet"))
+        #expect(explanation(report, 2).contains("It may still run"))
         #expect(explanation(report, 2).contains("at the latest 11.0 s"))
     }
 

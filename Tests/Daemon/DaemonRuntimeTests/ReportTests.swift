@@ -42,7 +42,7 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
         var own = try settings()
         own.pool = nil
         let warning = try #require(SafetyWarnings.otherMajorityLease(own, try header()))
-        #expect(warning.message.contains("is 120 s, but the statefile was formatted for 0 s"))
+        #expect(warning.journalText.contains("is 120 s, but the statefile was formatted for 0 s"))
         own.timing.majorityLease = .zero
         #expect(SafetyWarnings.otherMajorityLease(own, try header()) == nil)
     }
@@ -51,15 +51,15 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
         let own = try settings().timing
         #expect(SafetyWarnings.otherTimes(own, pool: .fast) == nil)
         let warning = try #require(SafetyWarnings.otherTimes(own, pool: .conservative))
-        #expect(warning.code == "other-times")
-        #expect(warning.message.contains("profile \"fast\""))
+        #expect(warning.code.rawValue == "other-times")
+        #expect(warning.journalText.contains("profile \"fast\""))
     }
 
     @Test func aSendBufferThatDeadPeersCanFillIsWarnedOf() throws {
         #expect(SafetyWarnings.smallSendRoom("a", bytes: 425_984, peers: 2) == nil)
         let warning = try #require(SafetyWarnings.smallSendRoom("a", bytes: 425_984, peers: 63))
-        #expect(warning.code == "small-send-buffer")
-        #expect(warning.message.contains("net.core.wmem_max = 13418496"))
+        #expect(warning.code.rawValue == "small-send-buffer")
+        #expect(warning.journalText.contains("net.core.wmem_max = 13418496"))
     }
 
     @Test func heartbeatsThatWereNotSentAreReportedForEachNetwork() throws {
@@ -92,7 +92,7 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
         facts.device = DeviceFacts(kind: .iscsi)
         let report = StatusReport(facts).statefile
         #expect(report.transport == "iscsi")
-        #expect(report.paths.map(\.state) == ["failed"])
+        #expect(report.paths.map(\.state) == [.failed])
         #expect(report.paths[0].stateAgeMilliseconds == 3000)
         #expect(report.paths[0].lastLatencyMicroseconds == 2000)
         #expect(report.paths[0].failureCount == 1)
@@ -130,7 +130,7 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
         #expect(report.hosts[1].hears == ["lab1"])
         #expect(report.hosts[2].standing == .removed)
         #expect(report.hosts[2].removedFor == .silent)
-        #expect(report.warnings.map(\.code) == ["no-guest-cgroup", "one-network"])
+        #expect(report.warnings.map(\.code) == [.noGuestCgroup, .oneNetwork])
     }
 
     @Test func theManagersReportIsInRows() throws {

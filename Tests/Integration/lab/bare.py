@@ -83,6 +83,9 @@ class BarePool(LibvirtLab):
         token = self.create("--json", *words)
         for host in self.machines[1:count]:
             self.join(host, token, "--json")
+        if self.options.get("readmits"):
+            # Such a case pulls one plug after the other, and the pool would blame the VMs.
+            self.set("host-crash-window=off")
         if "set" in self.options:
             self.set(*self.options["set"])
         self.start_vms()

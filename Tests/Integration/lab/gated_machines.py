@@ -107,7 +107,8 @@ class PoolMachine(Machine):
         """Asks the daemon's socket, because a start of `holdfast` takes an emulated machine seconds."""
         text = self.shell("""echo '{"id":1,"command":"status"}' | socat -t 5 - UNIX:/run/holdfast/holdfastd.sock""")
         expect('"result"' in text, f"the daemon of {self.name} answers: {text}")
-        return json.loads(text)["result"]
+        # The shell may first report a job that has ended.
+        return json.loads(next(line for line in text.splitlines() if '"result"' in line))["result"]
 
 
 class UserModeHost(PoolMachine, UserModeMachine):

@@ -135,7 +135,7 @@ struct FlightRecorderTests {
         world.disk.isLost = true
         world.run(for: .seconds(15))
         let words = try #require(world.hosts[0].status).peers[HostIndex(0)].lastWords.text
-        #expect(words.hasPrefix("fenced itself: no proof of life was renewed within G; epoch "))
+        #expect(words.hasPrefix("fenced itself: it reached neither its storage nor enough hosts; epoch "))
         #expect(words.contains(", heard 0 of 1 other members; last round "))
         #expect(words.contains(", write failed, read failed; #1 heard "), "\(words)")
         #expect(words.hasSuffix(" s ago"))

@@ -11,7 +11,7 @@ struct TrialScheduleTests {
     }
 
     private func isDue(_ book: TrialSchedule, at seconds: Int64) -> Bool {
-        book.due(after: .seconds(10), now: time(seconds)) == ["a"]
+        book.due(after: .seconds(10), now: time(seconds), wallSeconds: 0) == ["a"]
     }
 
     @Test func aProofLastsUntilTheNextChange() {

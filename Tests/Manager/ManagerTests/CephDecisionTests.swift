@@ -20,7 +20,7 @@ struct CephDecisionTests {
         pool.reports[1]?.hypervisor?.inspection.cephIP = "10.0.0.2"
         for row in 0..<3 {
             pool.reports[row]?.facts = HostFacts(daemonError: "")
-            pool.reports[row]?.facts?.phase = "member"
+            pool.reports[row]?.facts?.phase = .member
             pool.reports[row]?.facts?.storageDuty = StorageDuty()
             pool.reports[row]?.facts?.storageDuty?.daemons = ["osd.\(row)"]
         }

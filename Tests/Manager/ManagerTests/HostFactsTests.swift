@@ -1,5 +1,6 @@
 import DaemonAPI
 import FailoverPlanner
+import Health
 import ManagerAPI
 import PoolModel
 import Testing
@@ -20,28 +21,36 @@ struct HostFactsTests {
     func joinObstacles() {
         func obstacles(_ word: JoinObstacleWord) -> [String] {
             let report = JoinObstacleReport(obstacle: word, hosts: [], sentence: word.rawValue)
-            return HostFacts(status { $0.joinObstacle = report }, watchdogObstacles: []).obstacles
+            return HostFacts(status { $0.joinObstacle = report }, watchdogObstacles: []).obstacles.map {
+                $0.text()
+            }
         }
         for word in [JoinObstacleWord.poolDisabled, .quarantine, .waitingForHosts] {
             #expect(obstacles(word).isEmpty, "\(word)")
         }
-        #expect(obstacles(.heldOut) == ["held-out"])
+        #expect(obstacles(.heldOut) == ["it cannot be armed: held-out"])
     }
 
     @Test("a watchdog speaks against a host only while it is not armed")
     func watchdog() {
         let held = ["/dev/watchdog is held by sbd (process 7)"]
         #expect(HostFacts(status { $0.fencing.isArmed = true }, watchdogObstacles: held).obstacles.isEmpty)
-        #expect(HostFacts(status { _ in }, watchdogObstacles: held).obstacles == held)
+        #expect(
+            HostFacts(status { _ in }, watchdogObstacles: held).obstacles.map { $0.details["error"] } == held
+        )
     }
 
-    @Test("a lost statefile and times that the statefile does not allow are reported with their figures")
+    @Test("a lost statefile and times that the statefile does not allow are reported")
     func statefileAndTimes() {
         let lost = HostFacts(
             status { ($0.statefile.isLive, $0.statefile.error) = (false, "no such device") },
             watchdogObstacles: []
         )
-        #expect(lost.obstacles == ["it cannot use the statefile /srv/statefile: no such device"])
+        #expect(
+            lost.obstacles.map { $0.text() } == [
+                "the statefile /srv/statefile cannot be used: no such device"
+            ]
+        )
         let slow = HostFacts(
             status {
                 $0.timing.certainlyDeadMilliseconds = 40_000
@@ -49,8 +58,7 @@ struct HostFactsTests {
             },
             watchdogObstacles: []
         )
-        #expect(slow.obstacles.count == 1)
-        #expect(slow.obstacles[0].contains("40000 ms") && slow.obstacles[0].contains("21000 ms"))
+        #expect(slow.obstacles.map(\.code) == [.otherTimes])
     }
 
     @Test("the list tells silent, removed and lost hosts apart, and how far a clock is off")
@@ -82,13 +90,13 @@ struct HostFactsTests {
             now: MonotonicInstant(nanoseconds: 10_000_000_000),
             wallSeconds: 5000
         )
-        #expect(report.hosts.map(\.state) == ["member", "member", "lost"])
+        #expect(report.hosts.map(\.state) == [.member, .member, .lost])
         #expect(report.hosts[1].clockAheadSeconds == 40)
         #expect(report.hosts[0].isMaster)
         let late = ReportBuilder(view).hosts(
             now: MonotonicInstant(nanoseconds: 60_000_000_000),
             wallSeconds: 5050
         )
-        #expect(late.hosts[1].state == "silent")
+        #expect(late.hosts[1].state == .silent)
     }
 }

@@ -1,3 +1,4 @@
+import DaemonAPI
 import ManagerAPI
 import Testing
 
@@ -17,7 +18,7 @@ struct LastDefinitionTests {
         pool.obey()
         pool.decide(&decider)
         var facts = HostFacts(daemonError: "")
-        facts.phase = lastPhase ?? ""
+        facts.phase = lastPhase.flatMap(PhaseWord.init(rawValue:))
         pool.reports[1]?.facts = facts
         if lastPhase == nil { pool.reports[1] = nil }
         pool.remove(1)

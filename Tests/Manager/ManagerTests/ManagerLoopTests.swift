@@ -66,7 +66,7 @@ private final class AgreedDaemon: DaemonPort {
     func takeMastership(host: String, why: String) throws(DaemonFailure) {
         throw DaemonFailure("not in this test")
     }
-    func fence(host: String, why: String) throws(DaemonFailure) { throw DaemonFailure("not in this test") }
+    func fence(hasLostDisk: Bool) throws(DaemonFailure) { throw DaemonFailure("not in this test") }
     func permit(epoch: UInt64, masterNumber: UInt32) throws(StartRefusal) -> MonotonicInstant {
         let view = pool.view.withLock { $0 }
         guard epoch == view.epoch, saysRunning == true else { throw StartRefusal("not now") }
@@ -339,7 +339,7 @@ struct ManagerLoopTests {
             }
         )
         let vm = try call(VMListCommand())?.get().vms.first
-        #expect(vm?.state == "running")
+        #expect(vm?.state == .running)
         #expect(vm?.host == "lab2")
         let why = try call(VMWhyCommand(vm: "web"))?.get()
         #expect(why?.hosts["lab2"] == "runs it")
@@ -347,7 +347,7 @@ struct ManagerLoopTests {
         #expect(why?.sentences.first == "web runs on lab2")
         #expect(try call(LedgerCommand())?.get().entries.map(\.kind) == [.request, .ordered, .running])
         #expect(try call(HostWhyCommand(host: "lab2"))?.get().vms.map(\.name) == ["web"])
-        #expect(try call(ManagerStatusCommand())?.get().role == "acting")
+        #expect(try call(ManagerStatusCommand())?.get().role == .acting)
         guard case .failure(.refused(let failure))? = request(RemoveRequest(name: "web"), at: path, hosts)
         else {
             Issue.record("a running VM was removed")

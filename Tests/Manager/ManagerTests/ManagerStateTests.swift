@@ -1,3 +1,4 @@
+import DaemonAPI
 import FailoverPlanner
 import ManagerAPI
 import PoolModel
@@ -219,7 +220,7 @@ struct ManagerStateTests {
     @Test("before the host is a member nothing is started")
     func notMember() {
         var liveset = PoolFixture().liveset
-        (liveset.own, liveset.isMember, liveset.phase) = (1, false, "joining")
+        (liveset.own, liveset.isMember, liveset.phase) = (1, false, .joining)
         var orders = OrderFollower(host: 1, boot: "boot-1", previous: nil)
         orders.learn(liveset)
         orders.learn(order("db", host: 1))
@@ -248,20 +249,20 @@ struct ManagerStateTests {
     func maintenanceEndsWhileLeaving() {
         var pool = PoolFixture()
         var orders = OrderFollower(host: 0, boot: "b", previous: nil)
-        func actions(_ phase: String) -> [GuestAction] {
+        func actions(_ phase: PhaseWord) -> [GuestAction] {
             pool.liveset.phase = phase
             orders.learn(pool.liveset)
             orders.learn(pool.record)
             return orders.actions([])
         }
         pool.record.maintenance = [Maintenance(host: 0, by: "anna", wallSeconds: 0)]
-        #expect(actions("member") == [.leave(by: "anna")])
+        #expect(actions(.member) == [.leave(by: "anna")])
         pool.record.maintenance = nil
-        #expect(actions("leaving").isEmpty)
-        #expect(actions("left") == [.rejoin])
+        #expect(actions(.leaving).isEmpty)
+        #expect(actions(.left) == [.rejoin])
         // A later leave is the operator's own.
-        #expect(actions("member").isEmpty)
-        #expect(actions("left").isEmpty)
+        #expect(actions(.member).isEmpty)
+        #expect(actions(.left).isEmpty)
     }
 }
 

@@ -15,7 +15,7 @@ struct OverloadTests {
             guests: [],
             answers: [],
             hypervisor: HypervisorReport(),
-            errors: ["daemon": "timeout"]
+            errors: [.daemon: "timeout"]
         )
         for _ in 0..<10 { _ = watch.isIdle(inputs, isSettled: false, isWoken: true, now: begin) }
         #expect(watch.hasWork && watch.changeCount == 1)

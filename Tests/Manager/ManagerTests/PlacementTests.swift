@@ -83,7 +83,7 @@ struct PlacementTests {
         #expect(lab.require(.apart, "a", "b") == nil)
         #expect(try lab.answer().breach?.sentence.contains("the rule 'apart-a' leaves no host") == true)
         #expect(lab.losses(1) == ["b"])
-        #expect(lab.reports.check("b").findings.map(\.text).joined().contains("keeps them apart"))
+        #expect(lab.reports.check("b").findings.map { $0.text() }.joined().contains("keeps them apart"))
         lab.lose(1)
         #expect(lab.pool.place("b") == nil && lab.note("b").contains("lab1: has a, and the rule 'apart-a'"))
     }

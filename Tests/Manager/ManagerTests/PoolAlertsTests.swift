@@ -153,7 +153,7 @@ struct PoolAlertsTests {
         (watch.status.hosts[1].lastFence, watch.status.hosts[1].lastWords) = (
             .leaseExpired, "no lease for 4 s"
         )
-        #expect(watch.look().map(\.sentence) == ["lab2 has stopped itself (lease-expired): no lease for 4 s"])
+        #expect(watch.look().map(\.sentence) == ["lab2 was cut off from its storage and from other hosts"])
         (watch.status.hosts[1].phase, watch.status.hosts[1].incarnation.number) = (.joining, 2)
         watch.status.hosts[1].selfFences = 1
         #expect(watch.look().isEmpty)

@@ -24,7 +24,7 @@ struct PoolFixture {
         liveset = LivesetSnapshot(hosts: names, own: 0, boot: "boot-0")
         liveset.ownNumber = 1
         liveset.isMember = true
-        liveset.phase = "member"
+        liveset.phase = .member
         liveset.poolState = .active
         liveset.epoch = PoolFixture.epoch
         liveset.members = Dictionary(uniqueKeysWithValues: (0..<hostCount).map { ($0, 1) })

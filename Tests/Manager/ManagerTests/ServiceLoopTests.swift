@@ -66,7 +66,7 @@ struct ServiceLoopTests {
             .survey(HostFindings(storage: HostStorage(nfsMounts: nil), watchdogObstacles: ["it is busy"]))
         ]
         bench.pass(0.1)
-        #expect(bench.published.facts?.obstacles == ["it is busy"])
+        #expect(bench.published.facts?.obstacles == [Condition(.cannotArm, ["error": "it is busy"])])
     }
 
     @Test("an audit answers only the requests from before it began, and an answer ends with its request")

@@ -19,7 +19,7 @@ private func largestPool() -> String {
         .member, 9000, 1
     )
     (status.statefile.paths, status.warnings) = (
-        [StatefilePathReport()], [WarningReport(code: "softdog", message: "")]
+        [StatefilePathReport()], [Condition(.softdog)]
     )
     status.rejections = [RejectionReport(place: "heartbeat", cause: "replayed", count: 1)]
     for row in 0..<64 {
@@ -38,7 +38,7 @@ private func largestPool() -> String {
     pool.vms = (0..<2000).map { number in
         var vm = VMReport()
         (vm.name, vm.host, vm.state, vm.haRestartPriority) = (
-            name(number), name(number % 64), "running", "best-effort"
+            name(number), name(number % 64), .running, "best-effort"
         )
         return vm
     }

@@ -60,17 +60,10 @@ function isDown(vm) {
     return vm.isWantedOn && vm.state !== "running" && vm.state !== "leaving";
 }
 
-/** Why the VM would stay down if its host failed; undefined if no reason is known. */
-function riskOf(vm, promise) {
-    const reasons = promise?.answer.reasons ?? {};
-    return vm.doubt ?? (Object.hasOwn(reasons, vm.name) ? reasons[vm.name] : undefined);
-}
-
 /** `unsure` holds the hosts whose reports are out of date. */
-export function judgeVM(vm, promise, unsure) {
-    const risk = riskOf(vm, promise);
-    const isPlain = vm.note === `runs on ${vm.host}` || vm.note === "is off";
-    let note = isPlain ? "" : vm.note;
+export function judgeVM(vm, unsure) {
+    const risk = vm.risk ?? vm.doubt;
+    let note = vm.situation === "plain" ? "" : vm.note;
     if (risk && !note.includes(risk) && !isDown(vm)) note = [note, risk].filter(Boolean).join("; ");
     if (unsure.has(vm.host)) {
         return { word: "Unknown", tone: "warning", note: `${vm.host} does not answer, but may still run`, isOdd: true };

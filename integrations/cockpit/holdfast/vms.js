@@ -49,7 +49,7 @@ function judged(unsure) {
         const outside = (report.outside ?? []).map(vm => ({ ...vm, isOutside: true }));
         sorted.set(report, [...report.vms, ...outside].sort((one, two) => byName(one.name, two.name)));
     }
-    return sorted.get(report).map(vm => ({ vm, verdict: judgeVM(vm, state.promise, unsure) }));
+    return sorted.get(report).map(vm => ({ vm, verdict: judgeVM(vm, unsure) }));
 }
 
 function emptyCard(id) {

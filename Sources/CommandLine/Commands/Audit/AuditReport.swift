@@ -1,3 +1,4 @@
+import DaemonAPI
 import Health
 
 /// The result of `pool check`.

@@ -1,3 +1,4 @@
+import DaemonAPI
 import Health
 
 /// A condition with its words, as `--json` and `pool check` print it.
@@ -25,6 +26,11 @@ struct ConditionReport: Codable, Equatable {
     var line: String {
         let subject = vm ?? hosts.joined(separator: ", ")
         return subject.isEmpty || code.kind.namesSubject ? text : "\(subject): \(text)"
+    }
+
+    /// The severity, the sentence and the remedy, for a list that is about something else.
+    var summary: String {
+        "\(severity.rawValue): \(PlainWords.printable(line))" + (remedy.isEmpty ? "" : ". \(remedy)")
     }
 
     /// The gravest first, with equal conditions of several hosts joined into one.

@@ -12,7 +12,7 @@ struct PoolAudit {
 
     /// The members that have not answered.
     var unanswered: [String] {
-        hosts.filter { ["member", "silent"].contains($0.state) && results[$0.name] == nil }.map(\.name)
+        hosts.filter { [.member, .silent].contains($0.state) && results[$0.name] == nil }.map(\.name)
     }
 
     /// `vms` are the names of the pool's VMs.
@@ -77,6 +77,13 @@ struct PoolAudit {
         conditions.append(Condition(code, .host(host), details))
     }
 
+    /// How the names of libvirt's x86 models begin, the newest first.
+    private static let generations = [
+        "GraniteRapids", "SapphireRapids", "Icelake-Server", "Cooperlake", "Cascadelake-Server",
+        "Skylake-Server", "EPYC-Turin", "EPYC-Genoa", "EPYC-Milan", "EPYC-Rome", "EPYC", "Skylake-Client",
+        "Broadwell", "Haswell", "IvyBridge", "SandyBridge", "Westmere", "Nehalem", "qemu64",
+    ]
+
     private mutating func judgePool() {
         if hosts.count == 2 { conditions.append(Condition(.twoHosts)) }
         let versions = Set(hosts.compactMap { $0.facts?.version }).subtracting([""]).sorted()
@@ -84,19 +91,20 @@ struct PoolAudit {
             conditions.append(Condition(.mixedVersions, .pool, ["versions": versions.listed]))
         }
         for host in unanswered { add(.noAnswer, host) }
+        let models = Set(results.values.compactMap(\.cpuModels).map(Set.init))
+        if models.count > 1, let first = models.first {
+            let common = models.reduce(first) { $0.intersection($1) }
+            let best = Self.generations.lazy.compactMap { name in common.filter { $0.hasPrefix(name) }.min() }
+                .first
+            conditions.append(Condition(.mixedProcessors, ["model": best ?? common.min() ?? "(none)"]))
+        }
     }
 
     private mutating func judge(_ host: HostSummary) {
-        for obstacle in host.facts?.obstacles ?? [] where host.state != "left" {
-            add(.cannotArm, host.name, ["message": obstacle])
+        for obstacle in host.facts?.obstacles ?? [] where host.state != .left {
+            conditions.append(obstacle.on(host.name))
         }
-        if let ahead = host.clockAheadSeconds, abs(ahead) > EnableCheck.Host.clockSeconds {
-            add(
-                .clockApart,
-                host.name,
-                ["seconds": "\(abs(ahead))", "direction": ahead > 0 ? "ahead of" : "behind"]
-            )
-        }
+        conditions += [EnableCheck.Host.clock(of: host)].compactMap(\.self)
     }
 
     private mutating func judgeCables(_ host: String, _ result: HostAudit) {
@@ -168,24 +176,7 @@ struct PoolAudit {
 extension PoolCheckReport {
     /// What keeps VMs from starting or migrating.
     var conditions: [Condition] {
-        let rules = (brokenRules ?? []).map { Condition(.ruleBroken, .rule($0.name), ["message": $0.text]) }
-        return mixedVersions + rules
-            + findings.map { finding in
-                let code: Condition.Code =
-                    switch finding.kind {
-                    case .doubt: .vmInDoubt
-                    case .unprotected: .vmUnprotected
-                    case .notChecked: .vmNotChecked
-                    case .duplicateMAC: .duplicateMAC
-                    case .medium: .vmMedium
-                    case .uplink: .deadUplink
-                    case .localNetwork: .localNetwork
-                    case .nfs: .nfsMount
-                    case .migration: .vmCannotMigrate
-                    case .obstacle: unstartable.contains(finding.vm) ? .vmCannotStart : .vmObstacle
-                    }
-                return Condition(code, .vm(finding.vm), ["message": finding.text])
-            }
+        mixedVersions + findings
     }
 
     /// Patch releases do not count.
@@ -206,7 +197,9 @@ extension PoolPlanReport {
         let racks = (answer.rackLosses ?? [:]).filter { !$0.value.isEmpty }.sorted { $0.key < $1.key }.map {
             Condition(.rackNotTolerated, .pool, ["rack": $0.key, "vms": PlainWords.list($0.value)])
         }
-        return racks + (vmCount > 0 && failuresToTolerate ?? 0 == 0 ? [Condition(.noRoomReserved)] : [])
+        let large = (answer.largeRacks ?? []).map { Condition(.rackTooLarge, ["rack": $0]) }
+        return racks + large
+            + (vmCount > 0 && failuresToTolerate ?? 0 == 0 ? [Condition(.noRoomReserved)] : [])
     }
 }
 

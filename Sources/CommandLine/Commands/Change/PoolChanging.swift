@@ -165,9 +165,10 @@ struct SettingDifference: Codable, Equatable {
 extension [SettingDifference] {
     var text: String { map(\.line).joined(separator: "\n") }
 
-    /// For the history of the pool.
+    /// For the history of the pool; the address of a receiver may be a secret.
     var summary: String {
-        "set " + prefix(3).map(\.key).joined(separator: ", ") + (count > 3 ? " and more" : "")
+        "set " + prefix(3).map { $0.key.hasPrefix("alerts.") ? $0.key : $0.line }.joined(separator: ", ")
+            + (count > 3 ? " and more" : "")
     }
 }
 

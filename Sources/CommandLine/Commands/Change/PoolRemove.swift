@@ -11,7 +11,7 @@ struct PoolRemove: ParsableCommand {
         abstract: "Remove a host from the pool for good; run it on another host.",
         discussion: """
             A member is first put into maintenance, so its VMs migrate away. A dead host is removed once it is \
-            certified dead. The command first says how the protection changes. If you no longer trust the host, \
+            fenced. The command first says how the protection changes. If you no longer trust the host, \
             run 'holdfast pool key \
             rotate' afterwards.
 
@@ -34,7 +34,7 @@ struct PoolRemove: ParsableCommand {
         // No master empties a host that is no member, and its guests would run on outside the pool.
         if !isMember,
             let list = try? changing.connection.ask(.manager, VMListCommand()),
-            let vm = list.vms.first(where: { $0.host == host && $0.state == "running" })
+            let vm = list.vms.first(where: { $0.host == host && $0.state == .running })
         {
             throw CommandFailure(
                 .refused,

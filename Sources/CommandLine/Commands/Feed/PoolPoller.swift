@@ -27,7 +27,7 @@ struct PoolPicture {
     /// False if the parts below are stale.
     var managerAnswers = true
     /// How many VMs are not protected, as a sentence.
-    var unprotected: String?
+    var unprotected: String? { managerAnswers ? vms?.unprotectedWords : nil }
     var vms: VMListReport?
     var hosts: HostListReport?
     var promise: PromiseCommand.Reply?
@@ -75,7 +75,7 @@ struct PoolPoller {
     mutating func refreshManager() {
         let status = try? manager.call(ManagerStatusCommand())
         picture.managerAnswers = status != nil
-        picture.unprotected = status?.unprotected
+
         if status?.record != lastStatus?.record || status?.epoch != lastStatus?.epoch {
             changedAt = BootClock().now()
         }

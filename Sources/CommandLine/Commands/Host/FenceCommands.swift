@@ -87,7 +87,7 @@ extension Connection {
         let own = try ask(.manager, ManagerStatusCommand()).host
         guard own == host else { return own }
         let others = try ask(.manager, HostListCommand()).hosts.filter { $0.name != host && $0.facts != nil }
-        guard let tester = others.first(where: { $0.state == "member" }) ?? others.first else {
+        guard let tester = others.first(where: { $0.state == .member }) ?? others.first else {
             throw CommandFailure(
                 .refused,
                 "a host never runs its own fence agents, and no other host answers"

@@ -8,8 +8,8 @@ struct HostFence: OrderCommand {
         commandName: "fence",
         abstract: "Have the pool stop a host and restart its protected VMs elsewhere.",
         discussion: """
-            The pool decides a view without the host. The host resets itself when it reads that view, or when \
-            its lease runs out. The command returns with 0 once the host is certified dead, also if it was dead \
+            The pool goes on without the host. The host resets itself when it learns that, or when \
+            it is cut off. The command returns with 0 once the host is fenced, also if it was dead \
             before. It refuses a host that has left, which is not \
             armed. For this host itself it returns at once. To take a host out \
             without stopping its VMs, use 'holdfast host maintenance on' instead.
@@ -21,7 +21,7 @@ struct HostFence: OrderCommand {
     @Argument(help: "The host, by its name in the pool.")
     var host: String
 
-    @Option(help: ArgumentHelp("How many seconds to wait for the certificate.", valueName: "seconds"))
+    @Option(help: ArgumentHelp("How many seconds to wait until it is fenced.", valueName: "seconds"))
     var wait: UInt16 = 600
 
     @Flag(help: "Return once the order is given; the host may still run then.")
@@ -59,16 +59,16 @@ struct HostFence: OrderCommand {
                 report.isActive ? report.hosts.first { $0.name == host } : nil
             }
             if let present, present.isCertified || present.number > life.number {
-                return try output.say("\(host) is certified dead; 'holdfast why \(host)' shows the proof")
+                return try output.say("\(host) is fenced; 'holdfast why \(host)' shows the proof")
             }
             if present?.isMember == true, present?.phase == .member {
-                progress.show("waiting for a view without \(host)")
+                progress.show("waiting for the pool to remove \(host)")
             }
-            if present?.isMember == false { progress.show("waiting for the certificate of \(host)") }
+            if present?.isMember == false { progress.show("waiting until \(host) must have stopped") }
         }
         throw CommandFailure(
             .timedOut,
-            "\(host) is not certified dead after \(wait) s, and may still run; see 'holdfast why \(host)'"
+            "\(host) is not fenced after \(wait) s, and may still run; see 'holdfast why \(host)'"
         )
     }
 }

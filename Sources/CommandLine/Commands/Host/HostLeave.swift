@@ -10,7 +10,7 @@ import PoolModel
 struct HostLeave: OrderCommand {
     static let configuration = CommandConfiguration(
         commandName: "leave",
-        abstract: "Take this host out of the liveset; its shutdown and the package's removal run this.",
+        abstract: "Take this host out of the pool; its shutdown and the package's removal run this.",
         discussion: """
             The daemon refuses while a guest runs here. A host that has left is disarmed, and joins again with \
             the next run of its daemon. Operators use 'holdfast host maintenance'.
@@ -101,7 +101,7 @@ struct HostLeave: OrderCommand {
         while now < deadline, let list = try? connection.ask(.manager, HostListCommand()) {
             let runsCeph = list.hosts.contains { $0.name == status.host && $0.facts?.storageDuty != nil }
             let members = list.hosts.filter {
-                $0.name != status.host && ["member", "leaving"].contains($0.state)
+                $0.name != status.host && [.member, .leaving].contains($0.state)
             }
             guard runsCeph, !members.isEmpty, members.allSatisfy(\.isInMaintenance) else { return }
             if !hasSaid { output.note("Ceph keeps running here until the other hosts have left") }

@@ -24,7 +24,7 @@ struct HostList: ParsableCommand {
         if let status = try? connection.ask(.daemon, StatusCommand()), let blindness = status.blindness {
             report.warnings.append(blindness)
             for row in report.hosts.indices where report.hosts[row].name != status.host {
-                report.hosts[row].state = "unknown"
+                report.hosts[row].state = .unknown
             }
         }
         try output.show(report) { HostListText.of(report, $0) }
@@ -39,7 +39,7 @@ enum HostListText {
     }
 
     private static func row(of host: HostSummary, among hosts: [HostSummary]) -> [TextTable.Cell] {
-        let state = host.isMaster && host.state == "member" ? "master" : host.state
+        let state = host.isMaster && host.state == .member ? "master" : host.state.rawValue
         return [
             .init(host.name) { $0.strong },
             .init(state) { ink in { paint($0, host, ink) } },
@@ -53,8 +53,8 @@ enum HostListText {
 
     private static func paint(_ text: String, _ host: HostSummary, _ ink: Ink) -> String {
         switch host.state {
-        case "member": ink.good(text)
-        case "silent", "removed", "lost", "fenced", "unguarded", "held-out": ink.bad(text)
+        case .member: ink.good(text)
+        case .silent, .removed, .lost, .fenced, .unguarded, .heldOut: ink.bad(text)
         default: ink.warning(text)
         }
     }
@@ -68,10 +68,10 @@ enum HostListText {
 
     private static func remark(on host: HostSummary, among hosts: [HostSummary]) -> String {
         if host.isInMaintenance { return "is in maintenance" }
-        if host.state == "unknown" { return "" }
+        if host.state == .unknown { return "" }
         let check = EnableCheck.Host(host, among: hosts)
-        let errors = check.obstacles + check.remarks
+        let errors = (check.obstacles + check.remarks).map { $0.text() }
         guard errors.isEmpty else { return errors.joined(separator: "; ") }
-        return host.state == "member" ? host.obstacle ?? "" : ""
+        return host.state == .member ? host.obstacle ?? "" : ""
     }
 }

@@ -39,8 +39,8 @@ struct HostMaintenance: RequestCommand {
 
     @Flag(help: "With 'on': shut down the VMs that cannot migrate, and restart them on other hosts.")
     var restart = false
-    @Flag(help: "With 'on': go on although Ceph cannot do without the host's OSDs or monitor now.")
-    var ignoreCeph = false
+    @Flag(help: "With 'on': go on although the host serves storage that cannot do without it.")
+    var ignoreStorage = false
     @Flag(inversion: .prefixedNo, help: "With 'off': migrate the evacuated VMs back.")
     var moveBack = true
 
@@ -61,8 +61,8 @@ struct HostMaintenance: RequestCommand {
     @OptionGroup var output: Output
 
     func validate() throws {
-        guard !ignoreCeph || state == .on && !dryRun else {
-            throw ValidationError("--ignore-ceph works only with 'on', and not with --dry-run")
+        guard !ignoreStorage || state == .on && !dryRun else {
+            throw ValidationError("--ignore-storage works only with 'on', and not with --dry-run")
         }
         guard !(dryRun || restart) || state == .on else {
             throw ValidationError("--dry-run and --restart work only with 'on'")
@@ -89,7 +89,7 @@ struct HostMaintenance: RequestCommand {
         var change = MaintenanceRequest(host: target.row, isOn: state == .on)
         change.movesBack = moveBack
         change.restarts = restart
-        change.ignoresDuty = ignoreCeph
+        change.ignoresDuty = ignoreStorage
         try request(change)
         guard untilLeft > 0, !noWait, waiting.wait > 0 else { return }
         let advice = "\(name) has not left yet, and keeps trying; see 'holdfast why \(name)'"

@@ -26,15 +26,14 @@ struct HostWhatIf: ParsableCommand {
     func run() throws {
         if let blindness = connection.blindness { throw CommandFailure(.refused, blindness) }
         var report = try connection.ask(.manager, HostLossCommand(host: host))
-        let timing = try connection.ask(.daemon, StatusCommand()).timing
-        report.certainlyDeadMilliseconds = timing.certainlyDeadMilliseconds
+        report.addWait(try connection.ask(.daemon, StatusCommand()))
         try output.show(report) { Self.text(report, $0) }
         if report.losses.contains(where: \.isProtected) { throw ExitCode(ExitStatus.reduced.rawValue) }
     }
 
     static func text(_ report: HostLossReport, _ ink: Ink) -> String {
         let dead = ((report.certainlyDeadMilliseconds ?? 0) + 500) / 1000
-        var lines = ["If \(report.host) dies now, it is certified dead after about \(dead) s."]
+        var lines = ["If \(report.host) dies now, the pool goes on without it after about \(dead) s."]
         lines += report.restarts.map { restart in
             "  \(restart.wave). \(ink.strong(restart.vm)) runs on \(restart.target) after about"
                 + " \(dead + restart.afterSeconds) s"

@@ -1,3 +1,5 @@
+import DaemonAPI
+import Health
 import ManagerAPI
 import PoolModel
 import Statefile
@@ -10,10 +12,10 @@ struct EnableCheck: Codable, Equatable {
     /// What was found about one host.
     struct Host: Codable, Equatable {
         var name: String
-        /// Why the pool cannot be armed with it, in sentences; empty when it can.
-        var obstacles: [String]
+        /// Why the pool cannot be armed with it; empty when it can.
+        var obstacles: [Condition]
         /// Findings that do not prevent arming.
-        var remarks: [String]
+        var remarks: [Condition]
     }
 
     var hosts: [Host]
@@ -23,7 +25,7 @@ struct EnableCheck: Codable, Equatable {
     func reasonsByHost(of names: [String]) -> [String: String] {
         let reported = hosts.filter { names.contains($0.name) && !($0.obstacles + $0.remarks).isEmpty }
         return reported.reduce(into: [:]) {
-            $0[$1.name] = ($1.obstacles + $1.remarks).joined(separator: "; ")
+            $0[$1.name] = ($1.obstacles + $1.remarks).map { $0.text() }.joined(separator: "; ")
         }
     }
 
@@ -71,44 +73,33 @@ extension EnableCheck.Host {
         name = host.name
         obstacles = []
         remarks = []
+        defer {
+            (obstacles, remarks) = (obstacles.map { $0.on(host.name) }, remarks.map { $0.on(host.name) })
+        }
         guard let facts = host.facts else {
-            obstacles = [Self.silence(host)]
+            let age = host.reportAgeMilliseconds.map { "has written nothing for \(TimeText.span(Int($0)))" }
+            obstacles = [Condition(.managerUnseen, ["silence": age ?? "has never reported"])]
             return
         }
         obstacles = facts.obstacles
-        let speaking = Set(hosts.filter { $0.facts?.phase.isEmpty == false }.map(\.name))
+        let speaking = Set(hosts.filter { $0.facts?.phase != nil }.map(\.name))
         let unheard = facts.unheard.filter(speaking.contains)
-        if !unheard.isEmpty {
-            obstacles.append(
-                "it does not hear \(unheard.joined(separator: ", ")) over any heartbeat network"
-            )
+        if !unheard.isEmpty { obstacles.append(Condition(.hostDeaf, ["peers": PlainWords.list(unheard)])) }
+        if let statefile, facts.phase != nil, facts.statefile != "\(statefile)" {
+            obstacles.append(Condition(.otherStatefile, ["own": facts.statefile, "path": "\(statefile)"]))
         }
-        if let statefile, !facts.phase.isEmpty, facts.statefile != "\(statefile)" {
-            obstacles.append(
-                "its configuration names the statefile \(facts.statefile), not \(statefile): change it there and"
-                    + " restart holdfastd"
-            )
-        }
-        if let error = facts.watchdogError { remarks.append("its watchdog failed last time: \(error)") }
-        if let ahead = host.clockAheadSeconds, abs(ahead) > Self.clockSeconds {
-            remarks.append(
-                "its clock is \(abs(ahead)) s \(ahead > 0 ? "ahead" : "behind"): times in logs will not match"
-            )
-        }
+        if let error = facts.watchdogError { remarks.append(Condition(.watchdogNotArmed, ["error": error])) }
+        if let clock = Self.clock(of: host) { remarks.append(clock) }
         let versions = Set(hosts.compactMap { $0.facts?.version }.filter { !$0.isEmpty })
         if versions.count > 1, facts.version != versions.max() {
-            remarks.append("it runs version \(facts.version), others \(versions.max() ?? "")")
+            remarks.append(Condition(.mixedVersions, ["versions": PlainWords.list(versions.sorted())]))
         }
     }
 
-    private static func silence(_ host: HostSummary) -> String {
-        guard let age = host.reportAgeMilliseconds else {
-            return
-                "its manager has never reported: start holdfastd and holdfast-manager there; if they run,"
-                + " their journal says why they cannot write to the statefile"
-        }
-        return
-            "its manager has written nothing for \(TimeText.span(Int(age))): is the host up, does it reach the"
-            + " statefile, does holdfast-manager run there?"
+    /// Nil unless the host's clock is far from this one's.
+    static func clock(of host: HostSummary) -> Condition? {
+        guard let ahead = host.clockAheadSeconds, abs(ahead) > clockSeconds else { return nil }
+        let details = ["seconds": "\(abs(ahead))", "direction": ahead > 0 ? "ahead of" : "behind"]
+        return Condition(.clockApart, .host(host.name), details)
     }
 }

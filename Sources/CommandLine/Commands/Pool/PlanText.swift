@@ -1,3 +1,5 @@
+import DaemonAPI
+import Health
 import ManagerAPI
 
 /// The planner's answer as text.
@@ -13,7 +15,8 @@ struct PlanText {
 
     static func racksAndRules(_ answer: PoolAnswer, _ ink: Ink) -> [String] {
         let racks = (answer.rackLosses ?? [:]).sorted { $0.key < $1.key }
-        let safe = racks.filter(\.value.isEmpty).map(\.key)
+        let large = answer.largeRacks ?? []
+        let safe = racks.filter(\.value.isEmpty).map(\.key).filter { !large.contains($0) }
         return
             (safe.isEmpty ? [] : ["racks that it can lose, one at a time: \(safe.joined(separator: ", "))"])
             + racks.filter { !$0.value.isEmpty }.map { rack, vms in
@@ -21,6 +24,7 @@ struct PlanText {
                 return ink.warning("~ ")
                     + "if the rack \(rack) fails, \(vms.prefix(8).joined(separator: ", "))\(more) would stay down"
             }
+            + large.map { ink.warning("~ ") + Condition(.rackTooLarge, ["rack": $0]).journalText }
             + (answer.brokenRules ?? []).map { ink.warning("! ") + $0.text }
     }
 

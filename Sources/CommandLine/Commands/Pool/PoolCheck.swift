@@ -92,8 +92,8 @@ struct PoolCheck: ParsableCommand {
         var list = try connection.ask(.manager, HostListCommand())
         func isAwaited(_ host: HostSummary) -> Bool {
             // A manager that has just started reports no facts for a moment.
-            guard let facts = host.facts else { return host.state == "member" }
-            return !facts.phase.isEmpty && !["removed", "lost"].contains(host.state)
+            guard let facts = host.facts else { return host.state == .member }
+            return facts.phase != nil && ![.removed, .lost].contains(host.state)
                 && request.answers?[host.name] == nil
         }
         for _ in Polling(for: PoolCheck.timeout) {

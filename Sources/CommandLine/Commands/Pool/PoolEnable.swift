@@ -145,8 +145,8 @@ enum EnableCheckText {
         for host in check.hosts {
             let verdict = host.obstacles.isEmpty ? ink.good("can be armed") : ink.bad("cannot be armed")
             lines.append("\(ink.strong(host.name)): \(verdict)")
-            for obstacle in host.obstacles { lines.append("  " + ink.bad("! ") + obstacle) }
-            for remark in host.remarks { lines.append("  " + ink.warning("~ ") + remark) }
+            for obstacle in host.obstacles { lines.append("  " + ink.bad("! ") + obstacle.alertText) }
+            for remark in host.remarks { lines.append("  " + ink.warning("~ ") + remark.text()) }
         }
         return lines.joined(separator: "\n")
     }

@@ -5,7 +5,7 @@ import DaemonAPI
 struct PoolForceForm: OrderCommand {
     static let configuration = CommandConfiguration(
         commandName: "force-form",
-        abstract: "Form a new liveset although members of the last one are not certified dead.",
+        abstract: "Let the pool go on although some of its hosts may still run.",
         discussion: """
             After a full outage the pool forms by itself once every member of the last view has come back or \
             is certified dead. Use this command if a member will never return and nothing can prove that it is \

@@ -123,7 +123,10 @@ struct HostSetup {
     /// What the operator confirms.
     static func proposal(_ settings: DaemonSettings) -> [String] {
         let (device, own) = (settings.fencing.watchdog, try? OwnPorts())
-        let wait = TimeText.span(settings.timing.derived.certainlyDead.inMilliseconds)
+        let waits = [settings.fencing.usesGate, false].map {
+            "\((settings.timing.derived.certainlyDead(isGated: $0).inMilliseconds + 500) / 1000) s"
+        }
+        let ungated = waits[0] == waits[1] ? "" : ", or \(waits[1]) if it cannot use the gate"
         let networks = settings.heartbeat.networks.map { network in
             let found = network.ports(among: own) ?? []
             let ports = found.isEmpty ? "" : " over " + found.joined(separator: ", ")
@@ -133,7 +136,7 @@ struct HostSetup {
             + [
                 "  watchdog   \(device)\(WatchdogSysfs(device).identity.map { " (\($0))" } ?? "")",
                 "  VMs        \(settings.manager.memoryMiB) MiB of memory",
-                "  timing     \(settings.timing.words): VMs restart about \(wait) after their host dies",
+                "  timing     \(settings.timing.words): VMs restart about \(waits[0]) after their host dies\(ungated)",
                 "  outages    \(Survival(settings, own: own).sentence)",
             ] + migration(settings) + warnings(settings, own).map { "  warning    " + $0 }
     }
@@ -142,7 +145,11 @@ struct HostSetup {
         let interfaces =
             settings.heartbeat.networks.compactMap { $0.interface(among: own) }
             + (own?.interfaces(towards: settings.statefile.source.address.servers) ?? [])
-        return interfaces.flatMap { PhysicalPorts.hazards(below: $0) }.map(\.description).uniqued
+        var servers = settings.statefile.source.address.servers.map(\.host)
+        if case .network(let found) = BlockStack().writePath(of: settings.statefile.path) { servers = found }
+        let isOwn = !servers.isEmpty && servers.allSatisfy { OwnHost.isNamed($0) == true }
+        return (isOwn ? [Condition(.hostServesStatefile).journalText] : [])
+            + interfaces.flatMap { PhysicalPorts.hazards(below: $0) }.map(\.description).uniqued
             + (settings.machineProof == nil ? [settings.missingMachineProof] : [])
     }
 

@@ -11,7 +11,8 @@ struct History: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Show each outage with its length and cause, each VM's availability, and who changed what.",
         discussion: """
-            An outage is a time in which a VM was to run, and did not. The guest's own boot comes on top. A time \
+            An outage is a time in which a VM was to work, and was off, paused, cut off or without its disk. \
+            The guest's own boot comes on top. The failures of hosts are listed with their causes. A time \
             that is not known within 3 s is shown as a range. All times are in UTC. Nothing is recorded while \
             high availability is off, so that time counts as available.
 
@@ -19,11 +20,13 @@ struct History: ParsableCommand {
             Beyond that, the VM with the most loses its oldest. Changes and steps share the last 512 lines.
 
             EXAMPLE: holdfast history --since yesterday
+            EXAMPLE: holdfast history lab2
             EXAMPLE: holdfast history database --since 2026-03-01 --steps
             """
     )
 
-    @Argument(help: "Only this VM.") var vm: String?
+    @Argument(help: "Only this VM, or else this host.")
+    var name: String?
     @Option(
         help: ArgumentHelp(
             "today, yesterday, a date, or an age such as 90min, 12h or 30d.",
@@ -58,13 +61,20 @@ struct History: ParsableCommand {
     func run() throws {
         let now = WallClock.secondsSince1970
         var command = LedgerCommand()
-        (command.vm, command.sinceWallSeconds) = (vm, Self.instant(since, now: now))
-        let ledger = try connection.ask(.manager, command)
-        var report = HistoryReport(ledger, since: command.sinceWallSeconds ?? 0, now: now)
-        if let vm, report.vms.isEmpty, report.outages.isEmpty, ledger.entries.isEmpty {
-            _ = try connection.ask(.manager, VMWhyCommand(vm: vm))
+        (command.vm, command.sinceWallSeconds) = (name, Self.instant(since, now: now))
+        var ledger = try connection.ask(.manager, command)
+        if let name, ledger.recordedSince?.isEmpty != false, ledger.outages.isEmpty, ledger.entries.isEmpty {
+            if !ledger.hosts.contains(name), !ledger.failures.contains(where: { $0.host == name }) {
+                _ = try connection.ask(.manager, VMWhyCommand(vm: name))
+            }
+            command.vm = nil
+            ledger = try connection.ask(.manager, command).about(host: name)
+        } else if name != nil {
+            let numbers = ledger.outages.map(\.failure)
+            ledger.failures.removeAll { !numbers.contains($0.number) }
         }
-        if vm == nil, let pool = try? connection.ask(.daemon, ConfigurationCommand()).configuration {
+        var report = HistoryReport(ledger, since: command.sinceWallSeconds ?? 0, now: now)
+        if name == nil, let pool = try? connection.ask(.daemon, ConfigurationCommand()).configuration {
             report.add(pool.history.map { HistoryReport.Change($0, in: pool) })
         }
         if steps { report.steps = ledger.entries }
@@ -94,6 +104,8 @@ struct HistoryReport: Codable, Equatable {
         var number: UInt64
         var vm: String
         var cause: VMOutage.Cause
+        /// Why its host has failed; nil if it has not, or that is no longer on record.
+        var hostCause: HostFailure.Cause?
         var host: String
         var nextHost: String?
         var began: TimeRange
@@ -102,9 +114,10 @@ struct HistoryReport: Codable, Equatable {
         var lengthWords: String
         var story: String
 
-        init(_ own: VMOutage, now: Int64) {
+        init(_ own: VMOutage, _ failures: [HostFailure], now: Int64) {
+            hostCause = failures.first { $0.number == own.failure }?.cause
             (number, vm, cause, host, nextHost) = (own.number, own.vm, own.cause, own.host, own.nextHost)
-            (began, ended, story) = (own.began, own.ended, own.story)
+            (began, ended, story) = (own.began, own.ended, own.story(failures))
             beganWords = HistoryReport.time(own.began)
             lengthWords = HistoryReport.length(own.seconds(now: now)) + (own.ended == nil ? " so far" : "")
         }
@@ -120,6 +133,7 @@ struct HistoryReport: Codable, Equatable {
     var since: Int64
     var now: Int64
     var outages: [Outage]
+    var failures: [HostFailure]
     var vms: [Availability]
     var changes: [Change]
     /// Only with `--steps`.
@@ -129,7 +143,8 @@ struct HistoryReport: Codable, Equatable {
         (self.since, self.now) = (since, now)
         let all = ledger.outages.filter { $0.ended?.latest ?? now >= since }
             .sorted { ($0.began.earliest, $0.vm) < ($1.began.earliest, $1.vm) }
-        outages = all.map { Outage($0, now: now) }
+        outages = all.map { Outage($0, ledger.failures, now: now) }
+        failures = ledger.failures.filter { $0.backAt ?? now >= since }
         let byVM = Dictionary(grouping: all, by: \.vm)
         vms = (ledger.recordedSince ?? [:]).sorted(by: <).map { vm, recorded in
             let lengths = (byVM[vm] ?? []).map { $0.seconds(since: max(since, recorded), now: now) }
@@ -181,6 +196,8 @@ struct HistoryReport: Codable, Equatable {
         let lines = steps?.flatMap { LedgerText.lines($0, hosts: hosts, ink) } ?? changed
         let parts: [String?] = [
             outages.isEmpty ? "No outage is on record since \(TimeText.minute(since)) UTC." : list.text(ink),
+            failures.isEmpty
+                ? nil : ([ink.faint("FAILURES OF HOSTS")] + failures.map(\.story)).joined(separator: "\n"),
             vms.isEmpty ? nil : sums.text(ink),
             lines.isEmpty
                 ? nil : ([ink.faint(steps == nil ? "CHANGES" : "STEPS")] + lines).joined(separator: "\n"),
@@ -216,17 +233,58 @@ extension HistoryReport.Change {
 
 extension VMOutage {
     /// Its cause and its end.
-    var story: String {
+    func story(_ failures: [HostFailure]) -> String {
+        let failed = failures.first { $0.number == failure }.map { "\($0.host) \($0.cause.words)" }
         let begin =
             switch cause {
-            case .hostFailed: "\(host) failed"
+            case .hostFailed: failed ?? "\(host) failed"
+            case .diskLost: "its disk did not answer on \(host)"
+            case .isolated: "\(host) was cut off from its storage and the other hosts"
+            case .paused: "it was paused on \(host)"
+            case .hung: "its guest hung on \(host)"
             case .crashed: "it crashed on \(host)"
             case .shutDown: "it shut itself down on \(host)"
             case .planned: "it was stopped for work on \(host)"
             case .diskError: "a disk error paused it on \(host)"
             }
-        let end = nextHost.map { cause == .diskError && $0 == host ? "it went on" : "restarted on \($0)" }
-        return begin + "; " + (end ?? (ended == nil ? "it is still down" : "then it was stopped or released"))
+        let end = nextHost.map { hasStopped ? "restarted on \($0)" : "it went on" }
+        let then = cause == .hostFailed ? nil : failed.map { "; then " + $0 }
+        return begin + (then ?? "") + "; "
+            + (end ?? (ended == nil ? "it is still down" : "then it was stopped or released"))
+    }
+}
+
+extension HostFailure {
+    /// When and why, and for how long; the figures in its last words are left out.
+    var story: String {
+        let away = backAt.map {
+            "it was back after \(HistoryReport.length(max(0, $0 - began.latest)...max(0, $0 - began.earliest)))"
+        }
+        let words = lastWords.map {
+            "; its last words: \"\(PlainWords.printable(String($0.prefix { $0 != ";" && $0 != "(" })).trimmingSpace)\""
+        }
+        return
+            "\(HistoryReport.time(began))  \(host) failed, because it \(cause.words);"
+            + " \(away ?? "it is not back")\(words ?? "")"
+    }
+}
+
+extension String {
+    fileprivate var trimmingSpace: Substring { dropLast(hasSuffix(" ") ? 1 : 0) }
+}
+
+extension LedgerReport {
+    /// Only the failures of a host, the outages on it, and the lines that name it.
+    fileprivate func about(host: String) -> LedgerReport {
+        var own = self
+        let row = hosts.firstIndex(of: host) ?? -1
+        own.recordedSince = nil
+        own.outages.removeAll { $0.host != host }
+        own.failures.removeAll { $0.host != host }
+        own.entries.removeAll {
+            $0.host != row && !($0.kind == .request && $0.text.split(separator: " ").contains(host[...]))
+        }
+        return own
     }
 }
 

@@ -13,6 +13,7 @@ struct IncidentStory {
         /// Nil while it is not certain that the host is off.
         var offAt: Int64?
         var hasStayedUp = false
+        var cause = HostFailure.Cause.silent
         var outages: [VMOutage] = []
 
         var began: Int64 { silentAt ?? offAt ?? 0 }
@@ -44,11 +45,15 @@ struct IncidentStory {
             series.first?.began ?? 0,
             pool.events.last { $0.name == "storage-lost" }?.wallMilliseconds ?? 0
         )
-        if let own = pool.ledger?.outages.last(where: { [.crashed, .diskError].contains($0.cause) }),
+        if let own = pool.ledger?.outages.last(where: {
+            [.crashed, .hung, .diskError, .diskLost].contains($0.cause)
+        }),
             own.began.earliest * 1000 > latest + (series.isEmpty ? 0 : Self.quietMilliseconds)
         {
             let length = own.ended.map { _ in " for \(HistoryReport.length(own.seconds(now: 0)))" } ?? ""
-            return "\(own.vm) was down\(length), beginning \(time(own.began.latest * 1000)): \(own.story)."
+            return
+                "\(own.vm) was down\(length), beginning \(time(own.began.latest * 1000)):"
+                + " \(own.story(pool.ledger?.failures ?? []))."
         }
         if let text = isolation(after: series) { return text }
         if let lost = pool.events.last(where: { $0.name == "storage-lost" }),
@@ -100,6 +105,7 @@ struct IncidentStory {
                 ?? losses.count
             if index == losses.count { losses.append(Loss(row: seen.index)) }
             losses[index].offAt = offAt
+            losses[index].cause = HostFailure.Cause(seen)
             losses[index].hasStayedUp = seen.hasStayedUp
             // A host that was fenced or rebooted quickly was never silent.
             if seen.lastSignAtNanoseconds < seen.noticedAtNanoseconds {
@@ -116,13 +122,14 @@ struct IncidentStory {
     }
 
     private var recorded: [Loss] {
-        let outages = (pool.ledger?.outages ?? []).filter { $0.cause == .hostFailed }
+        let outages = (pool.ledger?.outages ?? []).filter { $0.cause == .hostFailed || $0.failure != nil }
         return Dictionary(grouping: outages) { "\($0.host) \($0.hostOffAt ?? $0.began.earliest)" }.values.map
         { same in
             Loss(
                 row: report.hosts.first { $0.name == same[0].host }?.index ?? -1,
                 silentAt: (same[0].began.earliest + same[0].began.latest) * 500,
                 offAt: same[0].hostOffAt.map { $0 * 1000 },
+                cause: pool.ledger?.failures.first { $0.number == same[0].failure }?.cause ?? .silent,
                 outages: same
             )
         }
@@ -131,6 +138,9 @@ struct IncidentStory {
     private func end(of loss: Loss) -> String {
         if loss.hasStayedUp {
             return "\(name(loss.row)) dropped out \(time(loss.began)), and came back without a reset."
+        }
+        guard [.silent, .crashed].contains(loss.cause) else {
+            return PlainWords.capital("\(time(loss.began)), \(name(loss.row)) \(loss.cause.words).")
         }
         guard let silentAt = loss.silentAt else {
             return "\(name(loss.row)) failed, and the pool went on without it \(time(loss.began))."

@@ -48,8 +48,7 @@ struct Overview: Codable, Equatable {
         headline = conditions.headline.text
         let managers = pool.managers?.conditions ?? []
         hosts = report.hosts.map { Row($0, report, managers, pool.summary(of: $0.name)) }
-        let atRisk = conditions.filter { $0.code == .vmAtRisk }.map(\.subject.name)
-        vms = Self.words(of: pool.vms, report, atRisk: atRisk)
+        vms = Self.words(of: pool.vms, report)
         incident = IncidentStory(report, pool).text
         warnings = conditions.filter {
             $0.severity == .warning && pool.managers?.acknowledged.contains($0.code) != true
@@ -116,7 +115,7 @@ struct Overview: Codable, Equatable {
         }
     }
 
-    private static func words(of list: VMListReport?, _ report: StatusReport, atRisk: [String]) -> String {
+    private static func words(of list: VMListReport?, _ report: StatusReport) -> String {
         guard report.isUnderXAPI != true else { return "XAPI manages the VMs; 'xe vm-list' shows them." }
         guard let list, report.isHAOff || report.phase == .member && report.statefile.isLive else {
             return "This host cannot say which VMs run."
@@ -128,7 +127,7 @@ struct Overview: Codable, Equatable {
         let silent = Set(report.hosts.filter { !report.isHAOff && !report.sees($0) }.map(\.name))
         let all = list.vms + outside
         let running = all.count { $0.runs && !silent.contains($0.host ?? "") }
-        let names = (all.filter(\.haRestartPriority.isEmpty).map(\.name) + atRisk).sorted()
+        let names = list.unprotectedNames
         var text =
             "\(running) of \(PlainWords.count(all.count, "VM")) \(running == 1 || all.count == 1 ? "runs" : "run")."
         if all.isEmpty {
@@ -163,5 +162,5 @@ extension Overview.Row {
 }
 
 extension VMReport {
-    fileprivate var runs: Bool { state == "running" || state == "leaving" }
+    fileprivate var runs: Bool { state.runs }
 }

@@ -80,10 +80,10 @@ struct Status: ParsableCommand {
     private func show(_ report: StatusReport, _ pool: inout PoolPoller) throws(CommandFailure) {
         var answer = Answer(report)
         if report.isUnderXAPI != true { pool.refreshManager() }
-        if report.phase == .member { answer.report.unprotected = pool.picture.unprotected }
         guard !watch || !output.json else { return print(try Output.json(answer, isOneLine: true)) }
         pool.refreshLists()
         pool.refreshEvents()
+        if report.phase == .member { answer.report.unprotected = pool.picture.unprotected }
         let overview = Overview(report, pool.picture)
         let conditions = pool.picture.conditions(with: report)
         answer.overview = overview

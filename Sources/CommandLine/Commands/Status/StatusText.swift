@@ -87,8 +87,8 @@ struct StatusText {
         let paths = report.statefile.paths
         guard paths.count > 1 || paths.contains(where: { $0.failureCount > 0 }) else { return [] }
         return paths.map { path in
-            let isWell = path.state == "active" || path.state == "standby"
-            var parts = ["\(path.name) " + ink.verdict(isWell, path.state)]
+            let isWell = path.state == .active || path.state == .standby
+            var parts = ["\(path.name) " + ink.verdict(isWell, path.state.rawValue)]
             if let age = path.stateAgeMilliseconds { parts[0] += " for \(TimeText.span(age))" }
             if let last = path.lastLatencyMicroseconds, let longest = path.longestLatencyMicroseconds {
                 parts.append("newest request \(milliseconds(last)), longest \(milliseconds(longest))")

@@ -46,7 +46,9 @@ struct WhyHost {
             vms: vms,
             managerError: failure
         )
-        let sentences = [standing] + reasons + [advice] + (vms?.sentences ?? [])
+        let sentences =
+            [standing] + reasons + [advice] + (vms?.sentences ?? [])
+            + (vms?.failures.suffix(5).map(\.story) ?? [])
         explanation.sentences = sentences.map { String($0.drop(while: \.isWhitespace)) }.filter {
             !$0.isEmpty
         }
@@ -98,6 +100,10 @@ struct WhyHost {
         lines += found.vms.map {
             "  VM \($0.name): \($0.state)" + ($0.note.isEmpty ? "" : ", \($0.note)")
         }
+        if !found.failures.isEmpty {
+            lines += ["", ink.faint("Its last failures, in UTC; 'holdfast history \(host.name)' has all:")]
+            lines += found.failures.suffix(5).map { "  " + $0.story }
+        }
         if isVerbose, !found.ledger.isEmpty {
             lines += ["", ink.faint("The ledger, oldest first:")]
             let names = report.hosts.map(\.name)
@@ -134,7 +140,7 @@ struct WhyHost {
         case .storageLost: "because it was without its storage for longer than storage-loss-limit [FAULT-4]"
         case .askedOut: "because an operator asked for it [FAULT-6]"
         case .left: "because it left cleanly [LEAVE-1]"
-        case .knownDead: "because it was known to be dead [FAULT-9]"
+        case .knownDead: "because it had reset or rebooted [FAULT-9]"
         case .formedWithout: "because the pool formed again without it after a full outage [JOIN-4]"
         }
     }
@@ -148,8 +154,8 @@ struct WhyHost {
     private var certificate: [String] {
         if let wait = host.majorityWaitMilliseconds, advice.isEmpty {
             return [
-                "  It is not certified dead yet. Most hosts fell silent together, and they may live on without"
-                    + " storage for timing.majority-lease [DEAD-1]. It is certified in at most \(wait / 1000) s.",
+                "  It may still run. Most hosts fell silent together, and they may live on without"
+                    + " storage for timing.majority-lease [DEAD-1]. Its VMs restart in at most \(wait / 1000) s.",
                 "  If you know that it is off, 'holdfast host confirm-dead \(host.name)' ends the wait.",
             ]
         }
@@ -158,14 +164,14 @@ struct WhyHost {
             guard host.standing == .removed, host.isInLiveset else { return [] }
             guard advice.isEmpty else { return [] }
             return [
-                "  It is not certified dead yet: its VMs are restarted once it is, at the latest"
+                "  It may still run: its VMs are restarted once it is fenced, at the latest"
                     + " \(TimeText.span(report.timing.largestCertainlyDeadMilliseconds)) after its last sign"
                     + " of life."
             ]
         }
         guard isVerbose else {
             let isLost = host.standing != .member && host.removedFor != .left
-            return isLost ? ["  It is certified dead, so its VMs may restart elsewhere."] : []
+            return isLost ? ["  It is fenced, so its VMs may restart elsewhere."] : []
         }
         var text =
             "  Incarnation \(certificate.number) is certified dead: " + certificate.clause.reasonAndRule
@@ -224,17 +230,21 @@ struct WhyHost {
             lines.append("  Failures within the last hour: \(host.recentRemovals).")
         }
         if host.selfFences > 0 { lines.append("  Self-fences in a row: \(host.selfFences).") }
-        if !host.lastWords.isEmpty { lines.append("  Its last words: \"\(host.lastWords)\"") }
+        if isVerbose || report.isUnderXAPI == true, !host.lastWords.isEmpty {
+            lines.append("  Its last words: \"\(host.lastWords)\"")
+        }
         return lines
     }
 
     private static func sentence(_ fence: SelfFenceWord) -> String {
         switch fence {
-        case .leaseExpired: "it had no lease left, neither by storage nor by vouches"
-        case .removedFromView: "it read a view that leaves it out [VIEW-5]"
+        case .leaseExpired: "it reached neither its storage nor enough hosts"
+        case .removedFromView: "the pool went on without it [VIEW-5]"
         case .stalledFeed: "its fence loop stalled for too long between check and feed [TIME-1]"
         case .watchdogUnavailable: "its watchdog could not be opened or fed"
         case .operatorRequest: "an operator asked for it"
+        case .guestDiskLost: "a VM had lost its disk there"
+        case .guestWriteHung: "a write of a VM hung there"
         case .crashLoop: "its daemon crashed too often in a row"
         case .toolstackFailed: "XAPI failed, and a restart did not help"
         }

@@ -27,7 +27,7 @@ struct WhyVM {
         let place = vm.host.map { " on \($0)" } ?? ""
         let priority = vm.haRestartPriority.isEmpty ? "not protected" : vm.haRestartPriority
         var lines = [
-            ink.strong("\(vm.name) is \(vm.state)\(place) (\(priority), order \(vm.order)).")
+            ink.strong("\(vm.name) is \(vm.state.rawValue)\(place) (\(priority), order \(vm.order)).")
         ]
         lines += report.sentences.map { "  " + $0 }
         if let settings = vm.settings {

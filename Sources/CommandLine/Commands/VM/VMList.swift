@@ -30,10 +30,12 @@ enum VMListText {
         for vm in report.vms + (report.outside ?? []) {
             table.add(row(of: vm) + proved.map { _ in .init(proofs(of: vm)) } + [.init(vm.note)])
         }
-        let warnings = report.warnings.map { ink.warning("! ") + $0 }
+        let warnings = (ConditionReport.all(of: report.conditions).map(\.summary) + report.warnings).map {
+            ink.warning("! ") + $0
+        }
         let isEmpty = report.vms.isEmpty && (report.outside ?? []).isEmpty
         let none = report.outside == nil ? "the pool has no VM" : "libvirt has no VM on any host"
-        let isIncomplete = report.outside?.isEmpty == false || report.unlistedHosts != nil
+        let isIncomplete = report.unprotectedCount > 0 || report.unlistedHosts != nil
         let count =
             isIncomplete
             ? [ink.warning("~ ") + report.unprotectedWords + "; see 'holdfast vm protect --help'"] : []
@@ -43,7 +45,7 @@ enum VMListText {
     private static func row(of vm: VMReport) -> [TextTable.Cell] {
         [
             .init(vm.name) { $0.strong },
-            .init(vm.state) { ink in { paint($0, vm, ink) } },
+            .init(vm.state.rawValue) { ink in { paint($0, vm, ink) } },
             .init(vm.host ?? vm.home ?? "-"),
             .init(vm.haRestartPriority.isEmpty ? "not protected" : vm.haRestartPriority),
             .init("\(vm.order)"),
@@ -63,8 +65,8 @@ enum VMListText {
 
     private static func paint(_ text: String, _ vm: VMReport, _ ink: Ink) -> String {
         switch vm.state {
-        case "running": ink.good(text)
-        case "off": vm.isWantedOn ? ink.bad(text) : ink.faint(text)
+        case .running: ink.good(text)
+        case .off: vm.isWantedOn ? ink.bad(text) : ink.faint(text)
         default: ink.warning(text)
         }
     }

@@ -237,12 +237,25 @@ struct VMProtect: RequestCommand {
             guard check.awaitsCopies else { break }
             check = try connection.check(nil)
         }
-        let after = try connection.ask(.manager, VMListCommand())
+        var after = try connection.ask(.manager, VMListCommand())
+        // A VM has its conditions once the master has seen it run.
+        for _ in Polling(for: .seconds(5)) {
+            guard
+                after.vms.contains(where: {
+                    uuids.contains($0.uuid) && $0.isWantedOn && $0.risk == nil
+                        && $0.haRestartPriority == "restart" && check.bound?.contains($0.name) == true
+                })
+            else { break }
+            after = try connection.ask(.manager, VMListCommand())
+        }
+        check.findings += after.conditions
         outcome.vms = after.vms.filter { uuids.contains($0.uuid) }
         let names = Set(outcome.vms.map(\.name))
-        outcome.obstacles = check.findings.filter { names.contains($0.vm) && $0.kind != .unprotected }.map {
-            "\($0.vm): \($0.text)"
+        let findings = check.findings.filter {
+            names.contains($0.subject.name) && ![.vmUnprotected, .vmDown, .vmNotRunning].contains($0.code)
+                || $0.code == .hostServesStatefile
         }
+        outcome.obstacles = ConditionReport.all(of: findings).map(\.summary)
         outcome.obstacles +=
             check.unanswered.map { "\($0) has not checked the VMs yet; run 'holdfast pool check'" }
             + after.warnings
@@ -255,9 +268,13 @@ struct VMProtect: RequestCommand {
         outcome.notes.append(after.unprotectedWords)
         try outcome.conclude(output) { vm in
             let place = vm.host.map { "runs on \($0)" } ?? "is off, and defined on \(vm.home ?? "no host")"
-            return "\(vm.name) is \(vm.haRestartPriority.isEmpty ? "in the pool" : "protected"); it \(place)"
+            let isProtected = !vm.haRestartPriority.isEmpty && vm.risk == nil
+            return
+                "\(vm.name) is \(isProtected ? "protected" : "in the pool, but not protected"); it \(place)"
         }
-        if names.intersection(check.unstartable + (check.bound ?? [])).count > 0 {
+        if names.intersection(check.unstartable + (check.bound ?? [])).count > 0
+            || outcome.vms.contains(where: { $0.risk != nil })
+        {
             throw ExitCode(ExitStatus.reduced.rawValue)
         }
     }

@@ -34,7 +34,7 @@ struct VMTestFailover: ParsableCommand {
         for host in hosts {
             var outcome = status.answers?[host]?.trial ?? TrialOutcome(.notTried, "has not answered")
             // A stand-in does not need the VM's disks and firmware state, so the other checks count too.
-            if let reason = check.findings.first(where: { $0.host == host })?.reason,
+            if let reason = check.obstacles[host],
                 outcome.result != .failed
             {
                 outcome.result = .failed

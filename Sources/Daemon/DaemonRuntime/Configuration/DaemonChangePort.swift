@@ -74,7 +74,7 @@ final class DaemonChangePort: ChangePort {
             state.refusals = Dictionary(refusals.map { ($0.ticket, $0.text) }) { $1 }
             state.temporaryRefusals = refusals.filter(\.isTemporary).map(\.ticket)
         }
-        let warnings = loop.error.map { [WarningReport(.poolConfiguration, message: $0)] }
+        let warnings = loop.error.map { [Condition(.poolConfiguration, ["error": $0])] }
         _ = shared.replacePassing(warnings ?? [], of: .configuration)
         if next > now + .seconds(5) { directory = nil }
         return min(next, now + .seconds(3600))

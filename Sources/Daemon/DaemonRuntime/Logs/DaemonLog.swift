@@ -1,5 +1,6 @@
 import Control
 import DaemonAPI
+import Health
 import LinuxPlatform
 import PoolModel
 
@@ -43,7 +44,7 @@ struct DaemonLog: Sendable {
     }
 
     /// Logs a warning about weakened protection.
-    func weakened(_ warning: WarningReport) {
-        note(.weakenedSafety, .warning, warning.message, ["REASON": warning.code])
+    func weakened(_ warning: Condition) {
+        note(.weakenedSafety, .warning, warning.journalText, ["REASON": warning.code.rawValue])
     }
 }

@@ -80,6 +80,7 @@ enum DaemonRouter {
                 )
             }
             if let beats = parts.storage.read()?.beats { report.take(beats) }
+            report.failedNumber = shared.formerEnd?.number.rawValue
             if let end = shared.formerEnd,
                 end.didFenceItself || parts.watchdog.current.facts?.causedLastReset == true
             {
@@ -177,6 +178,15 @@ enum DaemonRouter {
                 peer: peer,
                 message:
                     "the pool removes \(command.host); it fences itself, or is certified dead when its lease expires"
+            )
+        }
+        router.on(FenceForGuestCommand.self) { command, peer throws(AdminFailure) in
+            try requests.ask(
+                .fenceForGuest(hasLostDisk: command.hasLostDisk),
+                "reset this host, so that a VM can restart",
+                by: "holdfast-manager",
+                peer: peer,
+                message: "this host fences itself"
             )
         }
         router.on(ConfirmOffCommand.self) { command, peer throws(AdminFailure) in

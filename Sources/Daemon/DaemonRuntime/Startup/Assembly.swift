@@ -362,15 +362,9 @@ struct Assembly {
         }
         guard !found.facts.isDirect else { return }
         warn(
-            WarningReport(
-                .noDirectIO,
-                message:
-                    "statefile \(shared.settings.statefile.path): its filesystem refuses O_DIRECT, so reads"
-                    + " go through the page cache, which is dropped before each read; use a block device or"
-                    + " another filesystem"
-            )
+            Condition(.noDirectIO, ["path": shared.settings.statefile.path])
         )
     }
 
-    private func warn(_ warning: WarningReport) { if shared.warn(warning) { log.weakened(warning) } }
+    private func warn(_ warning: Condition) { if shared.warn(warning) { log.weakened(warning) } }
 }

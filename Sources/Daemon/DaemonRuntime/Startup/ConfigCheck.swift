@@ -1,5 +1,6 @@
 import Config
 import DaemonAPI
+import Health
 import LinuxPlatform
 import MessageAuthentication
 import PoolChange
@@ -45,6 +46,6 @@ enum ConfigCheck {
             lines.append("network \(network.name) on \(network.bind): \(peers.joined(separator: ", "))")
         }
         lines.append("statefile \(settings.statefile.path), watchdog \(settings.fencing.watchdog)")
-        return lines + SafetyWarnings.ofConfiguration(settings).map { "warning: \($0.message)" }
+        return lines + SafetyWarnings.ofConfiguration(settings).map { "warning: \($0.journalText)" }
     }
 }

@@ -150,7 +150,7 @@ struct HostCheck {
         )
         lookAtPeers(proof.header, own)
         // The running daemon watches the portals. One that the file no longer names does not count.
-        let down = running?.statefile.paths.filter { $0.state != "active" && $0.state != "standby" }.map(
+        let down = running?.statefile.paths.filter { $0.state != .active && $0.state != .standby }.map(
             \.name
         )
         if isArmed, let problem = proof.statefile.source.restartObstacle(down: down ?? []) {

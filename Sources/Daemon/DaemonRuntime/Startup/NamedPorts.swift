@@ -37,7 +37,7 @@ struct NamedPorts {
                     ["REASON": "port-missing"]
                 )
                 let warnings = missing.map {
-                    WarningReport(.portMissing, message: "\(settings.file): \($0)")
+                    Condition(.portMissing, ["file": settings.file, "port": "\($0)"])
                 }
                 _ = shared.replacePassing(warnings, of: .links)
                 notice("STATUS=waits for a port: \(missing[0])", nil)

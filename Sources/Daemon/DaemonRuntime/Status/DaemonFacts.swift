@@ -67,7 +67,7 @@ struct DaemonFacts: Sendable {
     /// Whether guests may be running here.
     var hasGuests = false
     /// What weakens protection.
-    var warnings: [WarningReport] = []
+    var warnings: [Condition] = []
     var now: MonotonicInstant
     /// When the daemon started.
     var startedAt: MonotonicInstant

@@ -31,26 +31,3 @@ extension HistogramReport {
         longestMicroseconds = histogram.longest.nanoseconds / 1000
     }
 }
-
-extension LossReport {
-    /// The newest certified loss of each host; nil if this run has seen none.
-    static func all(_ facts: DaemonFacts) -> [LossReport]? {
-        guard let losses = facts.loop?.figures.losses else { return nil }
-        let hosts = losses.hosts { $0.number != .none && $0.certifiedAt < .distantFuture }
-        guard !hosts.isEmpty else { return nil }
-        return hosts.map { host in
-            let loss = losses[host]
-            var report = LossReport()
-            report.index = host.row
-            report.number = loss.number.rawValue
-            report.removedIn = loss.removedIn.rawValue
-            // A host that this run never heard has no last sign.
-            report.lastSignAtNanoseconds = max(loss.lastSignAt, facts.startedAt).nanoseconds
-            report.noticedAtNanoseconds = loss.noticedAt.nanoseconds
-            report.removedAtNanoseconds = loss.removedAt.nanoseconds
-            report.certifiedAtNanoseconds = loss.certifiedAt.nanoseconds
-            report.hasStayedUp = loss.hasStayedUp
-            return report
-        }
-    }
-}

@@ -29,13 +29,7 @@ enum MachineTwins {
         return twins
     }
 
-    private static func warning(_ names: [String]) -> WarningReport {
-        WarningReport(
-            .sameMachineID,
-            message:
-                "this host has the same machine-id as \(names.joined(separator: ", ")): they are clones of"
-                + " one disk. systemd, DHCP and libvirt can mistake them for one machine. Give this host a"
-                + " new one: remove /etc/machine-id, run 'systemd-machine-id-setup', and reboot"
-        )
+    private static func warning(_ names: [String]) -> Condition {
+        Condition(.sameMachineID, ["hosts": names.joined(separator: ", ")])
     }
 }

@@ -41,13 +41,13 @@ extension StatefilePathReport {
 }
 
 extension PathFigures.State {
-    fileprivate var word: String {
+    fileprivate var word: StatefilePathReport.State {
         switch self {
-        case .untried: "untried"
-        case .connecting: "connecting"
-        case .active: "active"
-        case .standby: "standby"
-        case .failed: "failed"
+        case .untried: .untried
+        case .connecting: .connecting
+        case .active: .active
+        case .standby: .standby
+        case .failed: .failed
         }
     }
 }

@@ -33,6 +33,7 @@ extension StatusReport {
         hasGuests = facts.hasGuests
         rejections = RejectionReport.all(facts)
         warnings = facts.warnings
+        defer { warnings = warnings.map { $0.subject == .pool ? $0.on(host) : $0 } }
         if facts.settings.xapi != nil { isUnderXAPI = true }
         if facts.settings.pool?.recovery?.isOpen == true { isRecovering = true }
         awaitedStatefile = facts.awaitedStatefile
@@ -42,7 +43,7 @@ extension StatusReport {
             joinObstacle = JoinObstacleReport(
                 obstacle: .noStatefile,
                 hosts: [],
-                sentence: JoinSentence.of(.noStatefile, names: "none")
+                sentence: JoinSentence.of(.noStatefile, names: "none", isUnderXAPI: isUnderXAPI == true)
             )
             return
         }
@@ -54,9 +55,10 @@ extension StatusReport {
         gate?.obstacle = facts.gateObstacle
         if !engine.elsewhere.isEmpty {
             let names = facts.names(engine.elsewhere).joined(separator: ", ")
-            warnings.append(WarningReport(.statefileDivided, message: DoubtSentence.divided(names)))
+            warnings.append(Condition(.statefileDivided, ["hosts": names]))
         }
         if let warning = SafetyWarnings.storageStall(facts) { warnings.append(warning) }
+        warnings += SafetyWarnings.packetLoss(facts)
         guard let obstacle = engine.joinObstacle else { return }
         let about = facts.names(engine.joinObstacleHosts)
         let names = about.isEmpty ? "none" : about.joined(separator: ", ")
@@ -185,7 +187,7 @@ extension LivesetReport {
         statefilePath = facts.settings.statefile.path
         generation = facts.generation
         if facts.restartObstacle != nil { isPortalDown = true }
-        losses = LossReport.all(facts)
+        losses = facts.loop.flatMap { LossReport.all($0.figures, engine, since: facts.startedAt) }
         recoveries = facts.settings.pool?.recovery?.count
     }
 }

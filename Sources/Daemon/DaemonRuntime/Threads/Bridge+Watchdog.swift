@@ -47,7 +47,7 @@ extension Bridge {
     }
 
     private func warn(about facts: WatchdogFacts) {
-        var warnings: [WarningReport?] = []
+        var warnings: [Condition?] = []
         if facts.isSoftdog { warnings.append(SafetyWarnings.softdog(facts)) }
         let panic = SmallFile.firstLine(of: "/proc/sys/kernel/panic")
         warnings.append(SafetyWarnings.panicStandsStill(facts, kernelPanic: panic))

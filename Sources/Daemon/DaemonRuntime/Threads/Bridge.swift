@@ -221,7 +221,7 @@ struct Bridge {
             returns.clear()
             isHeldOut = false
         case .readBackMismatch(let doubt):
-            if let warning = SafetyWarnings.doubt(doubt, context) { _ = shared.warn(warning) }
+            if let warning = SafetyWarnings.doubt(doubt) { _ = shared.warn(warning) }
         case .started, .proposing, .ballotLost, .certified, .peerUnheard, .peerHeard,
             .peerSlotStale,
             .peerSlotFresh, .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority,

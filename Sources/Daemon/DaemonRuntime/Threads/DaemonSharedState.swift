@@ -61,8 +61,8 @@ final class DaemonSharedState: Sendable {
         var awaitedStatefile: String?
         var carriers: [[String: Bool]]
         var pingTargetAnswers: [Bool?]
-        var warnings: [WarningReport]
-        var passing: [PassingWarnings: [WarningReport]] = [:]
+        var warnings: [Condition]
+        var passing: [PassingWarnings: [Condition]] = [:]
         var guests: GuestLedger
         var formerEnd: UncleanEnd?
         /// What the engine was told of them last.
@@ -72,7 +72,7 @@ final class DaemonSharedState: Sendable {
         var shownGate: Bool?
         var gateObstacle: GateObstacle?
 
-        var allWarnings: [WarningReport] { warnings + PassingWarnings.allCases.flatMap { passing[$0] ?? [] } }
+        var allWarnings: [Condition] { warnings + PassingWarnings.allCases.flatMap { passing[$0] ?? [] } }
     }
 
     /// What the configuration says, with the statefile that the pool uses now.
@@ -158,7 +158,7 @@ final class DaemonSharedState: Sendable {
 
     /// Adds a warning; false when the same one is there already.
     @discardableResult
-    func warn(_ warning: WarningReport) -> Bool {
+    func warn(_ warning: Condition) -> Bool {
         state.withLock { state in
             guard !state.warnings.contains(warning) else { return false }
             state.warnings.append(warning)
@@ -167,7 +167,7 @@ final class DaemonSharedState: Sendable {
     }
 
     /// Replaces the warnings from one source that hold only while their cause lasts; returns the new ones.
-    func replacePassing(_ warnings: [WarningReport], of source: PassingWarnings) -> [WarningReport] {
+    func replacePassing(_ warnings: [Condition], of source: PassingWarnings) -> [Condition] {
         state.withLock { state in
             let former = state.passing[source] ?? []
             state.passing[source] = warnings
@@ -178,7 +178,7 @@ final class DaemonSharedState: Sendable {
     /// The carrier of each physical port, by network.
     var carriers: [[String: Bool]] { state.withLock { $0.carriers } }
 
-    var warnings: [WarningReport] { state.withLock { $0.allWarnings } }
+    var warnings: [Condition] { state.withLock { $0.allWarnings } }
 
     var guests: GuestLedger { state.withLock { $0.guests } }
 

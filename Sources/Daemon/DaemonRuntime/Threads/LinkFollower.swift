@@ -18,7 +18,7 @@ final class LinkFollower {
     /// By network; they stay while its address is on no interface, as during a restart of the networking.
     private var ports: [[String]] = []
     private var isAllUp = true
-    private var setUpWarnings: [WarningReport] = []
+    private var setUpWarnings: [Condition] = []
     /// A ping target that has not answered by this time causes a warning.
     private let pingTargetsDue: MonotonicInstant
 
@@ -61,11 +61,15 @@ final class LinkFollower {
         let found = networks.enumerated().map { $1.ports(among: own) ?? ($0 < ports.count ? ports[$0] : []) }
         let interfaces = networks.compactMap { $0.interface(among: own) }
         setUpWarnings = Set(interfaces).sorted().flatMap { PhysicalPorts.hazards(below: $0) }.map(
-            WarningReport.init
+            Condition.init
         )
         setUpWarnings += leasedAddresses(settings)
+        for network in networks where own != nil && network.interface(among: own) == nil {
+            guard network.bind.address.bytes.contains(where: { $0 != 0 }) else { continue }
+            setUpWarnings.append(Condition(.addressMissing, ["address": "\(network.bind.address)"]))
+        }
         if !interfaces.isEmpty, settings.machineProof == nil {
-            setUpWarnings.append(WarningReport(.noMachineProof, message: settings.missingMachineProof))
+            setUpWarnings.append(Condition(.noMachineProof, ["reason": settings.missingMachineProof]))
         }
         guard exchange(&ports, with: found) != found || monitor?.descriptor == nil else { return nil }
         monitor = try? CarrierMonitor(networks: found)
@@ -74,7 +78,7 @@ final class LinkFollower {
     }
 
     /// A warning for each address of the heartbeats or the storage that can end during an outage.
-    private func leasedAddresses(_ settings: DaemonSettings) -> [WarningReport] {
+    private func leasedAddresses(_ settings: DaemonSettings) -> [Condition] {
         let leased = Set(((try? PortAddress.all()) ?? []).filter(\.isLeased).map(\.bits))
         guard !leased.isEmpty else { return [] }
         let connections = TCPConnection.all(in: TCPConnection.table() ?? "").compactMap(\.ends)
@@ -83,11 +87,7 @@ final class LinkFollower {
             + settings.statefile.source.address.servers.compactMap(\.routeSource)
             + connections.filter { Self.storagePorts.contains($0.remote.port) }.map(\.local)
         return Set(used.filter { leased.contains($0.mapped) }.map(\.host)).sorted().map {
-            WarningReport(
-                .leasedAddress,
-                message:
-                    "the address \($0), which the heartbeats or the storage use, comes from DHCP or a router"
-            )
+            Condition(.leasedAddress, ["address": $0])
         }
     }
 
@@ -107,7 +107,7 @@ final class LinkFollower {
                     warnings.append(SafetyWarnings.portMissing(port, network, settings.file))
                 }
                 if state == .unused {
-                    warnings.append(SafetyWarnings.portUnused(port, network, settings.file))
+                    warnings.append(SafetyWarnings.portUnused(port, network))
                 }
             }
             shared.note(carriers: carriers, of: index)
@@ -116,23 +116,20 @@ final class LinkFollower {
             }
         }
         if states.isEmpty, settings.heartbeat.networks.allSatisfy({ $0.pingTarget == nil }) {
-            let text =
-                "no port was found below a heartbeat address, and no network has a ping target: a broken cable here"
-                + " cannot be distinguished from one at a peer"
-            warnings.append(WarningReport(.noLinkEvidence, message: text))
+
+            warnings.append(Condition(.noLinkEvidence))
         }
         for warning in shared.replacePassing(warnings, of: .links) { log.weakened(warning) }
     }
 }
 
-extension WarningReport {
+extension Condition {
     fileprivate init(_ hazard: PhysicalPorts.Hazard) {
-        let code: Condition.Code =
-            switch hazard {
-            case .spanningTree: .bridgeSTP
-            case .slowLACP: .slowLACP
-            case .unmonitored: .bondUnmonitored
-            }
-        self.init(code, message: hazard.description)
+        switch hazard {
+        case .spanningTree(let bridge, let seconds):
+            self.init(.bridgeSTP, ["bridge": bridge, "seconds": "\(seconds)"])
+        case .slowLACP(let bond): self.init(.slowLACP, ["bond": bond])
+        case .unmonitored(let bond): self.init(.bondUnmonitored, ["bond": bond])
+        }
     }
 }

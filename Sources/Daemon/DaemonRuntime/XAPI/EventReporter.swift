@@ -56,7 +56,7 @@ struct EventReporter: ~Copyable {
         toolstacks.step(status, uuids: service.xapi.hosts, interval: service.xapi.checkInterval)
         let warnings = toolstacks.warnings(uuids: service.xapi.hosts)
         for new in service.shared.replacePassing(warnings, of: .peerToolstacks) {
-            service.log.note(.toolstack, .error, new.message)
+            service.log.note(.toolstack, .error, new.journalText)
         }
         do {
             for (event, instant) in rule.step(status) {
@@ -91,14 +91,10 @@ struct EventReporter: ~Copyable {
         let silent = toolstacks.conditions(uuids: service.xapi.hosts)
         return timer.update(conditions + silent, now: now).begun.map { condition in
             let host = condition.subject.name
-            let subject = host.isEmpty ? "In the pool, " : "Host \(host): "
-            let sentences = [
-                "\(subject)\(condition.text(for: host)).", condition.kind.consequence, condition.remedy,
-            ]
             return XAPIMessage(
                 condition.kind.alert == nil ? .protectionReduced : .condition,
                 host: host.isEmpty ? nil : host,
-                sentences.filter { !$0.isEmpty }.joined(separator: " "),
+                condition.xapiText,
                 wallSeconds: WallClock.secondsSince1970
             )
         }

@@ -35,20 +35,16 @@ struct PeerToolstacks: ~Copyable {
     /// `uuids` are those of the hosts, by row.
     func conditions(uuids: [String]) -> [Condition] {
         peers.filter { $1.failures > 0 }.keys.sorted().map { row in
-            let text =
-                "its XAPI does not answer the coordinator; VMs keep running; see /var/log/xensource.log there"
-            return Condition(.xapiFailed, .host(uuids[row]), ["message": text])
+            Condition(.xapiFailed, .host(uuids[row]), ["error": "the coordinator gets no answer"])
         }
     }
 
     /// The disabled members for which a starting coordinator waits.
-    func warnings(uuids: [String]) -> [WarningReport] {
+    func warnings(uuids: [String]) -> [Condition] {
         let names = peers.filter { $1.isEnabled == false }.keys.sorted().map { "Host \(uuids[$0])" }
         guard waitEnd != .distantPast, !names.isEmpty else { return [] }
-        let text =
-            "XAPI has just started, and waits up to 30 minutes for each disabled host: "
-            + names.joined(separator: ", ")
-        return [WarningReport(.xapiWaits, message: text)]
+
+        return [Condition(.xapiWaits, ["hosts": names.joined(separator: ", ")])]
     }
 
     mutating func step(_ status: EngineStatus, uuids: [String], interval: TimeSpan) {

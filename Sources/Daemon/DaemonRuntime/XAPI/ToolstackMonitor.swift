@@ -89,14 +89,10 @@ struct ToolstackMonitor {
             return exchange(&health.error, with: error)
         }
         let warning = error.map {
-            WarningReport(
-                .xapiFailed,
-                message:
-                    "XAPI does not answer on this host: \($0); VMs keep running; see /var/log/xensource.log"
-            )
+            Condition(.xapiFailed, ["error": $0])
         }
         for new in service.shared.replacePassing(warning.map { [$0] } ?? [], of: .toolstack) {
-            note(.error, new.message)
+            note(.error, new.journalText)
         }
         if former != nil, error == nil { note(.notice, "XAPI answers again") }
         return error

@@ -60,13 +60,43 @@ package struct PoolQuestion {
             breach = ToleranceQuestion(now.load).breach(failures) ?? first
         }
         answer.breach = breach.map(explain)
+        addServedStorage(to: &answer)
         answer.witness = answer.breach?.hosts ?? []
         let broken = now.filter.rules.broken(usable: now.load.alive) { now.places[$0] }
         answer.brokenRules = broken.isEmpty ? nil : broken
-        for rack in Set(racks.compactMap(\.self)) {
+        for rack in Set(racks.compactMap(\.self)).sorted() {
+            if racks.count > 2, racks.count(where: { $0 == rack }) * 2 >= racks.count {
+                answer.largeRacks = (answer.largeRacks ?? []) + [rack]
+            }
             answer.rackLosses = (answer.rackLosses ?? [:]).merging([rack: losses(with: rack)]) { $1 }
         }
         return answer
+    }
+
+    /// No room helps against the failure of a host that serves storage.
+    private func addServedStorage(to answer: inout PoolAnswer) {
+        for host in now.hosts {
+            guard let vms = host.dependants else { continue }
+            answer.maxFailures = 0
+            answer.maxFailuresAfter = answer.maxFailuresAfter.map { _ in 0 }
+            if !host.live {
+                answer.notRestartable = Set(answer.notRestartable + vms).sorted()
+                for vm in vms {
+                    (answer.assignments[vm], answer.reasons[vm]) = (nil, "\(host.id) serves its storage")
+                }
+            }
+            answer.planExists = answer.planExists && answer.failures == 0 && host.live
+            guard answer.breach?.failures != 0 else { continue }
+            answer.breach = PoolAnswer.Explanation(
+                failures: host.live ? 1 : 0,
+                isProven: true,
+                hosts: [host.id],
+                vms: vms,
+                missingBytes: 0,
+                remedies: ["move the storage that \(host.id) serves out of the pool"]
+            )
+            answer.breach?.rule = "that host serves their storage or the statefile"
+        }
     }
 
     /// The protected VMs that stay down if all hosts of the rack fail at once.
@@ -75,8 +105,11 @@ package struct PoolQuestion {
         let bound = now.bound.map(\.id).filter {
             (now.places[$0] ?? now.starts[$0]).map(hosts.contains) ?? true
         }
-        return (RestartAssignment(now.load.without(hosts), failures: 0, budget: 200_000).unplaced + bound)
-            .sorted()
+        let served = hosts.flatMap { now.hosts[$0.row].dependants ?? [] }
+        return Set(
+            RestartAssignment(now.load.without(hosts), failures: 0, budget: 200_000).unplaced + bound + served
+        )
+        .sorted()
     }
 
     /// Where VMs without a host are to go, and why others find none.

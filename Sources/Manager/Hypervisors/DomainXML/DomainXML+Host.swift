@@ -33,6 +33,8 @@ package enum HostNeed: Hashable, Sendable {
     /// A size of 0 is the host's default.
     case hugePages(sizeMiB: Int, totalMiB: Int)
     case securityModel(String)
+    /// If the host encrypts consoles of this type, `vnc` or `spice`, their certificates must be valid.
+    case consoleCertificates(String)
     /// One of `DomainXML.claims`, which no other domain on the host may have.
     case claim(String)
 
@@ -80,6 +82,9 @@ extension DomainXML {
         needs += ties.map(HostNeed.device) + pathNeeds + networkNeeds + helpers
         needs += secrets.map(HostNeed.secret) + ports.map(HostNeed.port) + claims.map(HostNeed.claim)
         needs += allDevices.filter { $0.name == "emulator" }.map { .emulator($0.text.trimmed) }
+        needs += allDevices.filter { $0.name == "graphics" }.compactMap { $0.attributes["type"] }.map(
+            HostNeed.consoleCertificates
+        )
         let pins = (tree.all("vcpu") + (tree["cputune"]?.children ?? [])).map { $0.attributes["cpuset"] }
         if let cpu = DomainXML.highest(in: pins) { needs.append(.processor(cpu)) }
         let nodes =

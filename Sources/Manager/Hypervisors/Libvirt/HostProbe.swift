@@ -1,6 +1,7 @@
 import FoundationEssentials
 import LinuxPlatform
 import ManagerAPI
+import MessageAuthentication
 import StorageAccess
 
 /// Looks whether this host has what domains need.
@@ -24,7 +25,9 @@ struct HostProbe: Sendable {
     private let securityModels: [String]
     /// The emulator's user.
     let account: Account
-    private let changesOwners: Bool
+    /// Those of qemu.conf that fit on one line, without their quotation marks.
+    private let settings: [String: String]
+    private var changesOwners: Bool { settings["dynamic_ownership"] != "0" }
     let overlays = OverlayIndex()
 
     /// Reads the settings that change only with a restart of libvirt.
@@ -36,8 +39,11 @@ struct HostProbe: Sendable {
         let label = models.first { $0["model"]?.text == "dac" }?["baselabel"]?.text ?? ""
         let ids = label.split(separator: ":").compactMap { UInt32($0) }
         account = ids.count == 2 ? Account(user: ids[0], group: ids[1]) : Account(user: 0, group: 0)
-        changesOwners = !HostProbe.lines("/etc/libvirt/qemu.conf").contains {
-            $0.filter { !$0.isWhitespace }.hasPrefix("dynamic_ownership=0")
+        settings = HostProbe.lines("/etc/libvirt/qemu.conf").reduce(into: [:]) { all, line in
+            let parts = line.prefix { $0 != "#" }.split(separator: "=", maxSplits: 1).map {
+                String($0).trimmed
+            }
+            if parts.count == 2 { all[parts[0]] = parts[1].filter { $0 != "\"" && $0 != "'" } }
         }
     }
 
@@ -103,10 +109,24 @@ struct HostProbe: Sendable {
         case .hugePages(let size, let total):
             let free = HostProbe.hugeMiB(size, "free")
             return lacking(free < total, "has \(free) MiB in free huge pages, \(total) are needed")
+        case .consoleCertificates(let type): return Outcome(obstacle: expiredCertificate(of: type))
         case .securityModel(let name):
             let isLacking = !securityModels.isEmpty && !securityModels.contains(name)
             return lacking(isLacking, "does not have the security driver '\(name)' of its <seclabel>")
         }
+    }
+
+    /// QEMU does not start with one, and a trial would find that out only on the next day.
+    private func expiredCertificate(of console: String) -> String? {
+        guard settings["\(console)_tls"] == "1" else { return nil }
+        let folder =
+            settings["\(console)_tls_x509_cert_dir"] ?? ["/etc/pki/libvirt-\(console)"].first(
+                where: SmallFile.exists
+            ) ?? settings["default_tls_x509_cert_dir"] ?? "/etc/pki/qemu"
+        let expired = ["server-cert.pem", "ca-cert.pem"].map { folder + "/" + $0 }.first {
+            (try? SmallFile.read($0, limit: 1 << 20)).map(X509Certificate.hasExpired) == true
+        }
+        return expired.map { "has an expired certificate for consoles, \($0)" }
     }
 
     private func disk(_ path: String, isWritten: Bool, isRelabeled: Bool) -> Outcome {

@@ -1,3 +1,4 @@
+import DaemonAPI
 import Health
 import LinuxPlatform
 import ManagerAPI

@@ -74,8 +74,9 @@ extension LibvirtDriver {
         let now = clock.now()
         var record = run.record
         record.sentAt = now
-        // Persist this, so that a restarted manager knows that the pool ordered the migration.
-        try files.write(record)
+        // Persist this, so that a restarted manager knows that the pool ordered the migration. Without
+        // it, that manager would hold the VM. A host whose system disk has died must still be emptied.
+        try? files.write(record)
         run.record = record
         run.step = .migratingOut
         run.destination = address

@@ -50,6 +50,9 @@ extension LibvirtDriver {
         inspector.track(vms, disks: disks)
         let byUUID = Dictionary(vms.map { ($0.uuid, $0) }) { $1 }
         trials.change {
+            for vm in vms where vm.failedMigrations > $0.vms[vm.uuid]?.failedMigrations ?? .max {
+                $0.schedule.doubt(vm.uuid)
+            }
             $0.vms = byUUID
             $0.hasChanged = true
         }

@@ -12,7 +12,9 @@ extension LibvirtDriver {
     private static let standInMiB = 512
 
     package func dueTrial(after delay: TimeSpan) -> String? {
-        let due = trials.shared.withLock { $0.schedule.due(after: delay, now: clock.now()) }
+        let due = trials.shared.withLock {
+            $0.schedule.due(after: delay, now: clock.now(), wallSeconds: WallClock.secondsSince1970)
+        }
         guard !due.isEmpty, hostRefusal == nil else { return nil }
         let (obstacles, freeMiB) = (inspector.inspection.obstacles, freeMiB)
         let sizes = trials.shared.withLock { $0.sizes }
@@ -34,9 +36,7 @@ extension LibvirtDriver {
             return "gets no answer from its libvirt"
         }
         guard address.folders != nil else { return "does not share its files with libvirt" }
-        let lines = String(decoding: (try? SmallFile.read("/proc/meminfo")) ?? [], as: UTF8.self)
-        let line = lines.split(separator: "\n").first { $0.hasPrefix("MemAvailable:") }
-        let available = (line.flatMap { Int($0.filter(\.isNumber)) } ?? 0) / 1024
+        let available = HostMemory.availableMiB ?? 0
         return available < LibvirtDriver.standInMiB ? "has only \(available) MiB of memory available" : nil
     }
 

@@ -1,3 +1,4 @@
+import DaemonAPI
 import Health
 import LinuxPlatform
 import ManagerAPI
@@ -264,7 +265,8 @@ extension HostNeed {
         case .path, .disk, .overlays, .folder, .pipe, .emulator: true
         case .storagePool, .network, .bridge, .link, .tapName, .networkFilter, .address, .port, .secret,
             .device,
-            .program, .vhostUser, .processor, .memoryNode, .hugePages, .securityModel, .claim:
+            .program, .vhostUser, .processor, .memoryNode, .hugePages, .securityModel, .consoleCertificates,
+            .claim:
             false
         }
     }

@@ -37,11 +37,26 @@ extension StartChecks {
             ? nil : "its shared folder migrates only with libvirt 10.5 and virtiofsd 1.11, or later ones"
     }
 
-    /// The processor that libvirt has chosen for a running `host-model` domain; nil for any other.
+    /// The processor with which the domain runs, if that depends on its host; nil for any other.
     func chosenProcessor(state: String?) -> String? {
-        guard domain.tree["cpu"]?.attributes["mode"] == "host-model",
-            let cpu = state.flatMap({ try? XMLTree(parsing: $0) })?["cpu"], cpu.attributes["mode"] == "custom"
+        let wanted = domain.tree["cpu"]?.attributes ?? [:]
+        guard wanted["mode"] ?? "custom" != "custom" || wanted["match"] == "minimum",
+            var cpu = state.flatMap({ try? XMLTree(parsing: $0) })?["cpu"]
         else { return nil }
+        if cpu.attributes["mode"] != "custom" {
+            // libvirt lists no features for host-passthrough and maximum. They are those of this host.
+            let modes = (try? XMLTree(parsing: connection.domainCapabilities()))?["cpu"]?.all("mode")
+            guard let host = modes?.first(where: { $0.attributes["name"] == "host-model" }),
+                host["model"] != nil
+            else { return nil }
+            let (own, skipped) = (
+                cpu.all("feature"), cpu.all("feature").map { $0.attributes["name"] } + ["invtsc"]
+            )
+            cpu = XMLTree("cpu", ["mode": "custom", "match": "exact"])
+            cpu.children =
+                host.children.filter { $0.name != "feature" || !skipped.contains($0.attributes["name"]) }
+                + own
+        }
         var chosen = XMLTree("cpu", cpu.attributes)
         chosen.children = ["model", "vendor", "feature"].flatMap(cpu.all)
         // The check is wrong if it fails on the host that runs this processor.

@@ -6,7 +6,7 @@ import PoolModel
 struct StartProgress {
     /// What a start that takes long does.
     enum Work: String {
-        case disks = "QEMU is reading its disks; after a crash it repairs a large image first"
+        case disks = "QEMU is reading or writing its files"
         case memory = "QEMU is getting its memory"
         case nfs = "it may wait for its NFS server, which opens no file during its grace period"
     }

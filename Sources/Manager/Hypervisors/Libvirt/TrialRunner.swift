@@ -170,9 +170,10 @@ final class TrialRunner: Sendable {
         let now = clock.now()
         let entries = shared.withLock { shared in
             shared.schedule.note(entry, of: vm, now: now)
-            let isLast = shared.schedule.due(after: .zero, now: now).allSatisfy {
-                monitor.snapshot?.domain($0) != nil
-            }
+            let isLast = shared.schedule.due(after: .zero, now: now, wallSeconds: WallClock.secondsSince1970)
+                .allSatisfy {
+                    monitor.snapshot?.domain($0) != nil
+                }
             if isAwaited || isLast || entry?.error != shared.failures[vm] { shared.publish(now: now) }
             shared.trial = nil
             shared.hasAsked = false

@@ -47,15 +47,23 @@ struct TrialSchedule {
         subjects[uuid] = subject
     }
 
+    /// A migration of the VM has failed, so its proof no longer counts, and it is tried at once.
+    mutating func doubt(_ uuid: String) {
+        guard entries[uuid]?.error == nil else { return }
+        entries[uuid] = nil
+        subjects[uuid]?.since = .distantPast
+    }
+
     /// The results that still count.
     var current: [String: Entry] { entries.filter { subjects[$0.key]?.fingerprint == $0.value.fingerprint } }
 
-    /// Failed ones come first, because they keep VMs off this host.
-    func due(after delay: TimeSpan, now: MonotonicInstant) -> [String] {
+    /// Failed ones come first, because they keep VMs off this host; a proof is renewed after a day.
+    func due(after delay: TimeSpan, now: MonotonicInstant, wallSeconds: Int64) -> [String] {
         let current = current
         return subjects.filter { uuid, subject in
             let wait = min(delay * (1 << min(max(subject.misses - 1, 0), 12)), TrialSchedule.longestWait)
-            return current[uuid].map { $0.error != nil } ?? true && now - subject.since >= wait
-        }.keys.map { (current[$0] == nil ? 1 : 0, $0) }.sorted(by: <).map(\.1)
+            return current[uuid].map { $0.error != nil || abs(wallSeconds - $0.wallSeconds) >= 86_400 }
+                ?? true && now - subject.since >= wait
+        }.keys.map { (current[$0].map { $0.error == nil ? 2 : 0 } ?? 1, $0) }.sorted(by: <).map(\.1)
     }
 }

@@ -1,4 +1,4 @@
-import DaemonAPI
+package import DaemonAPI
 
 /// `pool-check`: which hosts could start which VMs.
 package struct PoolCheckCommand: AdminQuestion {
@@ -11,46 +11,10 @@ package struct PoolCheckCommand: AdminQuestion {
 }
 
 package struct PoolCheckReport: Codable, Sendable, Equatable {
-    package struct Finding: Codable, Sendable, Equatable {
-        package var vm: String
-        package var text: String
-        package var kind: Kind
-        /// Set if one host cannot start the VM: that host, and the rest of `text` after its name.
-        package var host: String?
-        package var reason: String?
-
-        package enum Kind: String, Codable, Sendable, CaseIterable {
-            /// One host could not start the VM.
-            case obstacle
-            /// The VM is not started without the operator.
-            case doubt
-            /// The VM cannot migrate.
-            case migration
-            /// An NFS mount below its disks is slow or unsafe in a failover.
-            case nfs
-            /// One host would start it with an empty drive.
-            case medium
-            /// One of its networks has lost its cable on a host.
-            case uplink
-            /// One of its networks ends at each host.
-            case localNetwork
-            /// It is not in the pool.
-            case unprotected
-            /// No host can check a part of it before a start.
-            case notChecked
-            /// Another VM has one of its MAC addresses.
-            case duplicateMAC
-        }
-
-        package init(vm: String, text: String, kind: Kind) {
-            self.vm = vm
-            self.text = text
-            self.kind = kind
-        }
-    }
-
     package var checkedCount = 0
-    package var findings: [Finding] = []
+    package var findings: [Condition] = []
+    /// By host: why it cannot start the VM; empty unless the question was about one VM.
+    package var obstacles: [String: String] = [:]
     /// By VM: the parts that no host has checked.
     package var notChecked: [String: [String]]?
     /// A `guest-state-directory` beside the disk of a VM that needs one; nil if the pool has or needs none.
@@ -61,7 +25,7 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
     package var unstartable: [String] = []
     /// The VMs that no host but their home can start.
     package var bound: [String]?
-    package var brokenRules: [BrokenRule]?
+
     /// The hosts that have not checked the newest definitions.
     package var unanswered: [String] = []
     /// By host.

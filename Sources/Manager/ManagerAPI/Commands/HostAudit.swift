@@ -1,5 +1,5 @@
 package import DaemonAPI
-package import Health
+import Health
 
 /// `pool-audit`: submits an `AuditRequest`, which the read-only group may do too.
 package struct PoolAuditCommand: AdminQuestion {
@@ -91,8 +91,10 @@ package struct HostAudit: Codable, Hashable, Sendable {
     /// Nil unless the statefile is in RADOS and Ceph has answered.
     package var ceph: CephCopies?
     package var libvirt: Libvirt?
-    /// The messages of the daemon's warnings, by code.
-    package var warnings: [String: [String]] = [:]
+    /// The daemon's warnings, and what kept a measurement from being made.
+    package var warnings: [Condition] = []
+    /// The processor models that VMs can have; nil if libvirt has not said.
+    package var cpuModels: [String]?
 
     package init() {}
 }
@@ -116,10 +118,7 @@ extension HostAudit {
 
     /// What the host can tell from its own measurements, without those of its peers.
     package func conditions(on host: String) -> [Condition] {
-        let own = warnings.sorted { $0.key < $1.key }.flatMap { code, messages in
-            messages.map { Condition(WarningReport(code: code, message: $0), on: host) }
-        }
-        return own + (libvirt?.conditions(on: host) ?? [])
+        warnings.map { $0.subject == .pool ? $0.on(host) : $0 } + (libvirt?.conditions(on: host) ?? [])
     }
 }
 

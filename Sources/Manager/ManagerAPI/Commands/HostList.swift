@@ -1,4 +1,4 @@
-import DaemonAPI
+package import DaemonAPI
 
 /// `host-list`: every host of the pool, as its own manager describes it.
 package struct HostListCommand: AdminQuestion {
@@ -18,12 +18,24 @@ package struct HostListReport: Codable, Sendable, Equatable {
 }
 
 package struct HostSummary: Codable, Sendable, Equatable {
+    /// The daemon's phase, or what stands in for it.
+    package enum State: String, Codable, CaseIterable, Sendable {
+        case empty, joining, member, leaving, left, fenced, unguarded, disabled
+        case heldOut = "held-out"
+        /// Its manager does not report.
+        case silent
+        /// It is out of the pool, and may still run VMs.
+        case removed
+        /// It is out of the pool, and runs no VM.
+        case lost
+        /// The answering host cannot tell.
+        case unknown
+
+        package init(_ phase: PhaseWord) { self = State(rawValue: phase.rawValue) ?? .unknown }
+    }
+
     package var name = ""
-    /// The daemon's phase, such as `member`, `joining`, `left` or `disabled`.
-    ///
-    /// It is `silent` while the manager does not report, `removed` until the host is certified dead, and then
-    /// `lost`.
-    package var state = ""
+    package var state = State.unknown
     package var isMaster = false
     /// It takes no VMs, and leaves once it is empty.
     package var isInMaintenance = false

@@ -1,4 +1,5 @@
-import DaemonAPI
+package import DaemonAPI
+import Health
 
 /// `host-loss`: what the master would do if this host died now; changes nothing.
 package struct HostLossCommand: AdminQuestion {
@@ -49,6 +50,8 @@ package struct HostLossReport: Codable, Sendable, Equatable {
     }
 
     package var host: String
+    /// That host, or those of the rack.
+    package var hosts: [String] = []
     /// In the order of their starts.
     package var restarts: [Restart] = []
     package var losses: [Loss] = []
@@ -60,4 +63,18 @@ package struct HostLossReport: Codable, Sendable, Equatable {
     package var warnings: [String] = []
 
     package init(host: String) { self.host = host }
+}
+
+extension HostLossReport {
+    /// Adds what only the daemon knows: how long the pool waits for these hosts.
+    package mutating func addWait(_ status: StatusReport) {
+        let lost = status.hosts.filter { hosts.contains($0.name) }
+        let (count, all) = (lost.count { $0.standing == .member }, status.members.count)
+        // A majority may live on without the storage ([LEASE-Q]).
+        let majority = all > 2 && count * 2 > all ? status.timing.majorityLeaseMilliseconds ?? 0 : 0
+        certainlyDeadMilliseconds = (lost.map(\.restartAfterMilliseconds).max() ?? 0) + majority
+        if all > 2, count * 2 >= all {
+            warnings.append(Condition(.rackTooLarge, ["rack": "of " + host]).journalText)
+        }
+    }
 }

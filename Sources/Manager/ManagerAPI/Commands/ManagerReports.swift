@@ -1,10 +1,20 @@
 package import DaemonAPI
 
 package struct VMReport: Codable, Sendable, Equatable {
+    package enum State: String, Codable, CaseIterable, Sendable {
+        case starting, running, paused, stopping, incoming, leaving, off
+        /// It should run, and may be started.
+        case waiting
+        /// Its host may be running it, and does not report.
+        case unknown
+
+        package init(_ state: Guest.State) { self = State(rawValue: state.rawValue) ?? .unknown }
+
+        package var runs: Bool { self == .running || self == .leaving }
+    }
+
     package var name = ""
-    /// `running`, `starting`, `stopping`, `off`, `waiting` (should run and may be started), `unknown` (its
-    /// host may be running it and cannot be asked).
-    package var state = "off"
+    package var state = State.off
     /// The host that runs it, or may be running it.
     package var host: String?
     /// `restart`, `best-effort` or the empty word.
@@ -25,6 +35,10 @@ package struct VMReport: Codable, Sendable, Equatable {
     package var failures = 0
     /// Why it is where it is, or why it does not run.
     package var note = ""
+    /// What kind of thing `note` says.
+    package var situation = VMSituation.plain
+    /// Why one host's failure would keep it down in spite of its priority; nil if nothing is known.
+    package var risk: String?
     package var uuid = ""
     /// The host whose libvirt has its definition.
     package var home: String?
@@ -64,10 +78,17 @@ package struct VMListReport: Codable, Sendable, Equatable {
     /// The hosts whose VMs outside the pool are not known.
     package var unlistedHosts: [String]?
 
-    /// How many VMs would stay down after the loss of their host, because nobody has protected them.
-    package var unprotectedCount: Int {
-        vms.count { $0.haRestartPriority.isEmpty } + Set((outside ?? []).map(\.uuid)).count
+    /// The conditions of the VMs, as `holdfast status` has them.
+    package var conditions: [Condition] = []
+
+    /// The VMs that one host's failure would keep down, sorted; every view takes them from here.
+    package var unprotectedNames: [String] {
+        let others = Dictionary((outside ?? []).map { ($0.uuid, $0.name) }) { first, _ in first }
+        return (vms.filter { $0.haRestartPriority.isEmpty || $0.risk != nil }.map(\.name) + others.values)
+            .sorted()
     }
+
+    package var unprotectedCount: Int { unprotectedNames.count }
 
     /// That number as a sentence.
     package var unprotectedWords: String {
@@ -103,6 +124,8 @@ package struct HostWhyReport: Codable, Sendable, Equatable {
     package var host = ""
     /// What it runs or may be running, as the record says.
     package var vms: [VMReport] = []
+    /// Oldest first.
+    package var failures: [HostFailure] = []
     /// What its manager last said, as text.
     package var sentences: [String] = []
     /// The ledger's lines about it, oldest first.
@@ -117,6 +140,8 @@ package struct LedgerReport: Codable, Sendable, Equatable {
     package var entries: [LedgerEntry] = []
     /// Oldest first.
     package var outages: [VMOutage] = []
+    /// Oldest first.
+    package var failures: [HostFailure] = []
     /// By VM: since when all its outages are known, in seconds since 1970; nil unless asked for a time.
     package var recordedSince: [String: Int64]?
     /// The hosts' names by row.
@@ -129,9 +154,14 @@ package struct LedgerReport: Codable, Sendable, Equatable {
 
 /// The state of this host's manager.
 package struct ManagerStatusReport: Codable, Sendable, Equatable {
+    /// What it does as master.
+    package enum Role: String, Codable, CaseIterable, Sendable {
+        case none, surveying, acting, suspended
+        case takingOver = "taking-over"
+    }
+
     package var host = ""
-    /// What it does as master: `none`, `surveying`, `taking-over`, `acting`.
-    package var role = "none"
+    package var role = Role.none
     /// The newest record that it knows.
     package var record = RecordVersion.zero
     /// The newest record that it acts on.
@@ -155,10 +185,19 @@ package struct ManagerStatusReport: Codable, Sendable, Equatable {
     package var writeAgeMilliseconds: Int64?
     /// Hosts whose manager is silent.
     package var silent: [String] = []
-    /// How many VMs of the pool's hosts are not protected, as a sentence; nil while that is not known.
-    package var unprotected: String?
+
     /// What is wrong, as text; empty when all is well.
     package var warnings: [String] = []
 
     package init() {}
+}
+
+/// What the master makes of a VM; views decide by this, and only print the note.
+package enum VMSituation: String, Codable, CaseIterable, Sendable {
+    /// It runs or is off, and there is no more to say.
+    case plain
+    /// It waits for the start, the readiness or the start delay of another VM.
+    case inLine = "in-line"
+    /// Anything else that the operator may want to read.
+    case remark
 }

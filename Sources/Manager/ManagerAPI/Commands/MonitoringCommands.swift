@@ -1,5 +1,5 @@
-import DaemonAPI
-package import Health
+package import DaemonAPI
+import Health
 
 /// `metrics`: the manager's share of this host's metrics, as text.
 package struct MetricsCommand: AdminQuestion {

@@ -22,6 +22,10 @@ package struct RunningGuest: Codable, Hashable, Sendable {
     package var hasLateWrites: Bool?
     /// Its readiness check has not passed yet, so later restart groups wait.
     package var awaitsReadiness: Bool?
+    /// Why it cannot work, although it exists; nil if it can.
+    package var stall: VMOutage.Cause?
+    /// It has `guest-heartbeat`, and its agent should have answered by now; nil for false.
+    package var lacksAgent: Bool?
     package var cephClients: [CephClients]?
 
     /// What identifies it in calls to the driver.

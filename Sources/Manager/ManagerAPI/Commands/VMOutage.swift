@@ -10,7 +10,7 @@ package struct TimeRange: Codable, Hashable, Sendable {
     }
 }
 
-/// A time in which a VM was to run, and did not.
+/// A time in which a VM was to work, and could not.
 package struct VMOutage: Codable, Hashable, Sendable {
     package enum Cause: String, Codable, Sendable, CaseIterable {
         /// Its host stopped answering. A VM that was only cut off may have run some seconds longer.
@@ -23,6 +23,14 @@ package struct VMOutage: Codable, Hashable, Sendable {
         case planned
         /// An error of a disk paused it.
         case diskError = "disk-error"
+        /// The storage of one of its disks did not answer its host.
+        case diskLost = "disk-lost"
+        /// It ran behind its host's closed gate.
+        case isolated
+        /// A person, its hypervisor or its guest paused it.
+        case paused
+        /// Its guest agent fell silent, so its host ended it.
+        case hung
     }
 
     /// Tells it from all other outages of the pool.
@@ -32,8 +40,12 @@ package struct VMOutage: Codable, Hashable, Sendable {
     /// The name of the host on which it ran.
     package var host: String
     package var began: TimeRange
-    /// When its host was certainly off, in seconds since 1970; nil unless that has failed.
+    /// When the pool went on without its host, in seconds since 1970; nil unless that has failed.
     package var hostOffAt: Int64?
+    /// The `HostFailure.number` that has begun or prolonged it; nil if there is none.
+    package var failure: UInt64?
+    /// Its emulator has ended; otherwise the guest has only waited.
+    package var hasStopped = true
     /// Nil while it lasts.
     package var ended: TimeRange?
     /// Where it ran again; nil while it does not, or if somebody has stopped or released it meanwhile.

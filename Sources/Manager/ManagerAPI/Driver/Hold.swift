@@ -14,6 +14,8 @@ package enum Hold: Codable, Hashable, Sendable {
     case definitionInDoubt(host: String, disks: [String], recorded: [String])
     case definitionTooLarge(detail: String)
     case boundHostRemoved
+    /// These hosts have died under it, one after the other.
+    case crashesHosts(hosts: [String])
     /// It has left this host without a known end, and has not been found ([OWN-3]).
     case mayRunAnywhere(from: String)
 
@@ -35,6 +37,8 @@ package enum Hold: Codable, Hashable, Sendable {
     package enum Event: Hashable, Sendable {
         /// The operator has run `vm start --force`.
         case confirmed
+        /// The operator has run `vm start`.
+        case started
         /// The definition has got a new disk, and the VM now writes these.
         case newDisk(written: Set<String>)
         /// A host has reported on the run, with all holds that follow from it.
@@ -57,6 +61,7 @@ package enum Hold: Codable, Hashable, Sendable {
         switch self {
         case .blockJob(let disk, _): event.replaces(disk) || [.confirmed, .runReported].contains(event)
         case .newerImage(let disk, _, _): event.replaces(disk) || event == .confirmed
+        case .crashesHosts: [.confirmed, .started].contains(event)
         case .leftDisk: event == .trailCompared
         case .definitionInDoubt(let host, _, _): [.confirmed, .copyCompared(host: host)].contains(event)
         case .mayRunAnywhere: [.confirmed, .found].contains(event)
@@ -103,6 +108,8 @@ extension Hold: CustomStringConvertible {
             "it is in doubt which definition is the newest: that on \(host) has \(Hold.words(disks)), and the"
                 + " pool's has \(Hold.words(recorded))"
         case .definitionTooLarge(let detail): "its live definition cannot be stored: \(detail)"
+        case .crashesHosts(let hosts):
+            "it may crash its hosts, because \(hosts.joined(separator: ", ")) died in turn while it ran there"
         case .boundHostRemoved: "it is bound to a host that the pool does not have"
         case .mayRunAnywhere(let host): "it has left \(host) without a known end, and may run anywhere"
         }
@@ -128,6 +135,7 @@ extension Hold: CustomStringConvertible {
         case .mayRunAnywhere:
             "migrate it back, or let it go with 'holdfast vm release'; if it runs nowhere and still has the recorded"
                 + " disks, run 'holdfast vm start --force'"
+        case .crashesHosts: "look for the cause in their kernel logs, then run 'holdfast vm start'"
         case .boundHostRemoved: "name another one with 'holdfast vm start --force --host'"
         }
     }

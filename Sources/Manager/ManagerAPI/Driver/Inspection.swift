@@ -1,4 +1,5 @@
-package import Health
+package import DaemonAPI
+import Health
 package import PoolModel
 
 /// What the host that has a VM says, while that VM seems to migrate to this one.
@@ -83,6 +84,8 @@ package struct TrackedVM: Hashable, Sendable {
     package var deviceMap: [String: String] = [:]
     /// Its disks appear on a host only at its start there.
     package var hookProvidesDisks = false
+    /// How many migrations of its present run have failed.
+    package var failedMigrations = 0
 
     package init(uuid: String, definition: String, isWantedOn: Bool, firmware: FirmwarePlan) {
         self.uuid = uuid

@@ -45,7 +45,7 @@ extension MetricsText {
             status.fencing.isArmed
         )
         gauge("warning", "Something that weakens protection on this host; holdfast status explains it.")
-        for code in Set(status.warnings.map(\.code)).sorted() { add(["code": code], 1) }
+        for code in Set(status.warnings.map(\.code.rawValue)).sorted() { add(["code": code], 1) }
         counter("rejections", "Heartbeats and statefile records that were refused.")
         for rejection in status.rejections {
             add(["place": rejection.place, "cause": rejection.cause], rejection.count)
@@ -98,7 +98,7 @@ extension MetricsText {
             Double(milliseconds: statefile.lastGoodRoundAgeMilliseconds)
         )
         gauge("statefile_path_failed", "Whether a path to the statefile has failed.")
-        for path in statefile.paths { add(["path": path.name], path.state == "failed") }
+        for path in statefile.paths { add(["path": path.name], path.state == .failed) }
         counter("statefile_path_failures", "How often a path to the statefile failed.")
         for path in statefile.paths { add(["path": path.name], path.failureCount) }
     }

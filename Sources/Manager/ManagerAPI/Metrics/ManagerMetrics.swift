@@ -1,4 +1,5 @@
-package import Health
+package import DaemonAPI
+import Health
 
 /// What a member's manager knows of the pool, from a current pool record.
 package struct PoolFigures: Sendable {
@@ -26,7 +27,7 @@ package struct PoolFigures: Sendable {
 // docs/reference/metrics.md lists every family.
 extension MetricsText {
     package mutating func addManager(_ status: ManagerStatusReport) {
-        gauge("manager_acting", "Whether this manager decides for the pool.", status.role == "acting")
+        gauge("manager_acting", "Whether this manager decides for the pool.", status.role == .acting)
         gauge(
             "manager_record_age_seconds",
             "How long ago the pool record was read.",
@@ -72,7 +73,7 @@ extension MetricsText {
         var byHost: [String: Int] = [:]
         var byState = ["running": 0, "starting": 0, "stopping": 0, "waiting": 0, "unknown": 0, "off": 0]
         for vm in pool.vms {
-            byState[vm.state, default: 0] += 1
+            byState[vm.state.rawValue, default: 0] += 1
             if let host = vm.host { byHost[host, default: 0] += 1 }
         }
         gauge("host_vms", "How many VMs a host runs, or may be running.")
@@ -92,11 +93,11 @@ extension MetricsText {
         gauge("vm_info", "A VM's host, state and restart priority.")
         for vm in vms {
             let priority = vm.haRestartPriority.isEmpty ? "none" : vm.haRestartPriority
-            add(["vm": vm.name, "host": vm.host ?? "", "state": vm.state, "priority": priority], 1)
+            add(["vm": vm.name, "host": vm.host ?? "", "state": vm.state.rawValue, "priority": priority], 1)
         }
         gauge("vm_down", "Whether a VM should run and is not known to.")
         for vm in vms {
-            add(["vm": vm.name], vm.isWantedOn && vm.state != "running" && vm.state != "leaving")
+            add(["vm": vm.name], vm.isWantedOn && !vm.state.runs)
         }
         gauge("vm_failures", "A VM's failed starts and early exits in a row.")
         for vm in vms { add(["vm": vm.name], vm.failures) }

@@ -14,7 +14,7 @@ package struct PoolAnswer: Codable, Equatable, Sendable {
         package var missingBytes: Int
         /// What would help, the cheapest first.
         package var remedies: [String]
-        /// How rules keep those VMs from the hosts that have room; nil if they do not.
+        /// What keeps those VMs from the hosts that have room, such as a rule; nil if nothing does.
         package var rule: String?
 
         enum CodingKeys: String, CodingKey {
@@ -79,6 +79,8 @@ package struct PoolAnswer: Codable, Equatable, Sendable {
     package var brokenRules: [BrokenRule]?
     /// By rack: the protected VMs that stay down if all its hosts fail; nil if no host names a rack.
     package var rackLosses: [String: [String]]?
+    /// The racks with half of the hosts or more, in a pool of three or more; nil if there are none.
+    package var largeRacks: [String]?
 
     package init() {}
 
@@ -92,6 +94,7 @@ package struct PoolAnswer: Codable, Equatable, Sendable {
         case notAgile = "not_agile"
         case brokenRules = "broken_rules"
         case rackLosses = "rack_losses"
+        case largeRacks = "large_racks"
     }
 }
 

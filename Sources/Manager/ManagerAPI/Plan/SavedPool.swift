@@ -24,6 +24,8 @@ package struct SavedPool: Codable, Equatable, Sendable {
         package var networks: [String]?
         /// The group of hosts that can fail together with it.
         package var rack: String?
+        /// The protected VMs that stay down with it wherever they run, because it serves their storage.
+        package var dependants: [String]?
 
         package init(
             id: String,
@@ -144,7 +146,7 @@ package struct SavedPool: Codable, Equatable, Sendable {
 
 extension SavedPool.Host: Codable {
     enum CodingKeys: String, CodingKey {
-        case id, enabled, live, storages, networks, rack
+        case id, enabled, live, storages, networks, rack, dependants
         case memoryTotalBytes = "memory_total_bytes"
         case memoryOverheadBytes = "memory_overhead_bytes"
         case cpuCount = "cpu_count"
@@ -164,6 +166,7 @@ extension SavedPool.Host: Codable {
         storages = try fields.decodeIfPresent([String].self, forKey: .storages)
         networks = try fields.decodeIfPresent([String].self, forKey: .networks)
         rack = try fields.decodeIfPresent(String.self, forKey: .rack)
+        dependants = try fields.decodeIfPresent([String].self, forKey: .dependants)
     }
 }
 

@@ -1,4 +1,5 @@
-package import Health
+package import DaemonAPI
+import Health
 
 /// The pool's settings that only managers read.
 ///
@@ -36,10 +37,15 @@ package struct RecordSettings: Codable, Hashable, Sendable {
     package var staysWithoutUplink: Bool?
     /// The codes of the warnings that the operator has accepted, with commas between them.
     package var acknowledged: String?
+    /// The storage's addresses that move to another server when theirs fails, with commas between them.
+    package var floatingAddresses: String?
+    /// A VM is suspected if its host dies within this many seconds of its start; 0 for never.
+    package var suspectSeconds: Int?
     package var rules: [PlacementRule]?
     /// By the host's name.
     package var hosts: [String: HostSpec]?
 
+    package static let defaultSuspectSeconds = 120
     package static let defaultShutdownLimitSeconds = 180
     package static let defaultParallelMoves = 2
     package static let defaultStorageLossSeconds = 60
@@ -83,6 +89,8 @@ package struct RecordSettings: Codable, Hashable, Sendable {
         try read(.shutdownLimitSeconds, into: &shutdownLimitSeconds)
         try read(.staysWithoutUplink, into: &staysWithoutUplink)
         try read(.acknowledged, into: &acknowledged)
+        try read(.floatingAddresses, into: &floatingAddresses)
+        try read(.suspectSeconds, into: &suspectSeconds)
         try read(.rules, into: &rules)
         try read(.hosts, into: &hosts)
     }
@@ -165,6 +173,20 @@ extension RecordSettings: SettingsTable {
             \.trialDelaySeconds,
             SettingKind.seconds(1...86_400).or("never", for: 0).optional(default: defaultTrialDelaySeconds),
             "How long after a change of a libvirt VM or a host the pool tries the VM with a stand-in."
+        ),
+        SettingRow(
+            "host-crash-window",
+            \.suspectSeconds,
+            SettingKind.seconds(10...3600).or("off", for: 0).optional(default: defaultSuspectSeconds),
+            "A VM is held when hosts keep dying within this time of its start."
+        ),
+        SettingRow(
+            "floating-addresses",
+            \.floatingAddresses,
+            SettingKind.text("a list of addresses, such as 10.0.0.9,nas") { text in
+                text.allSatisfy { $0.isLetter || $0.isNumber || ".:-,".contains($0) }
+            }.optional(),
+            "The addresses of storage that a host serves, and that move to another server when it fails."
         ),
         SettingRow(
             "acknowledged-warnings",

@@ -9,8 +9,11 @@ package enum DiskFault: Sendable {
 
     /// When the entry is probed again.
     ///
-    /// The end of an outage must be seen before any host acts on it.
-    package static func pause(after fault: DiskFault?) -> TimeSpan { .seconds(fault == nil ? 10 : 2) }
+    /// The end of an outage must be seen before any host acts on it. `isSample` marks one disk of
+    /// each server that guests of this host use, so that the history has short outages too.
+    package static func pause(after fault: DiskFault?, isSample: Bool = false) -> TimeSpan {
+        .seconds(fault == nil && !isSample ? 10 : 2)
+    }
 }
 
 /// The entries of `GuestNeeds.storages` that a host cannot use.
@@ -18,6 +21,8 @@ package struct MissingStorages: Hashable, Sendable {
     package var all: Set<String> = []
     /// Those that exist, but hang or give errors.
     package var failing: Set<String> = []
+    /// Those and the ones that have only begun to hang, each with the time in which that began.
+    package var stalled: [String: ClosedRange<MonotonicInstant>] = [:]
 
     /// Storage that does not answer within this time counts as failing.
     private static let timeout = TimeSpan.seconds(10)
@@ -29,5 +34,21 @@ package struct MissingStorages: Hashable, Sendable {
         failing = Set(schedule.hung(for: MissingStorages.timeout, now: now))
         failing.formUnion(schedule.findings.filter { $1 == .failing }.keys)
         all = failing.union(schedule.findings.keys)
+        for place in failing.union(schedule.hung(for: .seconds(2), now: now)) {
+            stalled[place] = schedule.onset(of: place)
+        }
     }
+}
+
+/// One address at which some storage answers.
+package struct StorageServerName: Hashable, Sendable {
+    /// A host name or an IP address.
+    package var name: String
+    /// It leads to this host.
+    package var isOwn: Bool
+
+    /// What stands for the statefile among the entries of `GuestNeeds.storages`.
+    package static let statefile = "(statefile)"
+
+    package init(name: String, isOwn: Bool) { (self.name, self.isOwn) = (name, isOwn) }
 }

@@ -14,9 +14,14 @@ package struct ProbeSchedule<Subject: Hashable & Sendable, Finding: Sendable>: S
         var running: Set<Subject> = []
         /// When the batch began, or its last probe ended.
         var progressAt = MonotonicInstant.distantPast
+        /// When its last probe ended.
+        var endedAt: MonotonicInstant?
     }
 
     package private(set) var findings: [Subject: Finding] = [:]
+    /// For each finding: from the end of the last probe without one to the start of the first with it.
+    private var onsets: [Subject: ClosedRange<MonotonicInstant>] = [:]
+    private var clearAt: [Subject: MonotonicInstant] = [:]
     private var lanes: [String: Lane] = [:]
     private var laneNames: [Subject: String] = [:]
 
@@ -27,7 +32,9 @@ package struct ProbeSchedule<Subject: Hashable & Sendable, Finding: Sendable>: S
         let former = exchange(&laneNames, with: wanted)
         for (subject, lane) in former where wanted[subject] != lane {
             lanes[lane]?.dueAt[subject] = nil
-            if wanted[subject] == nil { findings[subject] = nil }
+            if wanted[subject] == nil {
+                (findings[subject], onsets[subject], clearAt[subject]) = (nil, nil, nil)
+            }
         }
         for (subject, lane) in wanted where former[subject] != lane {
             lanes[lane, default: Lane()].dueAt[subject] = .distantFuture
@@ -77,10 +84,28 @@ package struct ProbeSchedule<Subject: Hashable & Sendable, Finding: Sendable>: S
         now: MonotonicInstant
     ) {
         lanes[lane]?.running.remove(subject)
+        let begunAt = lanes[lane]?.progressAt ?? now
         lanes[lane]?.progressAt = now
+        lanes[lane]?.endedAt = now
         guard laneNames[subject] == lane else { return }
         findings[subject] = finding
+        onsets[subject] =
+            finding == nil ? nil : onsets[subject] ?? min(clearAt[subject] ?? begunAt, begunAt)...begunAt
+        if finding == nil { clearAt[subject] = now }
         if let pause { advance(subject, to: now + pause) }
+    }
+
+    /// When the subject's finding, or else the hang of its lane, has begun.
+    package func onset(of subject: Subject) -> ClosedRange<MonotonicInstant>? {
+        onsets[subject]
+            ?? laneNames[subject].flatMap { lanes[$0] }.map {
+                min($0.endedAt ?? $0.progressAt, $0.progressAt)...$0.progressAt
+            }
+    }
+
+    /// One of `subjects` for each of their lanes.
+    package func samples(of subjects: Set<Subject>) -> Set<Subject> {
+        Set(Dictionary(subjects.map { (laneNames[$0], $0) }) { first, _ in first }.values)
     }
 
     /// The subjects of each lane in which one probe has run for longer than `limit`.

@@ -22,7 +22,7 @@ package struct StorageDuty: Codable, Hashable, Sendable {
     package static let service = "Ceph"
     package static let remedy =
         "Guests' disks could hang. Ask again when that is over (see 'ceph status'),"
-        + " or use 'holdfast host maintenance on --ignore-ceph'"
+        + " or use 'holdfast host maintenance on --ignore-storage'"
 
     /// The host's OSDs and monitors, such as `osd.1` and `mon.a`; empty if Ceph has never said.
     package var daemons: [String] = []

@@ -1,19 +1,19 @@
+package import DaemonAPI
+
 /// What `pool check` says about the storage below a VM's disks.
 package enum StorageFindings {
     /// The servers' default; it outlasts STP and a moved cable.
     private static let shortestLeaseSeconds = 60
 
     /// The weak spots of `disks`, the VM's `GuestNeeds.storages`; `facts` are those of each host, by name.
-    package static func about(_ vm: String, disks: [String], facts: [String: HostFacts]) -> [PoolCheckReport
-        .Finding]
-    {
+    package static func about(_ vm: String, disks: [String], facts: [String: HostFacts]) -> [Condition] {
         let risk = "no host can start the VM while that one is down; name all with 'virsh edit'"
         let monitors = disks.compactMap(soleMonitor).map {
             "a disk names only the Ceph monitor \($0), so \(risk)"
         }
         let mounts = about(disks: disks, mounts: facts.compactMapValues(\.nfsMounts))
-        return monitors.map { PoolCheckReport.Finding(vm: vm, text: $0, kind: .obstacle) }
-            + mounts.map { PoolCheckReport.Finding(vm: vm, text: $0, kind: .nfs) }
+        return monitors.map { Condition(.vmObstacle, .vm(vm), ["reason": $0]) }
+            + mounts.map { Condition(.nfsMount, .vm(vm), ["reason": $0]) }
     }
 
     /// The address in an entry of `GuestNeeds.storages` that has one Ceph monitor only.

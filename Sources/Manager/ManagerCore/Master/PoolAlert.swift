@@ -13,6 +13,8 @@ package struct PoolAlert: Hashable, Sendable {
     package var uuid: String?
     /// The code of the condition that begins or ends; nil for a single event.
     package var code: String?
+    /// The condition that begins; nil for an end or a single event.
+    package var condition: Condition?
 
     init(_ kind: EventKind, _ subject: String, _ sentence: String) {
         self.kind = kind
@@ -24,6 +26,7 @@ package struct PoolAlert: Hashable, Sendable {
     init?(_ condition: Condition) {
         guard let alert = condition.kind.alert else { return nil }
         self.init(alert.event, about: condition, condition.alertText)
+        self.condition = condition
     }
 
     /// The alert for the end of a condition; nil if its kind has none.
@@ -38,15 +41,18 @@ package struct PoolAlert: Hashable, Sendable {
         code = condition.code.rawValue
     }
 
-    package var level: EventLevel { PoolAlert.levels[kind] ?? .notice }
+    /// That of its condition, as every other view shows it.
+    package var level: EventLevel {
+        guard let condition else { return PoolAlert.levels[kind] ?? .notice }
+        return EventLevel(rawValue: condition.severity.rawValue) ?? .warning
+    }
 
+    /// Those of the single events.
     private static let levels: [EventKind: EventLevel] = [
-        .statefileLost: .critical, .vmTwice: .critical, .fenceAgentLied: .critical,
-        .cannotFailOver: .critical, .condition: .critical,
-        .hostLost: .error, .hostFenced: .error, .hostStorageLost: .error, .vmDown: .error,
-        .managerSilent: .error,
-        .vmCutOff: .error, .ruleBroken: .warning, .vmAtRisk: .warning, .checkpointsLost: .warning,
-        .overcommitted: .warning,
+        .fenceAgentLied: .critical,
+        .hostLost: .error,
+        .hostFenced: .error,
+        .checkpointsLost: .warning,
         .fenceAgentFailed: .warning, .locksKept: .warning,
         .mediumMissing: .warning,
     ]

@@ -16,6 +16,11 @@ package struct Ledger: Codable, Hashable, Sendable {
     /// Oldest first; nil if there has been none.
     var keptOutages: [VMOutage]?
     package var outages: [VMOutage] { keptOutages ?? [] }
+    /// Oldest first; nil if there has been none.
+    var keptFailures: [HostFailure]?
+    package var failures: [HostFailure] { keptFailures ?? [] }
+    /// By row: the number of the newest `GuestStall` that a master has taken.
+    var takenStalls: [Int: Int64]?
     /// Since when outages are recorded, in seconds since 1970; nil until a master has written.
     package var outagesSince: Int64?
     /// How many lines were ever written.
@@ -84,6 +89,20 @@ package struct Ledger: Codable, Hashable, Sendable {
         }
         keptOutages = all
         return dropped
+    }
+
+    /// Adds or replaces a failure; beyond `limit`, the host with the most loses its oldest of several.
+    mutating func note(_ failure: HostFailure, limit: Int) {
+        var all = (failures.filter { $0.number != failure.number } + [failure]).sorted {
+            $0.number < $1.number
+        }
+        let counts = Dictionary(all.map { ($0.host, 1) }, uniquingKeysWith: +)
+        if all.count > limit, let most = counts.values.max(), most > 1,
+            let index = all.firstIndex(where: { counts[$0.host] == most })
+        {
+            all.remove(at: index)
+        }
+        keptFailures = all
     }
 
     /// Drops old lines for which a newer line has the same kind and VM.

@@ -16,8 +16,8 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var ownNumber: UInt32
     /// This host adopted a view that includes it, and has not left since.
     package var isMember: Bool
-    /// What this host is doing, for display.
-    package var phase: String
+    /// What this host is doing.
+    package var phase: PhaseWord
     /// What the pool as a whole does.
     package var poolState: PoolStateWord
     /// The adopted view.
@@ -45,6 +45,9 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var recoveries = 0
     /// A fence has ended this host's former boot.
     package var wasFenced = false
+    /// As in `LivesetReport`.
+    package var failedNumber: UInt32?
+    package var cutOff: CutOff?
     /// No host waits for its certificate, and a new manager could open the statefile at once.
     package var mayRestart = true
     /// Peers that reach the statefile keep this host alive without it.
@@ -63,7 +66,7 @@ package struct LivesetSnapshot: Hashable, Sendable {
         self.boot = boot
         ownNumber = 0
         isMember = false
-        phase = "joining"
+        phase = .joining
         poolState = .enabling
         epoch = 0
         members = [:]
@@ -103,7 +106,7 @@ extension LivesetSnapshot {
         ownNumber = report.incarnation.number
         isMember =
             (report.phase == .member || report.phase == .leaving) && report.members.contains(report.own)
-        phase = report.phase.rawValue
+        phase = report.phase
         poolState = report.awaitsEnabling ? .disabled : report.poolState
         epoch = report.epoch
         members = report.memberNumbers
@@ -123,5 +126,7 @@ extension LivesetSnapshot {
         failed = report.failed ?? []
         recoveries = report.recoveries ?? 0
         wasFenced = report.wasFenced
+        failedNumber = report.failedNumber
+        cutOff = report.cutOff
     }
 }

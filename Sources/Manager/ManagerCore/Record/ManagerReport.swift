@@ -32,6 +32,8 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
     package var unwatchedSince: Int64?
     /// When its host noticed the end, in seconds since 1970.
     package var wallSeconds: Int64?
+    /// When its host last knew that it ran, likewise.
+    package var lastSeenAt: Int64?
 
     /// What is special about an end or a failure.
     package enum Mark: String, Codable, Sendable {
@@ -86,6 +88,8 @@ package struct ManagerReport: Codable, Hashable, Sendable {
     package var beatWallSeconds: Int64?
     /// The last life of an earlier boot that a view has admitted; nil if none is known.
     package var formerLife: FormerLife?
+    /// Nil unless its former boot has ended with a failure.
+    package var formerFailure: FormerFailure?
     /// Facts about the host; nil if its manager does not report them.
     package var facts: HostFacts?
     /// Nil until its manager has asked the hypervisor.
@@ -93,6 +97,11 @@ package struct ManagerReport: Codable, Hashable, Sendable {
 
     /// A manager counts as silent when its area has not changed for this long.
     package static let silence = TimeSpan.seconds(20)
+
+    package struct FormerFailure: Codable, Hashable, Sendable {
+        package var life: UInt32
+        package var wasFenced: Bool
+    }
 
     package struct FormerLife: Codable, Hashable, Sendable {
         package var number: UInt32
@@ -145,6 +154,8 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     package var awaitsReset = false
     package var inspection = Inspection()
     package var drifts: [Drift] = []
+    /// Those that no master has taken yet; nil if there are none.
+    package var stalls: [GuestStall]?
     /// The changed definitions of the VMs whose home is this host, and that have no order here.
     package var edits: [NewDefinition] = []
     /// `drifts` includes what this host has kept from its earlier boots.
@@ -153,4 +164,16 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     package var homes: HomeReport?
 
     package init() {}
+}
+
+/// A time in which a guest existed and could not work; its host keeps it until a master has taken it.
+package struct GuestStall: Codable, Hashable, Sendable {
+    /// Grows with each stall of the host that begins, changes or ends.
+    var number: Int64 = 0
+    var uuid: String
+    var orderID: StartOrderID
+    var cause: VMOutage.Cause
+    var began: TimeRange
+    /// Nil while it lasts, and if the guest has ended in it.
+    var ended: TimeRange?
 }

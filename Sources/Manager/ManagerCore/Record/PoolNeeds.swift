@@ -35,6 +35,9 @@ struct PoolNeeds: Hashable {
         var missing = MissingStorages()
         missing.all = named(found.all).union(volumes.filter { places[$0]?.isListed != true })
         missing.failing = named(found.failing)
+        for name in named(Set(found.stalled.keys)) {
+            missing.stalled[name] = found.stalled[places[name]?.target ?? name]
+        }
         return missing
     }
 

@@ -20,6 +20,7 @@ package struct RecordBudget: Sendable {
 
     /// How many outages the ledger keeps; they take a twentieth of the area at most.
     var outageLimit: Int { min(bytes / 512, 2048) }
+    var failureLimit: Int { outageLimit / 8 }
 
     /// What `record` takes with `vmCount` further VMs and these further definitions.
     func usedBytes(_ record: PoolRecord, adding vmCount: Int = 0, _ texts: [String] = []) -> Int {

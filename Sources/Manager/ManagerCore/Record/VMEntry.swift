@@ -27,6 +27,9 @@ package struct VMEntry: Hashable, Sendable {
     package var failures = 0
     /// Why it is where it is, or why it does not run: a sentence of the master.
     package var note = ""
+    package var situation = VMSituation.plain
+    /// Nil unless its last run has ended with a death of its host that nothing explains.
+    package var suspicion: Suspicion?
     // What later versions added is optional, so that a record without it can be read.
     /// What it needs of a host besides memory; nil only in the item of its state, which is stored apart.
     @Boxed package var needs: GuestNeeds?
@@ -66,6 +69,13 @@ package struct VMEntry: Hashable, Sendable {
     /// The media without which it runs, because its host cannot read them.
     package var missingMedia: String?
 
+    /// The deaths of hosts in a row that it may have caused.
+    package struct Suspicion: Codable, Hashable, Sendable {
+        package var hosts: [String]
+        /// From its start to the last of them, in seconds.
+        package var seconds: Int64
+    }
+
     package enum Search: String, Codable, Sendable {
         /// Before its first start: every host that may be on.
         case everyHost
@@ -90,6 +100,11 @@ package struct VMEntry: Hashable, Sendable {
 extension VMEntry {
     /// Its identity, which never changes; the record takes no VM without one.
     package var uuid: String { needs?.uuid ?? "" }
+    /// The entries of `GuestNeeds.storages` that it needs while it runs, unlike boot files.
+    var disksInUse: [String] {
+        needs?.storages.filter { needs?.disks?[$0] != nil || !$0.hasPrefix("/") } ?? []
+    }
+
     var hookProvidesDisks: Bool { spec.policy?.hookProvidesDisks == true }
 
     /// It has left a host without a known end, and may run anywhere ([OWN-3]).

@@ -1,3 +1,4 @@
+import DaemonAPI
 import FailoverPlanner
 package import ManagerAPI
 import PoolModel
@@ -17,7 +18,7 @@ extension ReportBuilder {
         let pending = view.claimed == nil ? 0 : record.takenChanges?.values.max() ?? 0
         for vm in name == nil ? outside ?? [] : [] {
             report.findings.append(
-                PoolCheckReport.Finding(vm: vm.name, text: "it \(vm.note)", kind: .unprotected)
+                Condition(.vmUnprotected, .vm(vm.name), ["state": vm.note])
             )
         }
         report.unanswered = hosts.filter {
@@ -32,41 +33,41 @@ extension ReportBuilder {
         for vm in transaction.record.vms {
             for address in Set(vm.needs?.macAddresses ?? []) { owners[address, default: []].append(vm.name) }
         }
-        if name == nil { report.brokenRules = transaction.brokenRules }
+        if name == nil { report.findings += vmConditions.filter { $0.subject != .pool } }
         for vm in vms {
-            func add(_ kind: PoolCheckReport.Finding.Kind, _ text: String) {
-                report.findings.append(PoolCheckReport.Finding(vm: vm.name, text: text, kind: kind))
+            func add(_ code: Condition.Code, _ details: [String: String]) {
+                report.findings.append(vm.condition(code, details))
             }
             if record.settings.guestStateDirectory == nil, report.stateFolder == nil {
                 report.stateFolder = vm.needs?.suggestedStateFolder
             }
             addHosts(hosts, for: vm, transaction, to: &report)
-            if let doubt = vm.holds.reason { add(.doubt, "it is not started without the operator: \(doubt)") }
-            if let text = transaction.comingBinding(of: vm) { add(.obstacle, text) }
-            if let rival = users.rival(of: vm) { add(.obstacle, rival) }
+            if let doubt = vm.holds.reason { add(.vmInDoubt, ["reason": doubt]) }
+            if let text = transaction.comingBinding(of: vm) { add(.vmObstacle, ["reason": text]) }
+            if let rival = users.rival(of: vm) { add(.vmObstacle, ["reason": rival]) }
             if let reason = transaction.migrationBlocker(of: vm) ?? transaction.migrationRefusal(of: vm) {
-                add(.migration, "it cannot migrate: \(reason)")
+                add(.vmCannotMigrate, ["reason": ": \(reason)"])
             }
             for row in hosts {
                 guard let reason = transaction.fitness.arrivalWarning(vm, on: row) else { continue }
-                add(.migration, "it cannot migrate to \(self.name(row)), which \(reason)")
+                add(.vmCannotMigrate, ["reason": " to \(self.name(row)), which \(reason)"])
             }
             for row in hosts {
                 guard let media = reports[row]?.hypervisor?.inspection.unreadableMedia?[vm.uuid] else {
                     continue
                 }
-                add(.medium, "\(self.name(row)) cannot read the medium \(media)")
+                add(.vmMedium, ["place": self.name(row), "media": media])
             }
             for address in vm.needs?.macAddresses ?? [] {
                 guard let other = owners[address]?.first(where: { $0 != vm.name }) else { continue }
-                add(.duplicateMAC, "the VM '\(other)' has its MAC address \(address) too")
+                add(.duplicateMAC, ["other": other, "address": address])
             }
             let local = hosts.flatMap { reports[$0]?.hypervisor?.inspection.localNetworks ?? [] }
             if let network = vm.needs?.networks.first(where: local.contains) {
-                add(.localNetwork, "its network '\(network)' ends at each host")
+                add(.localNetwork, ["network": network])
             }
             if case let parts = transaction.uncheckedParts(of: vm, on: hosts), !parts.isEmpty {
-                add(.notChecked, "not checked: \(parts.joined(separator: ", "))")
+                add(.vmNotChecked, ["parts": parts.joined(separator: ", ")])
                 report.notChecked = (report.notChecked ?? [:]).merging([vm.name: parts]) { $1 }
             }
             report.findings += StorageFindings.about(vm.name, disks: vm.needs?.storages ?? [], facts: facts)
@@ -86,12 +87,15 @@ extension ReportBuilder {
         {
             report.awaitsCopies = true
         }
-        var obstacles = transaction.obstacles(to: vm, on: hosts)
+        let byHost = transaction.obstacles(to: vm, on: hosts)
+        if report.checkedCount == 1 { report.obstacles = Dictionary(byHost) { $1 } }
+        var obstacles = byHost.map { "\($0) \($1)" }
+        if byHost.isEmpty, let text = transaction.confinement(of: vm) { obstacles = [text] }
         let most = hosts.compactMap { reports[$0]?.totalMiB }.max() ?? 0
         let isTooLarge = most > 0 && vm.spec.memoryMiB > most
         if isTooLarge {
             let text = "it needs \(vm.spec.memoryMiB) MiB, and the largest host has \(most) MiB"
-            obstacles.append(PoolCheckReport.Finding(vm: vm.name, text: text, kind: .obstacle))
+            obstacles.append(text)
         }
         if !hosts.isEmpty, isTooLarge || hosts.allSatisfy({ transaction.fitness.obstacle(vm, on: $0) != nil })
         {
@@ -102,9 +106,14 @@ extension ReportBuilder {
         {
             report.bound = (report.bound ?? []) + [vm.name]
         }
-        report.findings += obstacles
-        report.findings += transaction.deadUplinks(of: vm, on: hosts).map {
-            PoolCheckReport.Finding(vm: vm.name, text: $0, kind: .uplink)
+        let code: Condition.Code = report.unstartable.last == vm.name ? .vmCannotStart : .vmObstacle
+        report.findings += obstacles.map { vm.condition(code, ["reason": $0]) }
+        for row in hosts {
+            guard let network = transaction.fitness.deadUplink(of: vm, on: row) else { continue }
+            let runs = vm.startOrders.first?.host == row ? ", where it runs" : ""
+            report.findings.append(
+                vm.condition(.deadUplink, ["network": network, "place": name(row) + runs])
+            )
         }
     }
 }
@@ -123,40 +132,24 @@ extension GuestNeeds {
 }
 
 extension RecordTransaction {
-    /// One finding for each of `hosts` that could not start the VM.
+    /// Each of `hosts` that could not start the VM, with the reason.
     ///
     /// What the operator has ruled out is no fault, as long as another host is left.
-    fileprivate func obstacles(to vm: VMEntry, on hosts: [Int]) -> [PoolCheckReport.Finding] {
-        var findings: [PoolCheckReport.Finding] = []
-        for row in hosts where fitness.restriction(of: vm, on: row) == nil {
+    fileprivate func obstacles(to vm: VMEntry, on hosts: [Int]) -> [(String, String)] {
+        hosts.filter { fitness.restriction(of: vm, on: $0) == nil }.compactMap { row in
             let reason =
                 fitness.obstacle(vm, on: row)
                 ?? fitness.rules.conflict(of: vm.name, on: HostIndex(row), onlyClaims: true, places)
-            guard let reason else { continue }
-            var finding = PoolCheckReport.Finding(
-                vm: vm.name,
-                text: "\(name(row)) \(reason)",
-                kind: .obstacle
-            )
-            finding.host = name(row)
-            finding.reason = reason
-            findings.append(finding)
+            return reason.map { (name(row), $0) }
         }
-        let own = vm.boundHost ?? -1
-        guard findings.isEmpty, vm.holds.isEmpty, vm.spec.priority != .unprotected || own < 0,
-            let risk = risk(of: vm, on: own)
-        else { return findings }
-        let text = (own < 0 ? "it cannot start: " : "it stays down while \(name(own)) is down: ") + risk
-        return [PoolCheckReport.Finding(vm: vm.name, text: text, kind: .obstacle)]
     }
 
-    fileprivate func deadUplinks(of vm: VMEntry, on hosts: [Int]) -> [String] {
-        hosts.compactMap { row in
-            let runs = vm.startOrders.first?.host == row ? ", where it runs" : ""
-            return fitness.deadUplink(of: vm, on: row).map {
-                "\($0) has lost its uplink on \(name(row))\(runs)"
-            }
-        }
+    /// Says that rules or bindings leave the VM no other host.
+    fileprivate func confinement(of vm: VMEntry) -> String? {
+        let own = vm.boundHost ?? -1
+        guard vm.holds.isEmpty, vm.spec.priority != .unprotected || own < 0, let risk = risk(of: vm, on: own)
+        else { return nil }
+        return (own < 0 ? "it cannot start: " : "it stays down while \(name(own)) is down: ") + risk
     }
 
     /// What no host has checked, although a start can fail on it.

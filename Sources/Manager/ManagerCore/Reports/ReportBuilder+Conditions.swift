@@ -1,6 +1,6 @@
-import DaemonAPI
+package import DaemonAPI
 package import FailoverPlanner
-package import Health
+import Health
 import ManagerAPI
 package import PoolModel
 
@@ -21,9 +21,18 @@ extension ReportBuilder {
         let users = DiskUsers(transaction, vms: record.vms)
         var found =
             departures + record.vms.flatMap { $0.hasLeft ? [] : conditions(of: $0, transaction, users) }
-        found += transaction.brokenRules.map { Condition(.ruleBroken, .rule($0.name), ["message": $0.text]) }
+        found += transaction.brokenRules.map { Condition(.ruleBroken, .rule($0.name), ["reason": $0.text]) }
         if record.vms.allSatisfy({ $0.spec.priority == .unprotected }) {
             found.append(Condition(.noVMProtected))
+        }
+        for row in muteHosts.sorted() {
+            let names = record.vms(on: row).filter(\.isWantedOn).map(\.name)
+            if !names.isEmpty {
+                found.append(Condition(.vmsUnknown, .host(name(row)), ["vms": PlainWords.list(names)]))
+            }
+        }
+        if let row = transaction.fitness.statefileServer {
+            found.append(Condition(.hostServesStatefile, .host(name(row))))
         }
         return found + autostarts(record)
     }
@@ -50,10 +59,10 @@ extension ReportBuilder {
 
     private func ownFaults(now: MonotonicInstant) -> [Condition] {
         let own = Condition.Subject.host(view.host)
-        var found = ["record-opening", "record-writing", "local-copy"].compactMap { part in
-            view.errors[part].map { Condition(.managerFailed, own, ["message": $0]) }
+        var found = [.recordOpening, .recordWriting, .localCopy].compactMap { part in
+            view.errors[part].map { Condition(.managerFailed, own, ["error": $0]) }
         }
-        if let error = view.errors["hypervisor"] {
+        if let error = view.errors[.hypervisor] {
             found.append(Condition(.libvirtDown, own, ["error": error]))
         }
         if let turnedAt = view.turnedAt, now - turnedAt > ManagerReport.silence {
@@ -78,6 +87,8 @@ extension ReportBuilder {
             ]
             return [Condition(.overCommitted, .pool, details)]
         }
+        // A host that serves storage has a condition of its own.
+        guard outlook.pool.hosts.allSatisfy({ $0.dependants == nil }) else { return [] }
         let isFull = answer.breach != nil && (answer.maxFailures == 0 || liveset.members.count == 1)
         return isFull && liveset.rows.count > 1 ? [Condition(.noRoom)] : []
     }
@@ -105,18 +116,31 @@ extension ReportBuilder {
         }
         if !vm.isWantedOn, !vm.holds.isEmpty {
             found.append(
-                vm.condition(.vmInDoubt, ["message": "\(vm.name) is off, and \(vm.holdSentence(name))"])
+                vm.condition(.vmInDoubt, ["reason": vm.holds.reason ?? ""])
             )
         }
         for row in liveset.rows where vm.spec.priority != .unprotected {
             let own = reports[row]?.hypervisor?.inspection.conditions?[vm.uuid] ?? []
             found += own.map { vm.condition($0.code, $0.details) }.filter { !found.contains($0) }
         }
+        if vm.spec.policy?.heartbeatSeconds != nil, transaction.evidence.guest(of: vm)?.lacksAgent == true {
+            found.append(vm.condition(.guestAgentMissing, [:]))
+        }
         guard vm.spec.priority == .restart else { return found }
+        found += transaction.fitness.diskServers(of: vm).map {
+            vm.condition(.hostServesDisk, ["place": name($0)])
+        }
         if let order = vm.startOrders.first, order.isRunning,
             let reason = users.rival(of: vm) ?? transaction.risk(of: vm, on: order.host)
         {
-            found.append(vm.condition(.vmAtRisk, ["place": name(order.host), "reason": reason]))
+            let refuge = transaction.record.maintenance?.map(\.host).first {
+                liveset.hasHost($0) && liveset.members[$0] == nil && vm.holds.isEmpty
+                    && users.rival(of: vm) == nil && transaction.obstacle(to: vm, on: $0) == nil
+            }
+            found.append(
+                refuge.map { vm.condition(.vmAtRiskForWork, ["place": name($0)]) }
+                    ?? vm.condition(.vmAtRisk, ["place": name(order.host), "reason": reason])
+            )
         }
         if let host = transaction.places(of: vm.name).first?.row,
             let network = transaction.fitness.deadUplink(of: vm, on: host)
@@ -129,6 +153,12 @@ extension ReportBuilder {
     /// Nil if a current report shows that the VM runs.
     private func outage(of vm: VMEntry, _ transaction: RecordTransaction) -> Condition? {
         if view.core?.orders.mutation.outageNotShown == true { return nil }
+        if vm.situation == .inLine { return vm.condition(.vmInLine, ["state": vm.note]) }
+        if vm.needsStart, vm.holds.isEmpty, vm.release?.cause == .moved, let host = vm.release?.host,
+            transaction.record.maintenance(of: host) != nil
+        {
+            return vm.condition(.vmStoppedForWork, ["place": name(host), "state": vm.note])
+        }
         if vm.spec.priority == .restart {
             if let error = transaction.evidence.guest(of: vm)?.error {
                 return vm.condition(.vmHalted, ["state": error])
@@ -162,7 +192,7 @@ extension ReportBuilder {
 }
 
 extension VMEntry {
-    fileprivate func condition(_ code: Condition.Code, _ details: [String: String]) -> Condition {
+    func condition(_ code: Condition.Code, _ details: [String: String]) -> Condition {
         var condition = Condition(code, .vm(name), details)
         condition.details["uuid"] = uuid
         return condition

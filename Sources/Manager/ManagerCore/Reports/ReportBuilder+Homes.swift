@@ -17,7 +17,8 @@ extension ReportBuilder {
                 vm.home = name(row)
                 vm.host = domain.isRunning ? name(row) : nil
                 vm.isWantedOn = domain.isRunning
-                vm.state = silent.contains(row) ? "unknown" : domain.isRunning ? "running" : "off"
+                vm.situation = .remark
+                vm.state = silent.contains(row) ? .unknown : domain.isRunning ? .running : .off
                 vm.note = "\(domain.isRunning ? "runs" : "is defined") on \(name(row)), outside the pool"
                 return vm
             }
@@ -49,7 +50,7 @@ extension ReportBuilder {
         armed.liveset.failed = []
         for row in rows {
             armed.reports[row]?.epoch = armed.liveset.epoch
-            armed.reports[row]?.facts?.phase = "member"
+            armed.reports[row]?.facts?.phase = .member
             armed.reports[row]?.results = []
             armed.reports[row]?.hypervisor?.homes?.mode = nil
         }
@@ -83,6 +84,7 @@ extension ReportBuilder {
                 entry.note =
                     host.map { "runs on \(name($0))" }
                     ?? (entry.isWantedOn ? "is started when high availability is on" : "is off")
+                entry.situation = host != nil || !entry.isWantedOn && vm.holds.isEmpty ? .plain : .remark
                 if let doubt = vm.holds.reason, host == nil { entry.note = "needs the operator: \(doubt)" }
             }
         }

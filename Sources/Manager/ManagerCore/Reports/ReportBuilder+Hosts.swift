@@ -48,12 +48,12 @@ extension ReportBuilder {
     }
 
     /// The phase that the host reports, unless it is silent or the liveset contradicts it.
-    private func state(of row: Int, _ facts: HostFacts?, isSilent: Bool) -> String {
+    private func state(of row: Int, _ facts: HostFacts?, isSilent: Bool) -> HostSummary.State {
         let isMember = liveset.members[row] != nil
-        if facts?.phase == "joining", liveset.poolState == .disabled { return "disabled" }
-        let isStale = !isMember && facts?.phase == "member"
-        if let phase = facts?.phase, !phase.isEmpty, !isStale { return phase }
-        if isMember { return isSilent ? "silent" : "member" }
-        return liveset.liveset.contains(row) ? "removed" : "lost"
+        if facts?.phase == .joining, liveset.poolState == .disabled { return .disabled }
+        let isStale = !isMember && facts?.phase == .member
+        if let phase = facts?.phase, !isStale { return HostSummary.State(phase) }
+        if isMember { return isSilent ? .silent : .member }
+        return liveset.liveset.contains(row) ? .removed : .lost
     }
 }

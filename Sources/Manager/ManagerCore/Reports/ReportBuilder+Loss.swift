@@ -14,16 +14,51 @@ extension ReportBuilder {
         guard let record else { return nil }
         var report = HostLossReport(host: rows.map(name).joined(separator: " with "))
         report.warnings = warnings()
-        var input = transaction(record).input
+        let present = transaction(record)
+        var input = present.input
+        input.wallSeconds = reports.values.compactMap(\.beatWallSeconds).max() ?? 0
+        report.hosts = rows.map(name)
+        report.losses = servedLosses(on: rows, present)
+        for loss in report.losses { input.record.update(loss.vm) { $0.isWantedOn = false } }
         for row in rows {
             input.liveset.members[row] = nil
             input.liveset.liveset.remove(row)
             input.liveset.storageLive.remove(row)
         }
         input.isForecast = true
+        input.suspectsVMs = rows.count == 1
         input.liveset.poolState = .active
         // Starts that are under way would otherwise hold back later restart groups.
         Self.completeStarts(&input.record)
+        let (restarts, losses) = forecast(input, of: rows)
+        report.restarts = restarts
+        report.losses += losses + unprotectedLosses(on: rows)
+        return report
+    }
+
+    /// The VMs that go down with the storage that these hosts serve.
+    private func servedLosses(on rows: [Int], _ transaction: RecordTransaction) -> [HostLossReport.Loss] {
+        let fitness = transaction.fitness
+        let general = rows.first { $0 == fitness.statefileServer }.map {
+            "\(name($0)) serves the statefile, so nothing restarts, and the other hosts are reset"
+        }
+        return transaction.record.vms.filter(\.isWantedOn).compactMap { vm in
+            let reason =
+                general
+                ?? fitness.diskServers(of: vm).first(where: rows.contains).map {
+                    "\(name($0)) serves its disk"
+                }
+            return reason.map {
+                HostLossReport.Loss(vm: vm.name, isProtected: vm.spec.priority == .restart, reason: $0)
+            }
+        }
+    }
+
+    private func forecast(_ input: DecisionInput, of rows: [Int]) -> (
+        [HostLossReport.Restart], [HostLossReport.Loss]
+    ) {
+        var (input, restarts) = (input, [HostLossReport.Restart]())
+        let record = input.record
         let lost = record.vms.filter {
             $0.isWantedOn && $0.startOrders.first.map { rows.contains($0.host) } == true
         }
@@ -32,7 +67,7 @@ extension ReportBuilder {
         var reasons: [String: String] = [:]
         var delayEnds: Set<Int> = []
         // Each turn starts a VM or waits for a start delay, so this bound is never reached.
-        for _ in 0...2 * record.vms.count where !open.isEmpty {
+        for _ in 0...3 * record.vms.count where !open.isEmpty {
             input.now = MonotonicInstant(nanoseconds: 0) + .milliseconds(seconds * 1000)
             var transaction = RecordTransaction(input)
             decider.settleStartOrders(&transaction)
@@ -47,12 +82,13 @@ extension ReportBuilder {
             delayEnds.formUnion(
                 started.map { seconds + $0.turn * Self.startSeconds + $0.vm.spec.startDelaySeconds }
             )
+            delayEnds.formUnion(started.compactMap { $0.vm.probationSeconds.map { seconds + $0 } })
             let own = started.filter { open.remove($0.vm.name) != nil }
             defer {
                 seconds += (started.last?.turn ?? 0) * Self.startSeconds
                 wave += own.last?.turn ?? 0
             }
-            report.restarts += own.map { vm, host, turn in
+            restarts += own.map { vm, host, turn in
                 var restart = HostLossReport.Restart(
                     vm: vm.name,
                     target: name(host),
@@ -65,7 +101,7 @@ extension ReportBuilder {
                 return restart
             }
         }
-        report.losses = lost.filter { open.contains($0.name) }.map { vm in
+        let losses = lost.filter { open.contains($0.name) }.map { vm in
             let reason =
                 vm.spec.priority == .unprotected
                 ? "it is not protected" : "it is migrating, so the outcome depends on the moment"
@@ -75,8 +111,7 @@ extension ReportBuilder {
                 reason: reasons[vm.name] ?? reason
             )
         }
-        report.losses += unprotectedLosses(on: rows)
-        return report
+        return (restarts, losses)
     }
 
     private func unprotectedLosses(on rows: [Int]) -> [HostLossReport.Loss] {

@@ -1,5 +1,6 @@
 import DaemonAPI
 import FailoverPlanner
+import Health
 package import ManagerAPI
 package import PoolModel
 
@@ -9,6 +10,8 @@ package struct ReportBuilder {
     var liveset: LivesetSnapshot
     var record: PoolRecord?
     var reports: [Int: ManagerReport]
+    /// The other members that have stopped reporting; what they said last is not current.
+    let muteHosts: Set<Int>
     private var evidence: Evidence { Evidence(liveset: liveset, reports: reports) }
 
     package init(_ view: ManagerView) {
@@ -16,6 +19,10 @@ package struct ReportBuilder {
         liveset = view.knownLiveset
         record = view.record
         reports = view.reports
+        let (known, silent) = (liveset, view.core?.silentHosts ?? [])
+        let judges = known.poolState != .disabled && known.isMember && known.canReport(known.own)
+        muteHosts =
+            judges ? Set(known.members.keys.filter { !known.canReport($0) || silent.contains($0) }) : []
     }
 
     func name(_ row: Int) -> String { liveset.name(row) }
@@ -27,6 +34,7 @@ package struct ReportBuilder {
         report.name = entry.name
         report.memoryMiB = entry.spec.memoryMiB
         report.note = entry.note
+        report.situation = entry.missingMedia == nil ? entry.situation : .remark
         report.haRestartPriority = entry.spec.priority.rawValue
         report.order = entry.spec.order
         report.startDelaySeconds = entry.spec.startDelaySeconds
@@ -46,7 +54,7 @@ package struct ReportBuilder {
         if entry.isMoving { report.isMoving = true }
 
         guard let startOrder = entry.startOrders.first else {
-            report.state = !view.hasReadAreas ? "unknown" : entry.isWantedOn ? "waiting" : "off"
+            report.state = !view.hasReadAreas ? .unknown : entry.isWantedOn ? .waiting : .off
             return report
         }
         report.host = name(startOrder.host)
@@ -54,21 +62,27 @@ package struct ReportBuilder {
         // Without a view, a host that is not in the liveset is not known to be dead.
         guard view.hasReadAreas, liveset.epoch > 0 else {
             let own = view.guests.first { $0.isRun(of: entry) }
-            report.state = own?.state.rawValue ?? "unknown"
+            report.state = own.map { VMReport.State($0.state) } ?? .unknown
             report.detail = own?.detail
-            if own == nil { report.note = "was last known on \(name(startOrder.host))" }
+            if own == nil {
+                (report.note, report.situation) = ("was last known on \(name(startOrder.host))", .remark)
+            }
             return report
         }
         switch evidence.standing(of: startOrder, on: entry) {
+        case .running where muteHosts.contains(startOrder.host):
+            (report.state, report.situation) = (.unknown, .remark)
+            report.note = "\(name(startOrder.host)) does not report; when it last did: \(entry.note)"
         case .running(let guest):
-            report.state = entry.isWantedOn ? guest.state.rawValue : "stopping"
+            report.state = entry.isWantedOn ? VMReport.State(guest.state) : .stopping
             report.detail = guest.detail
             report.awaitsReadiness = guest.awaitsReadiness
-        case .pending: report.state = "starting"
+        case .pending: report.state = .starting
         case .unknown(let reason):
-            report.state = "unknown"
+            report.state = .unknown
+            report.situation = .remark
             if !entry.note.hasPrefix(reason) { report.note = reason }
-        case .hostDead, .done, .lapsed, .withdrawn: report.state = entry.isWantedOn ? "waiting" : "off"
+        case .hostDead, .done, .lapsed, .withdrawn: report.state = entry.isWantedOn ? .waiting : .off
         }
         return report
     }
@@ -77,6 +91,12 @@ package struct ReportBuilder {
         var report = VMListReport()
         report.vms = record?.vms.map(vm) ?? []
         addProofs(to: &report.vms)
+        report.conditions = vmConditions.filter(\.severity.reducesProtection).ranked
+        let risks = Dictionary(grouping: report.conditions.filter(\.leavesVMUnprotected), by: \.subject.name)
+        let general = report.conditions.first { $0.code == .hostServesStatefile }
+        for index in report.vms.indices {
+            report.vms[index].risk = (risks[report.vms[index].name]?.first ?? general)?.message()
+        }
         report.outside = outside
         report.unlistedHosts = unlistedHosts
         report.record = record?.version ?? .zero
@@ -126,7 +146,7 @@ package struct ReportBuilder {
     /// The settings in the pool record; nil unless the record areas were read a moment ago.
     package func settings(now: MonotonicInstant) -> RecordSettings? {
         guard let core = view.core, let readAt = view.readAt, now - readAt <= ManagerReport.silence,
-            view.errors["record-reading"] == nil
+            view.errors[.recordReading] == nil
         else { return nil }
         // A pool that was never enabled has no record.
         return record?.settings ?? (core.damaged.isEmpty ? RecordSettings() : nil)
@@ -154,8 +174,7 @@ package struct ReportBuilder {
                 case .requested: "the operator wants it on"
                 case .found: "it was found running there"
                 case .moved: "it was moved there"
-                case .hostLost: "its former host has failed"
-                case .crashed, .failedStart, .orderVoid:
+                case .hostLost, .crashed, .failedStart, .orderVoid:
                     entry.release?.text ?? startOrder.cause.rawValue
                 }
             sentences.append(
@@ -206,6 +225,7 @@ package struct ReportBuilder {
         report.host = name(row)
         report.vms = record?.vms.filter { $0.startOrders.contains { $0.host == row } }.map(vm) ?? []
         report.sentences = sentences(host: row)
+        report.failures = record?.ledger.failures.filter { $0.host == name(row) } ?? []
         report.ledger =
             record?.ledger.entries.filter { entry in
                 entry.host == row || entry.proofs.contains { $0.index == row }
@@ -245,6 +265,7 @@ package struct ReportBuilder {
             }
         }
         report.hosts = view.hosts
+        report.failures = record?.ledger.failures ?? []
         report.count = record?.ledger.count ?? 0
         report.entries =
             record?.ledger.entries.filter { entry in
@@ -266,13 +287,7 @@ package struct ReportBuilder {
         report.daemonAgeMilliseconds = age(view.daemonAnsweredAt)
         report.readAgeMilliseconds = age(view.readAt)
         report.writeAgeMilliseconds = age(view.writtenAt)
-        if let record {
-            var list = VMListReport()
-            list.vms = record.vms.filter { $0.spec.priority == .unprotected }.map(vm)
-            list.outside = outside
-            list.unlistedHosts = unlistedHosts
-            report.unprotected = list.unprotectedWords
-        }
+
         report.warnings = warnings()
         guard let core = view.core else { return report }
         report.record = record?.version ?? .zero
@@ -282,10 +297,10 @@ package struct ReportBuilder {
         report.silent = core.silentHosts.sorted().map(name)
         report.role =
             switch core.role {
-            case .none: "none"
-            case .surveying: "surveying"
-            case .takingOver: "taking-over"
-            case .acting: liveset.isActingMaster ? "acting" : "suspended"
+            case .none: .none
+            case .surveying: .surveying
+            case .takingOver: .takingOver
+            case .acting: liveset.isActingMaster ? .acting : .suspended
             }
         return report
     }
@@ -294,7 +309,7 @@ package struct ReportBuilder {
 
     /// Why the record may be stale or VMs cannot start.
     func warnings() -> [String] {
-        var warnings = view.errors.sorted { $0.key < $1.key }.map(\.value)
+        var warnings = ManagerPart.allCases.compactMap { view.errors[$0] }
         if !view.hasReadAreas, record != nil {
             warnings.append("this is the copy on this host's disk; the pool's present state is unknown")
         }
@@ -310,7 +325,7 @@ package struct ReportBuilder {
         }
         if !liveset.isMember, liveset.poolState != .disabled {
             warnings.append(
-                "this host is \(liveset.phase), not a member of the liveset: nothing is started here"
+                "this host is \(liveset.phase.rawValue), not a member of the pool: nothing is started here"
             )
         }
         if liveset.master == nil, liveset.poolState == .active {
@@ -325,12 +340,12 @@ package struct ReportBuilder {
     package func whatRequestsWaitFor() -> String {
         guard view.core != nil else { return "waits for the record areas to be opened" }
         guard view.liveset != nil else { return "waits for the daemon of this host, which does not answer" }
-        if let error = view.errors["record-writing"] {
+        if let error = view.errors[.recordWriting] {
             return "waits because it cannot be written: \(error)"
         }
         guard liveset.poolState != .disabled else { return RequestRules.whileDisabled }
         guard let master = liveset.master else { return "waits for the pool to have a master" }
-        guard liveset.isMember else { return "waits until this host is a member of the liveset" }
+        guard liveset.isMember else { return "waits until this host is a member of the pool" }
         return "waits for the master, \(name(master)), to carry it out"
     }
 

@@ -138,8 +138,13 @@ struct AlertDecider {
         return record.ledger.entries.compactMap { line in
             guard line.number > known, let vm = record.vm(line.vm) else { return nil }
             if line.kind == .running, vm.startOrders.first?.proofs.isEmpty == false {
-                let times = line.failover.map { ", \($0.sentence)" } ?? ""
-                return IncidentNote(wallSeconds: line.wallSeconds, text: "\(line.vm) \(line.text)\(times)")
+                let time =
+                    line.failover.map { ", \(($0.totalMilliseconds + 500) / 1000) s after the failure" } ?? ""
+                let host = line.host.map(view.knownLiveset.name) ?? "another host"
+                return IncidentNote(
+                    wallSeconds: line.wallSeconds,
+                    text: "\(line.vm) runs on \(host) now\(time)"
+                )
             }
             guard line.kind == .leftOff, vm.release?.cause == .hostLost else { return nil }
             return IncidentNote(wallSeconds: line.wallSeconds, text: "\(line.vm): \(line.text)")

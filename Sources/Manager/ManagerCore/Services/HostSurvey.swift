@@ -10,6 +10,9 @@ package struct HostFindings: Sendable {
     package var watchdogObstacles: [String]?
     /// What libvirt's files show.
     package var libvirt: HostAudit.Libvirt?
+    /// As in `HostFacts`.
+    package var addresses: [String]?
+    package var availableMiB: Int?
 
     package init(storage: HostStorage, watchdogObstacles: [String]?) {
         self.storage = storage
@@ -48,15 +51,46 @@ struct HostSurvey {
             ?? HostFacts(daemonError: seen.statusError)
         // A host often dies just after its daemon. Its last report must still name its mounts.
         found?.storage.add(to: &facts)
+        facts.addresses = found?.addresses
+        facts.availableMiB = found?.availableMiB
         self.facts = facts
     }
 
     /// Takes the worker's result, and returns whether the facts have waited for it.
     mutating func ended(_ findings: HostFindings?) -> Bool {
         isBusy = false
-        guard let findings else { return false }
+        guard var findings else { return false }
+        // Each change of a report wakes every manager of the pool.
+        if let old = found?.availableMiB, let new = findings.availableMiB, abs(new - old) <= old / 8 {
+            findings.availableMiB = old
+        }
         defer { found = findings }
         return found == nil || found?.watchdogObstacles != findings.watchdogObstacles
             || found?.libvirt != findings.libvirt
+    }
+}
+
+/// Keeps proving that this host's system disk takes a write.
+struct SystemDiskSurvey {
+    private var error: String?
+    private var begunAt: MonotonicInstant?
+    private var dueAt = MonotonicInstant.distantPast
+
+    /// It is also how long a write may take.
+    private static let interval = TimeSpan.seconds(30)
+
+    func conditions(on host: String) -> [Condition] {
+        error.map { [Condition(.systemDiskFailed, .host(host), ["error": $0])] } ?? []
+    }
+
+    mutating func step(now: MonotonicInstant, into orders: inout [ServiceOrder]) {
+        if now - (begunAt ?? now) > Self.interval { error = "a write hangs" }
+        guard begunAt == nil, now >= dueAt else { return }
+        begunAt = now
+        orders.append(.begin(.trySystemDisk))
+    }
+
+    mutating func ended(error: String?, now: MonotonicInstant) {
+        (self.error, begunAt, dueAt) = (error, nil, now + (error == nil ? Self.interval : .seconds(2)))
     }
 }

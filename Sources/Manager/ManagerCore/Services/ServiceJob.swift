@@ -14,6 +14,8 @@ package indirect enum ServiceJob: Sendable {
     /// Measures this host for `pool check`; `migrationURIs` are those of the other hosts, by name.
     case audit(StatusReport, migrationURIs: [String: String])
     case save(ServiceFile)
+    /// Writes and syncs a small file in the state directory.
+    case trySystemDisk
 
     /// How a job has ended; an `error` is nil after a success.
     package enum Result: Sendable {
@@ -23,6 +25,7 @@ package indirect enum ServiceJob: Sendable {
         case duty(StorageDuty?, error: String?)
         case audit(HostAudit?)
         case save(ServiceFile, error: String?)
+        case systemDisk(error: String?)
     }
 
     /// The result of a job that could not be run.
@@ -33,6 +36,7 @@ package indirect enum ServiceJob: Sendable {
         case .survey: .survey(nil)
         case .duty: .duty(nil, error: why)
         case .audit: .audit(nil)
+        case .trySystemDisk: .systemDisk(error: why)
         case .save(let file): .save(file, error: why)
         }
     }

@@ -53,6 +53,7 @@ package final class ServiceLoop {
     var orders: [ServiceOrder] = []
     private var survey = HostSurvey()
     private var duty = DutySurvey()
+    private var systemDisk = SystemDiskSurvey()
     private var tasks = TaskDecider()
     private var rearming = RearmingDecider(nil)
     /// What each file holds, or is being given, by name.
@@ -160,15 +161,17 @@ package final class ServiceLoop {
         if alerts.log.mark != mark { busyAt = seen.now }
         survey.step(seen, into: &orders)
         duty.step(seen, into: &orders)
+        systemDisk.step(now: seen.now, into: &orders)
         rearming.step(seen, into: &orders)
         if seen.status != nil { followDaemonEvents() }
     }
 
-    /// The critical conditions of this host that its peers cannot see.
+    /// The faults of this host that its peers cannot see.
     private var surveyed: [Condition] {
-        let warnings = (seen.status?.warnings ?? []).map { Condition($0, on: settings.host) }
-        let found = warnings + survey.conditions(on: settings.host) + tasks.conditions
-        return found.filter { $0.severity == .critical }.ranked
+        let found =
+            (seen.status?.warnings ?? []) + survey.conditions(on: settings.host) + tasks.conditions
+            + systemDisk.conditions(on: settings.host)
+        return found.filter(\.severity.reducesProtection).ranked
     }
 
     private func take(_ result: ServiceJob.Result) {
@@ -180,6 +183,9 @@ package final class ServiceLoop {
             }
         case .survey(let findings): if survey.ended(findings) { lookedAt = .distantPast }
         case .duty(let found, let error): duty.ended(found, error: error, now: work.now())
+        case .systemDisk(let error):
+            systemDisk.ended(error: error, now: work.now())
+            if error != nil { lookedAt = .distantPast }
         case .audit(let audit):
             tasks.ended(audit, on: settings.host, now: work.now())
             lookedAt = .distantPast

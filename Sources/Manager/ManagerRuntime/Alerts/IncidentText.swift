@@ -20,7 +20,7 @@ struct IncidentText {
         Date(timeIntervalSince1970: Double(wallSeconds)).ISO8601Format()
     }
 
-    /// `[pool] Resolved: lab2 is lost`.
+    /// `[pool] Resolved: lab2 is lost (2026-03-01 12:00:00 UTC)`; mail programs join equal subjects.
     var subject: String {
         let state =
             switch incident.state {
@@ -28,7 +28,8 @@ struct IncidentText {
             case .resolved: "Resolved: "
             case .superseded: "Superseded: "
             }
-        return "[\(settings.poolName)] \(state)\(incident.title)"
+        let time = IncidentText.time(incident.openedWallSeconds).dropLast().replacing("T", with: " ")
+        return "[\(settings.poolName)] \(state)\(incident.title) (\(time) UTC)"
     }
 
     func runbook(_ problem: Problem) -> String { settings.runbookURL + "#" + problem.alertName.lowercased() }
@@ -48,7 +49,11 @@ struct IncidentText {
             let state =
                 end ?? "\(problem.level.rawValue), since \(IncidentText.time(problem.sinceWallSeconds))"
             lines += ["", "* \(problem.title) (\(state))", "  \(problem.sentence)"]
-            if end == nil { lines.append("  What to do: \(runbook(problem))") }
+            if end == nil, !problem.remedy.isEmpty { lines.append("  What to do: \(problem.remedy)") }
+            // A phone cannot open a file of this host.
+            if end == nil, !settings.runbookURL.hasPrefix("file:") {
+                lines.append("  More: \(runbook(problem))")
+            }
         }
         let unlisted = incident.problems.count - IncidentText.problemLimit
         if unlisted > 0 {

@@ -7,7 +7,7 @@ import ManagerCore
 /// The body of a webhook's request; docs/how-to/monitoring.md describes it.
 private struct WebhookMessage: Encodable {
     struct Entry: Encodable {
-        var kind, subject, level, title, message, runbook, since: String
+        var kind, subject, level, title, message, remedy, runbook, since: String
         var until: String?
     }
     struct Note: Encodable { var at, text: String }
@@ -41,6 +41,7 @@ extension IncidentText {
                     level: $0.level.rawValue,
                     title: $0.title,
                     message: $0.sentence,
+                    remedy: $0.remedy,
                     runbook: runbook($0),
                     since: IncidentText.time($0.sinceWallSeconds),
                     until: $0.untilWallSeconds.map(IncidentText.time)

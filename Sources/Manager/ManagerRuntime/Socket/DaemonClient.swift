@@ -38,8 +38,8 @@ package final class DaemonClient: DaemonPort, ServiceDaemonPort {
         _ = try call(MoveMasterCommand(host: host, by: "holdfast-manager (\(why))"))
     }
 
-    package func fence(host: String, why: String) throws(DaemonFailure) {
-        _ = try call(FenceCommand(host: host, by: "holdfast-manager (\(why))"))
+    package func fence(hasLostDisk: Bool) throws(DaemonFailure) {
+        _ = try call(FenceForGuestCommand(hasLostDisk: hasLostDisk))
     }
 
     package func status() throws(DaemonFailure) -> StatusReport { try call(StatusCommand()) }

@@ -124,7 +124,7 @@ package enum ManagerRouter {
     }
 
     private static func notOpen(_ view: ManagerView) -> AdminFailure {
-        let reason = view.errors["record-opening"] ?? "they are being opened"
+        let reason = view.errors[.recordOpening] ?? "they are being opened"
         return AdminFailure(.notReady, "the pool's record areas cannot be used yet: \(reason)")
     }
 

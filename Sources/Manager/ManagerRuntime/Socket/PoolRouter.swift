@@ -11,7 +11,7 @@ extension ManagerRouter {
         router.on(PoolGetCommand.self) { _, _ throws(AdminFailure) in
             let view = shared.view
             guard var settings = ReportBuilder(view).settings(now: BootClock().now()) else {
-                let reason = ["record-opening", "record-reading", "record-damage"].compactMap {
+                let reason = [.recordOpening, .recordReading, .recordDamage].compactMap {
                     view.errors[$0]
                 }.first
                 throw AdminFailure(

@@ -9,11 +9,12 @@ import Statefile
 struct NetworkBackend: DiskBackend {
     func owns(_ place: String) -> Bool { place.hasPrefix("tcp:") }
 
-    func passage(of place: String) -> GatePassage {
-        let servers = place.split(separator: " or ").map { server in
+    func passage(of place: String) -> GatePassage { GatePassage(of: place, servers: servers(of: place)) }
+
+    func servers(of place: String) -> [String] {
+        place.split(separator: " or ").map { server in
             if case .tcp(let host, _) = ReadinessCheck(String(server)) { host } else { "" }
         }
-        return GatePassage(of: place, servers: servers)
     }
 
     /// One server of a disk is enough.
@@ -47,6 +48,8 @@ package struct RBDBackend: DiskBackend {
 
     /// An OSD on this host orders a write before any later access to its object, or discards it.
     package func passage(of place: String) -> GatePassage { .passes }
+
+    package func servers(of place: String) -> [String] { [] }
 
     /// These clients stay dead even if their host is back, so `obstacle` is not asked.
     package func evict(_ client: DiskClient, unless obstacle: () -> String?) throws(DiskError) -> Bool {

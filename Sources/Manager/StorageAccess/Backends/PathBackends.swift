@@ -1,5 +1,5 @@
 package import DaemonAPI
-package import Health
+import Health
 import LinuxPlatform
 package import ManagerAPI
 import Mounts
@@ -26,6 +26,10 @@ extension PathBackend {
         case .network(let servers): GatePassage(of: path, servers: servers)
         case .unknown: .bypasses(GateObstacle(.vmDisk, path))
         }
+    }
+
+    package func servers(of path: String) -> [String] {
+        if case .network(let servers) = BlockStack().writePath(of: path) { servers } else { [] }
     }
 
     /// Errors that say nothing about the storage, such as a missing permission, do not count.

@@ -15,6 +15,9 @@ package enum ManagerFault: String, CaseIterable, Sendable {
     case hangWrite = "hang a write of a vm on"
     case crashInWrite = "crash a vm with a hanging write on"
     case completeWrites = "complete hanging writes on"
+    /// The servers of all disks stop answering the host, for less than `on-guest-storage-loss`.
+    case stallDisks = "stall disks of"
+    case resumeDisks = "resume disks of"
     case cycleVMs = "stop and start vms of"
     /// `virsh destroy`, `virsh edit` and `virsh start` for the VMs that the host runs.
     case cycleByHand = "destroy, edit and start vms by hand on"
@@ -40,7 +43,7 @@ package enum ManagerFault: String, CaseIterable, Sendable {
 
     package static let repairs: [ManagerFault] = [
         .continueManager, .startHypervisor, .endMaintenance, .repairAgent, .removeRules, .completeWrites,
-        .freeDisk,
+        .freeDisk, .resumeDisks,
     ]
 }
 
@@ -52,7 +55,9 @@ extension World {
         let names = newestRecord?.vms.filter { $0.startOrders.first?.host == row }.map(\.name) ?? []
         switch fault {
         case .crashManager: restartManager(host)
-        case .stopManager, .continueManager: host.manager?.isStopped = fault == .stopManager
+        case .stopManager, .continueManager:
+            host.manager?.isStopped = fault == .stopManager
+            if fault == .stopManager { account.unwatched.insert(host.index) }
         case .stopHypervisor, .startHypervisor: host.hypervisor?.isDown = fault == .stopHypervisor
         case .failStart: host.hypervisor?.failsNextStart = true
         case .fillDisk, .freeDisk: host.localCopy.isFull = fault == .fillDisk
@@ -60,6 +65,8 @@ extension World {
         case .hangWrite: hangGuestWrite(on: host)
         case .crashInWrite: if let name = hangGuestWrite(on: host) { host.hypervisor?.crash(name) }
         case .completeWrites: completeGuestWrites(on: host)
+        case .stallDisks, .resumeDisks:
+            for vm in vmNames.indices { setDiskServer(of: vm, on: row, hangs: fault == .stallDisks) }
         case .cycleVMs:
             requests.stopped.formUnion(names)
             requests.requests += names.map { StopRequest(name: $0, isForced: managerRandom.oneIn(2)) }

@@ -36,6 +36,11 @@ final class SimulatedDaemonSocket: DaemonPort {
         host.changes?.follow(status)
         var report = LivesetReport(status, hosts: world.hostNames(on: host), isFencing: run.isFencing)
         report.take(run.round.statistics.beats)
+        report.losses = LossReport.all(
+            run.engineLoop.currentStatistics().figures,
+            status,
+            since: MonotonicInstant(nanoseconds: 0)
+        )
         var liveset = LivesetSnapshot(report)
         if let count = host.changes?.inUse.recovery?.count {
             (liveset.recoveries, liveset.generation) = (
@@ -96,11 +101,11 @@ final class SimulatedDaemonSocket: DaemonPort {
     func takeMastership(host name: String, why: String) {
         _ = world.request(.moveMaster(host.index), of: host)
     }
-    func fence(host name: String, why: String) {
-        if host.hypervisor?.hung.excusesReset == true {
-            return _ = world.request(.fence(host.index), of: host)
+    func fence(hasLostDisk: Bool) {
+        if host.hypervisor?.hung.excusesReset == true || hasLostDisk {
+            return _ = world.request(.fenceForGuest(hasLostDisk: hasLostDisk), of: host)
         }
-        world.broken("LIVE-2", "the manager of \(name) fences it: \(why)")
+        world.broken("LIVE-2", "the manager of \(host.index) fences it, although no write hangs")
     }
 
     func rejoin() throws(DaemonFailure) {

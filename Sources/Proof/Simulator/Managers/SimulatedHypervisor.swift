@@ -178,7 +178,7 @@ final class SimulatedHypervisor: HypervisorDriver {
     }
 
     func killAll() {
-        for index in running.indices.reversed() { end(index, .crashed) }
+        for index in running.indices.reversed() { end(index, .crashed, isWithHost: true) }
     }
 
     private func finishTransfer(_ index: Int) {
@@ -248,7 +248,7 @@ final class SimulatedHypervisor: HypervisorDriver {
         world.queue.schedule(.hypervisorAdvances, at: running[index].dueAt, host: host.place)
     }
 
-    func end(_ index: Int, _ cause: GuestEnd.Cause) {
+    func end(_ index: Int, _ cause: GuestEnd.Cause, isWithHost: Bool = false) {
         let domain = running.remove(at: index)
         if cause == .crashed { world.leaveWatcher(of: domain) }
         let (guest, ran) = (domain.guest, TimeSpan(nanoseconds: world.time - domain.createdAt))
@@ -263,6 +263,9 @@ final class SimulatedHypervisor: HypervisorDriver {
             }
         }
         if guest.state != .incoming { host.guests &= ~(1 << UInt64(domain.vm)) }
+        world.followOutages(
+            isWithHost || host.run?.isFencing == true ? .hostFailed : cause == .crashed ? .crashed : nil
+        )
         // A disarmed host starts no guest, so it is harmless once its last one has ended.
         if host.guests == 0, !host.watchdog.isArmed { host.dangerous = nil }
         world.wakeManagers()

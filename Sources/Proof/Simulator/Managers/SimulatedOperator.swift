@@ -174,6 +174,10 @@ final class SimulatedOperator: OperatorPort {
             world.replaceDisk(of: vm, besides: host)
             kinds.append(StartRequest(name: vm.name))
         }
+        // No simulated VM crashes its host, so the operator finds nothing in the logs.
+        for vm in record.vms where vm.holds.contains(where: { $0.ends(with: .started) }) {
+            kinds.append(StartRequest(name: vm.name))
+        }
         for vm in record.vms where world.attend(to: vm, in: record) {
             var overrides = StartOverrides(trustsRecord: true)
             if world.truth[vm.name].isTouched { overrides.oldDisks = vm.needs?.storages }

@@ -8,6 +8,7 @@ final class SimulatedProbes {
     private unowned let host: SimulatedHost
     private var schedule = ProbeSchedule<String, DiskFault>()
     private var places: Set<String> = []
+    private var watched: Set<String> = []
     /// By lane: the probes that have not ended.
     private var running: [String: [String]] = [:]
 
@@ -18,13 +19,22 @@ final class SimulatedProbes {
     }
 
     /// A probe ends at the next call, unless its server hangs.
-    func missing(of wanted: Set<String>, now: MonotonicInstant) -> MissingStorages {
+    func missing(of wanted: Set<String>, inUse: Set<String>, now: MonotonicInstant) -> MissingStorages {
         if exchange(&places, with: wanted) != wanted {
             schedule.track(Dictionary(wanted.map { ($0, String($0.prefix { $0 != "/" })) }) { $1 }, now: now)
         }
+        if exchange(&watched, with: inUse) != inUse {
+            for place in inUse { schedule.advance(place, to: now) }
+        }
         for (lane, batch) in running where host.hypervisor?.hungServers.contains(lane) != true {
             for place in batch {
-                schedule.end(place, in: lane, finding: nil, pause: DiskFault.pause(after: nil), now: now)
+                schedule.end(
+                    place,
+                    in: lane,
+                    finding: nil,
+                    pause: DiskFault.pause(after: nil, isSample: inUse.contains(place)),
+                    now: now
+                )
             }
             running[lane] = nil
         }
@@ -43,6 +53,7 @@ extension World {
         } else {
             hosts[row].hypervisor?.hungServers.remove(vmNames[vm])
         }
+        followOutages(.diskLost)
         wakeManagers()
     }
 

@@ -54,6 +54,7 @@ final class SimulatedServices: WorkPort, AlertPort, ServiceSharedPort {
                 host.serviceFiles[file.name] = file
                 return .save(file, error: nil)
             }
+        case .trySystemDisk: add(after: .milliseconds(10)) { .systemDisk(error: nil) }
         case .audit: preconditionFailure("the simulated operator asks for no audit")
         }
     }

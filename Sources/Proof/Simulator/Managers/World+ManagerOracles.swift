@@ -58,6 +58,8 @@ extension World {
         host.guests |= bit
         vmRuns[domain.vm] += 1
         outages.down[domain.vm] = nil
+        followOutages(.diskLost)
+        checkForecast(of: domain.guest.name, on: host)
         passed.insert(.act1Started)
         note(.guestStarted(guest: domain.vm), on: host)
     }
@@ -101,6 +103,7 @@ extension World {
             if !payload.report.runs(result.vm) { finishedOrders.insert(result.orderID) }
         }
         guard let record = payload.master, record.master == host.index.row else { return }
+        forgetUnwantedOutages(record)
         if record.ledger.count > UInt64(4 * vmNames.count) * UInt64(10 + now.inSeconds) {
             broken("LIVE-1", "the master decides without end: \(record.ledger.count) ledger lines")
         }

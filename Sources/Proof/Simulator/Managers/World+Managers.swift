@@ -24,9 +24,11 @@ final class ManagerRun {
 
         func now() -> MonotonicInstant { clock.now }
         var wallSeconds: Int64 { time.nanoseconds / 1_000_000_000 }
-        func missingStorages(of wanted: Set<String>) -> MissingStorages {
-            probes.missing(of: wanted, now: now())
+        func missingStorages(of wanted: Set<String>, inUse: Set<String>) -> MissingStorages {
+            probes.missing(of: wanted, inUse: inUse, now: now())
         }
+        /// The simulated storage runs on other machines.
+        func servers(statefile: String) -> [String: [StorageServerName]] { [:] }
         func gatePassages(of wanted: Set<String>) -> [String: GatePassage] { probes.passages(of: wanted) }
         func isReady(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool { true }
         func showLife() {}
@@ -133,10 +135,12 @@ extension World {
         guard host.asleepUntil <= time else { return scheduleManager(host, at: host.asleepUntil) }
         let next = host.clock.worldTime(of: manager.loop.turn())
         checkHeadline(on: host)
+        checkForecast()
         if manager.loop.ownsRecordArea { manager.store.start() }
         scheduleManager(
             host,
-            at: time < managersBusyUntil ? max(next, time + 1) : time + World.idlePause.nanoseconds
+            at: time < managersBusyUntil || host.hypervisor?.hungServers.isEmpty == false
+                ? max(next, time + 1) : time + World.idlePause.nanoseconds
         )
     }
 

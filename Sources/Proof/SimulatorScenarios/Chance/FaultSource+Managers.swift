@@ -19,6 +19,8 @@ extension FaultSource {
         act(.manager(chance.oneIn(2) ? .crashVM : .cycleVMs, host))
         disturb(host, within: .seconds(2))
         act(.manager(.cycleByHand, host), after: .seconds(8))
+        act(.manager(.stallDisks, host), after: .seconds(14))
+        act(.manager(.resumeDisks, host), after: .seconds(24))
     }
 
     /// Rules come, failback has time to act, and then hosts fail.

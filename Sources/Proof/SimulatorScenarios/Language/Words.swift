@@ -63,7 +63,8 @@ enum Words {
         ("lease-expired", .own(.leaseExpired)), ("removed-from-view", .own(.removedFromView)),
         ("stalled-feed", .own(.stalledFeed)), ("watchdog-unavailable", .own(.watchdogUnavailable)),
         ("operator-request", .own(.operatorRequest)), ("crash-loop", .own(.crashLoop)),
-        ("toolstack-failed", .own(.toolstackFailed)), ("not-fed", .notFed),
+        ("toolstack-failed", .own(.toolstackFailed)), ("guest-disk-lost", .own(.guestDiskLost)),
+        ("guest-write-hung", .own(.guestWriteHung)), ("not-fed", .notFed),
     ])
 
     static let clause = Vocabulary<CertificateClause>([

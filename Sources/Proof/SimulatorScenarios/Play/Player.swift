@@ -88,7 +88,7 @@ struct Player {
         for due in agenda where result.failures.isEmpty {
             guard reach(due.time) else { break }
             switch due.what {
-            case .act(let act): act.carryOut(in: world)
+            case .act(let act): world.disturb { act.carryOut(in: world) }
             case .look(let claim, let expectation): look(claim, expectation)
             }
         }
@@ -153,6 +153,7 @@ struct Player {
         while world.runUntilWhole(atMost: limit - world.now), !world.areGuestsPlaced, world.now < limit {
             world.run(for: .milliseconds(100))
         }
+        if world.isWhole, world.areGuestsPlaced { world.checkHistory() }
         guard keepsPromises() else { return false }
         let judge = StateJudge(world: world, chronicle: result.chronicle)
         guard let seen = judge.objection(to: .whole) ?? judge.objection(to: .vmsRun) else { return true }

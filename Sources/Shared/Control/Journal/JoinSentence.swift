@@ -23,20 +23,20 @@ package enum JoinSentence {
         switch obstacle {
         case .noStatefile:
             names == "none"
-                ? noStatefile
-                : "The host could not join the liveset because it reads and writes another copy of the statefile than:"
+                ? (isUnderXAPI ? noStatefile : "The host has not read the statefile yet.")
+                : "The host could not join the pool because it reads and writes another copy of the statefile than:"
                     + " \(names); compare the statefile's path and device on these hosts."
         case .quarantine:
             "The host waits before it joins: writes of its former life may still land on the statefile"
                 + " [VIEW-3]."
         case .notHeard:
-            "The host could not join the liveset because it does not hear, or is not heard by: \(names);"
+            "The host could not join the pool because it does not hear, or is not heard by: \(names);"
                 + " check the"
                 + " heartbeat networks, the peers' addresses and the pool key on both sides."
         case .waitingForHosts:
             "The host waits for the pool to be enabled. Every configured host must join first; missing: \(names)."
         case .notCertified:
-            "The host cannot form the liveset: these former members are not certified dead:"
+            "The host cannot form the pool: these former members may still run:"
                 + " \(names). If they run, wait until they admit it. If they are off,"
                 + " start them, or confirm that they are off with 'holdfast host confirm-dead NAME'."
         case .heldOut:
@@ -61,7 +61,7 @@ package enum JoinSentence {
                 + " as lost and start them elsewhere. Stop them, or move them to another host; it then joins"
                 + " by itself."
         case .watchdog:
-            "The host could not join the liveset because its watchdog could not be opened; it runs no"
+            "The host could not join the pool because its watchdog could not be opened; it runs no"
                 + " protected VM until it is armed."
         }
     }

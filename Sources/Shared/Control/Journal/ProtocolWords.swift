@@ -1,3 +1,4 @@
+import DaemonAPI
 import LivesetEngine
 package import PoolModel
 
@@ -50,17 +51,7 @@ package enum ProtocolWords {
         }
     }
 
-    static func word(_ reason: SelfFenceReason) -> String {
-        switch reason {
-        case .leaseExpired: "lease-expired"
-        case .removedFromView: "removed-from-view"
-        case .stalledFeed: "stalled-feed"
-        case .watchdogUnavailable: "watchdog-unavailable"
-        case .operatorRequest: "operator-request"
-        case .crashLoop: "crash-loop"
-        case .toolstackFailed: "toolstack-failed"
-        }
-    }
+    static func word(_ reason: SelfFenceReason) -> String { SelfFenceWord(reason).rawValue }
 
     package static func sentence(_ reason: SelfFenceReason) -> String {
         switch reason {
@@ -71,6 +62,8 @@ package enum ProtocolWords {
         case .operatorRequest: "the operator asked for it"
         case .crashLoop: "the daemon crashed too often in a row"
         case .toolstackFailed: "XAPI failed, and a restart did not help"
+        case .guestDiskLost: "a VM lost its disk here, and only a reset lets it restart elsewhere"
+        case .guestWriteHung: "a write of a VM hung here, and only a reset lets it restart"
         }
     }
 

@@ -46,7 +46,7 @@ extension LoopPart {
                 ? "waits for the pool's VMs no longer" : "shuts down with the pool"
             log.notice("\(name(entry.host)) \(deed)")
         case .restored: log.notice("every host has said what it runs: VMs of the backup are started now")
-        case .note(let vm, let text):
+        case .note(let vm, let text, _):
             log.info("'\(vm)' \(text)", metadata: ["vm": vm])
         case .answer(let request, let answer):
             let verdict = answer.isAccepted ? "accepted" : "refused"
@@ -64,7 +64,8 @@ extension LoopPart {
             log.notice(
                 "\(name(host)) \(deed) \(change.uuid)\(isAccepted ? "" : "; another change has come first")"
             )
-        case .forgetAnswers, .booted:
+        case .failure(let failure, _): log.info("\(failure.host) \(failure.cause.words)")
+        case .forgetAnswers, .booted, .stallsTaken:
             break
         }
     }

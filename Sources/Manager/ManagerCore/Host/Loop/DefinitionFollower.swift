@@ -27,8 +27,8 @@ final class DefinitionFollower: LoopPart {
     private static let inspectionLimit = TimeSpan.seconds(10)
     /// Brings `digest` and `hypervisor` up to date.
     func followHypervisor(_ now: MonotonicInstant) {
-        settle("hypervisor", driver.error)
-        hypervisor.isDown = errors["hypervisor"] != nil
+        settle(.hypervisor, driver.error)
+        hypervisor.isDown = errors[.hypervisor] != nil
         hypervisor.migrationURI = settings.migrationURI
         // Guests change while the statefile is away, too.
         guard let record = view.claimed ?? newestKnownRecord,
@@ -254,7 +254,7 @@ final class DefinitionFollower: LoopPart {
     /// Saves the adopted record and this host's changes, if either is new.
     func keepCopy() {
         guard let copies, var copy = view.copy ?? firstCopy else { return }
-        settle("local-copy", copies.error)
+        settle(.localCopy, copies.error)
         if let orders = core?.orders, let record = newestKnownRecord {
             copy.own = orders.host
             copy.record = record

@@ -10,6 +10,7 @@ final class GuestController: LoopPart {
     private let startGuard: StartGuard
     private let follower: DefinitionFollower
     private let reporter: GuestReporter
+    private let stalls: StallMonitor
     private var supervisor = GuestSupervisor()
     private var starts = StartTimer()
     /// The version of the record whose ended orders are forgotten.
@@ -25,13 +26,15 @@ final class GuestController: LoopPart {
         homes: HomeController,
         startGuard: StartGuard,
         follower: DefinitionFollower,
-        reporter: GuestReporter
+        reporter: GuestReporter,
+        stalls: StallMonitor
     ) {
         self.shared = shared
         self.homes = homes
         self.startGuard = startGuard
         self.follower = follower
         self.reporter = reporter
+        self.stalls = stalls
     }
 
     func forgetEndedOrders() {
@@ -61,7 +64,7 @@ final class GuestController: LoopPart {
             )
             if let mark = end.cause == .destroyed ? .byHand : kill?.mark { core?.mark(orderID, as: mark) }
             let since = end.unwatched.map { host.wallSeconds - $0.nanoseconds / 1_000_000_000 - 1 }
-            core?.date(orderID, at: host.wallSeconds, unwatchedSince: since)
+            core?.date(orderID, at: host.wallSeconds, lastSeenAt: stalls.watchedAt, unwatchedSince: since)
         }
         earlyEnds = []
         for failure in driver.failedMigrations() {
@@ -94,6 +97,8 @@ final class GuestController: LoopPart {
             guard let index = guest.orderID.flatMap({ digest.ownIndex[$0] }) else { return listed }
             let state = listed.guest.orderID.flatMap { supervisor.states[$0] }
             listed.guest.error = state?.error
+            listed.guest.stall = listed.guest.orderID.flatMap(stalls.cause)
+            if state?.lacksAgent == true { listed.guest.lacksAgent = true }
             if guest.lateWrites != nil, state?.error != nil { listed.guest.hasLateWrites = true }
             if state?.awaitsReadiness
                 ?? supervisor.awaitsReadiness(digest.own[index].vm, digest.own[index].order)
@@ -108,7 +113,7 @@ final class GuestController: LoopPart {
     private func label(_ id: String) -> String { core?.orders.record?.vm(uuid: id)?.name ?? id }
 
     func dealWithGuests() {
-        if core?.orders.record?.maintenance == nil { shared.errors["power-off"] = nil }
+        if core?.orders.record?.maintenance == nil { shared.errors[.powerOff] = nil }
         let guests = driver.guests()
         for case let orderID? in guests.filter(\.isWatched).map({ $0.orderID.flatMap { StartOrderID($0) } }) {
             starts.queue(orderID, now: host.now())
@@ -303,9 +308,9 @@ final class GuestController: LoopPart {
         reporter.report(.none)
         do throws(DaemonFailure) {
             try daemon.leave(by: by)
-            log.notice("this host is empty and leaves the liveset for its maintenance")
+            log.notice("this host is empty and leaves the pool for its maintenance")
         } catch {
-            log.warning("this host cannot leave the liveset for its maintenance: \(error)")
+            log.warning("this host cannot leave the pool for its maintenance: \(error)")
         }
     }
 
@@ -315,10 +320,10 @@ final class GuestController: LoopPart {
         else { return }
         nextLeaving = host.now() + GuestController.leavingInterval
         let (verb, cause) = reboots ? ("reboot", "reboots") : ("power off", "shuts down")
-        if errors["power-off"] == nil {
+        if errors[.powerOff] == nil {
             log.notice("this host is to \(verb), because \(by) \(cause) the pool")
         }
-        settle("power-off", host.shutDown(reboots: reboots).map { "\(settings.host) cannot \(verb): \($0)" })
+        settle(.powerOff, host.shutDown(reboots: reboots).map { "\(settings.host) cannot \(verb): \($0)" })
     }
 
     private func rejoin() {
@@ -326,9 +331,9 @@ final class GuestController: LoopPart {
         nextLeaving = host.now() + GuestController.leavingInterval
         do throws(DaemonFailure) {
             try daemon.rejoin()
-            log.notice("the maintenance of this host is over: it joins the liveset again")
+            log.notice("the maintenance of this host is over: it joins the pool again")
         } catch {
-            log.warning("this host cannot join the liveset again: \(error)")
+            log.warning("this host cannot join the pool again: \(error)")
         }
     }
 
@@ -392,14 +397,7 @@ final class GuestController: LoopPart {
         }
         // A path that has only vanished may still be open and working.
         let lost = guest.pause == .diskError ? missing.all : missing.failing
-        // Boot files are read only at the start.
-        seen.lostDisk =
-            lost.isEmpty
-            ? nil
-            : vm.needs?.storages.first {
-                lost.contains($0) && (vm.needs?.disks?[$0] != nil || !$0.hasPrefix("/"))
-            }
-        seen.lostDisk = guest.lostDisk ?? seen.lostDisk
+        seen.lostDisk = guest.lostDisk ?? (lost.isEmpty ? nil : vm.disksInUse.first(where: lost.contains))
         if let disk = seen.lostDisk {
             seen.hasRefuge = hasRefuge(vm, disk, needsLogin: guest.lostDisk != nil)
             seen.storageLossSeconds = core?.orders.record?.settings.storageLossSeconds
@@ -467,7 +465,7 @@ final class GuestController: LoopPart {
         hypervisor.awaitsReset = step != nil
         let why = "the end of a VM's writes cannot be proved"
         settle(
-            "guest-storage",
+            .guestStorage,
             step.map { _ in
                 "\(why): this host migrates its other VMs for up to \(GuestSupervisor.emptyingLimit) and then"
                     + " fences itself, so that the VM can restart"
@@ -476,7 +474,9 @@ final class GuestController: LoopPart {
         guard step == .reset, !liveset.isFencing,
             liveset.isVouched || liveset.storageLive.contains(liveset.own)
         else { return }
-        try? daemon.fence(host: settings.host, why: why)
+        try? daemon.fence(
+            hasLostDisk: supervisor.overdue(now: now).contains { stalls.cause(of: $0) == .diskLost }
+        )
     }
 }
 

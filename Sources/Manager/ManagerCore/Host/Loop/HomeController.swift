@@ -711,6 +711,7 @@ extension TrackedVM {
             firmware: record.firmwarePlan(of: vm)
         )
         name = vm.name
+        failedMigrations = vm.failedMoves?.count ?? 0
         homes = vm.diskHomes
         trail = vm.diskTrail.flatMap { $0.left.isEmpty ? nil : $0 }
         runningSince = vm.diskHistory?.runningSince
@@ -727,8 +728,7 @@ extension RunningGuest {
 extension LivesetSnapshot {
     /// No view that this host knows counts on its present life, so no certificate will cover its guests.
     fileprivate var isOutside: Bool {
-        let word = PhaseWord(rawValue: phase)
-        return word == .left || word == .heldOut
-            || [.empty, .joining].contains(word) && members[own] != ownNumber
+        phase == .left || phase == .heldOut
+            || [.empty, .joining].contains(phase) && members[own] != ownNumber
     }
 }

@@ -13,7 +13,7 @@ struct IdleMonitor {
         var facts: HostFacts?
         var answers: [HostAnswer]
         var hypervisor: HypervisorReport
-        var errors: [String: String]
+        var errors: [ManagerPart: String]
     }
 
     private var last: Inputs?
@@ -52,6 +52,8 @@ struct RecordDigest {
     private(set) var resting: [VMEntry] = []
     /// The VMs with an order for this host.
     private(set) var own: [(vm: VMEntry, order: StartOrder)] = []
+    /// The disks that those VMs write, as in `GuestNeeds.storages`.
+    private(set) var ownDisks: Set<String> = []
     /// Where each order is in `own`, by the name that drivers know.
     private(set) var ownIndex: [String: Int] = [:]
     /// By their places in `own`: the guests for which no time runs, as they were last supervised.
@@ -76,6 +78,7 @@ struct RecordDigest {
         resting = record.vms.filter { $0.home?.host == host && !$0.startOrders.contains { $0.host == host } }
         own = record.vms(on: host).flatMap { vm in vm.startOrders.filter { $0.host == host }.map { (vm, $0) }
         }
+        ownDisks = Set(own.flatMap { vm, _ in vm.disksInUse.filter { vm.needs?.disks?[$0] != .read } })
         ownIndex = Dictionary(own.indices.map { ("\(own[$0].order.orderID)", $0) }) { first, _ in first }
         unreported = record.vms.compactMap { vm in
             vm.unreportedOrder.flatMap { $0.host == host ? (vm, $0) : nil }

@@ -17,7 +17,7 @@ final class LoopState {
     /// For this host's next report.
     var hypervisor = HypervisorReport()
     /// The current problem of each component.
-    var errors: [String: String] = [:]
+    var errors: [ManagerPart: String] = [:]
     /// When `host evacuate` last said that this host shuts down.
     var shutdownAnnouncedAt = MonotonicInstant.distantPast
 
@@ -53,7 +53,7 @@ extension LoopPart {
     var host: any HostPort { shared.host }
     var operators: any OperatorPort { shared.operators }
     var log: LoopLog { shared.log }
-    var errors: [String: String] { shared.errors }
+    var errors: [ManagerPart: String] { shared.errors }
 
     // These are large, so they are changed in place. Do not use `_read`: Swift 6.3 can read what it
     // yields after that is freed.
@@ -77,7 +77,7 @@ extension LoopPart {
     /// High availability is off, and no host is known to think otherwise.
     var isOff: Bool {
         view.liveset?.poolState == .disabled
-            && !workingReports.values.contains { $0.facts?.phase == "member" }
+            && !workingReports.values.contains { $0.facts?.phase == .member }
     }
 
     /// The reports of the other hosts whose managers are not silent.
@@ -95,12 +95,12 @@ extension LoopPart {
     }
 
     /// Records and logs the beginning or end of a problem.
-    func settle(_ part: String, _ error: String?) {
+    func settle(_ part: ManagerPart, _ error: String?) {
         guard errors[part] != error else { return }
         if let error {
-            log.warning("\(error)", metadata: ["reason": part])
+            log.warning("\(error)", metadata: ["reason": part.rawValue])
         } else {
-            log.info("\(part) works again", metadata: ["reason": part])
+            log.info("\(part.rawValue) works again", metadata: ["reason": part.rawValue])
         }
         shared.errors[part] = error
     }

@@ -32,6 +32,7 @@ package final class ManagerLoop: LoopPart {
     private let protector: Protector
     private let startGuard: StartGuard
     private let follower: DefinitionFollower
+    private let stalls: StallMonitor
     private let controller: GuestController
     private let trials: TrialDirector
     private let intake: RequestIntake
@@ -42,6 +43,8 @@ package final class ManagerLoop: LoopPart {
     /// When this loop went on after a hang; nil once a reading has followed.
     private var resumedAt: MonotonicInstant?
     private var rest = IdleMonitor()
+    /// `HostFacts.servedBy`, and when it was worked out.
+    private var served: (places: [Int: [String]], at: MonotonicInstant) = ([:], .distantPast)
     private var beats: [ManagerBeat?] = []
     private var writeFailedAt = MonotonicInstant.distantPast
     /// The areas are being opened on another statefile.
@@ -79,16 +82,18 @@ package final class ManagerLoop: LoopPart {
         protector = Protector(shared, homes: homes, reporter: reporter)
         startGuard = StartGuard(shared, homes: homes, reporter: reporter)
         follower = DefinitionFollower(shared, homes: homes, copies: copies)
+        stalls = StallMonitor(shared)
         controller = GuestController(
             shared,
             homes: homes,
             startGuard: startGuard,
             follower: follower,
-            reporter: reporter
+            reporter: reporter,
+            stalls: stalls
         )
         trials = TrialDirector(shared, startGuard: startGuard, follower: follower, reporter: reporter)
         intake = RequestIntake(shared, startGuard: startGuard)
-        shared.errors["record-opening"] =
+        shared.errors[.recordOpening] =
             "the daemon has not begun to join the pool; 'holdfast status' says why"
         follower.recall()
     }
@@ -124,9 +129,10 @@ package final class ManagerLoop: LoopPart {
         startGuard.answerHandStarts(now)
         trials.runTrials(now)
         follower.keepCopy()
-        let missing = digest.needs.missing(places: driver.volumes, probe: host.missingStorages)
+        let missing = missingStorages()
         let guests = driver.guests()
         reporter.watchGate(now)
+        stalls.watch(guests, missing)
         controller.supervise(guests, missing, now)
         controller.watchWrites(guests, now)
         watchMaster(now)
@@ -168,12 +174,36 @@ package final class ManagerLoop: LoopPart {
         return min(reader.nextPoll, reader.nextReading(isAwaited: startGuard.awaitsReading))
     }
 
+    private func missingStorages() -> MissingStorages {
+        let volumes = driver.volumes
+        let inUse = volumes.isEmpty ? digest.ownDisks : Set(digest.ownDisks.map { volumes[$0]?.target ?? $0 })
+        return digest.needs.missing(places: volumes) { host.missingStorages(of: $0, inUse: inUse) }
+    }
+
+    private func servedPlaces() -> [Int: [String]] {
+        guard let liveset = view.liveset, host.now() - served.at >= .seconds(3) else { return served.places }
+        let (servers, volumes) = (host.servers(statefile: liveset.statefile), driver.volumes)
+        let serving = ServingHosts(
+            view.reports.filter { liveset.hasHost($0.key) },
+            own: liveset.own,
+            floating: core?.orders.record?.settings.floatingAddresses
+        )
+        served = ([:], host.now())
+        guard Set(servers.values).contains(where: { serving.host(of: $0) != nil }) else { return [:] }
+        for place in digest.needs.storages.sorted() + [StorageServerName.statefile] {
+            guard let row = servers[volumes[place]?.target ?? place].flatMap(serving.host) else { continue }
+            served.places[row, default: []].append(place)
+        }
+        return served.places
+    }
+
     /// This host's facts, including what it lacks for the pool's VMs.
     private func facts(_ surveyed: HostFacts?, _ missing: MissingStorages) -> HostFacts? {
         guard var facts = surveyed else { return nil }
-        facts.taskProgress = errors["power-off"] ?? facts.taskProgress
+        facts.taskProgress = errors[.powerOff] ?? facts.taskProgress
         guard digest.version != nil else { return facts }
         facts.gaps = digest.needs.gaps(driver.capabilities, missing: missing.all)
+        if case let places = servedPlaces(), !places.isEmpty { facts.servedBy = places }
         return facts
     }
 
@@ -183,7 +213,7 @@ package final class ManagerLoop: LoopPart {
     private func watchMaster(_ now: MonotonicInstant) {
         guard let liveset = view.liveset, let master = liveset.master, let silent = core?.silentHosts,
             silent.contains(master),
-            liveset.poolState == .active, liveset.phase == "member", let writtenAt = view.writtenAt,
+            liveset.poolState == .active, liveset.phase == .member, let writtenAt = view.writtenAt,
             now - writtenAt < ManagerReport.silence,
             liveset.members.keys.filter({ !silent.contains($0) && liveset.canReport($0) }).min()
                 == liveset.own
@@ -223,33 +253,33 @@ package final class ManagerLoop: LoopPart {
         case .reading(let result):
             let isComplete = reader.end(now: host.now())
             view.readAt = host.now()
-            settle("record-reading", nil)
+            settle(.recordReading, nil)
             core?.learn(result, isComplete: isComplete, now: host.now())
             reader.noteDamage()
         case .readingFailed(let reason):
             reader.noteFailure()
-            settle("record-reading", reason)
+            settle(.recordReading, reason)
         case .written(let sequence, let budget):
             view.writtenAt = host.now()
-            settle("record-writing", nil)
+            settle(.recordWriting, nil)
             core?.writeEnded(succeeded: true, sequence: sequence)
             core?.budget = budget
-            if core?.slotBeat != nil, errors["daemon"] == nil {
+            if core?.slotBeat != nil, errors[.daemon] == nil {
                 reporter.report(controller.presence, hasWritten: true)
             }
             // Read at once, so that this host also acts on the write without delay.
             if !view.isIdle || core?.slotBeat != nil { reader.want([]) }
         case .writingFailed(let reason):
-            settle("record-writing", reason)
+            settle(.recordWriting, reason)
             core?.writeEnded(succeeded: false)
             writeFailedAt = host.now()
         case .waiting(let reason):
-            settle("record-opening", reason)
+            settle(.recordOpening, reason)
         }
     }
 
     private func open(_ opened: OpenedAreas) {
-        settle("record-opening", nil)
+        settle(.recordOpening, nil)
         // A move copies the areas, and after a recovery the hosts fill them. Otherwise a blank area means a
         // new format, in which no old epoch or order counts.
         if generation != nil, generation != opened.generation, opened.areas[opened.own] == .blank,
@@ -276,7 +306,7 @@ package final class ManagerLoop: LoopPart {
         view.hosts = opened.hostNames
         reader.restart(now: host.now())
         isMoving = false
-        settle("record-place", nil)
+        settle(.recordPlace, nil)
         let budget = opened.budget
         var core =
             core
@@ -310,7 +340,7 @@ package final class ManagerLoop: LoopPart {
 
     /// Follows the daemon to another statefile.
     private func follow(_ liveset: LivesetSnapshot) {
-        settle("record-place", "the pool's statefile is \(liveset.statefile) now: its record is opened there")
+        settle(.recordPlace, "the pool's statefile is \(liveset.statefile) now: its record is opened there")
         if !isMoving { isMoving = store.move(to: liveset.statefile) }
     }
 
@@ -329,7 +359,7 @@ package final class ManagerLoop: LoopPart {
             var liveset = try daemon.liveset()
             beats = Swift.exchange(&liveset.beats, with: [])
             view.daemonAnsweredAt = now
-            settle("daemon", nil)
+            settle(.daemon, nil)
             checkName(liveset)
             if liveset.epoch != view.liveset?.epoch || liveset.hosts != view.liveset?.hosts
                 || liveset.isActingMaster != view.liveset?.isActingMaster
@@ -348,7 +378,7 @@ package final class ManagerLoop: LoopPart {
             core?.learn(beats, now: now)
             if let shownAt = core?.beatShownAt { view.writtenAt = view.writtenAt.map { max($0, shownAt) } }
         } catch {
-            settle("daemon", error.description)
+            settle(.daemon, error.description)
             reporter.repeatReport()
         }
     }
@@ -356,7 +386,7 @@ package final class ManagerLoop: LoopPart {
     private func checkName(_ liveset: LivesetSnapshot) {
         let isSame = core == nil || liveset.own == core?.orders.host
         settle(
-            "host-table",
+            .hostTable,
             isSame
                 ? nil
                 : "the daemon says that this host is row \(liveset.own) of the host table, the statefile says another"
@@ -391,6 +421,7 @@ package final class ManagerLoop: LoopPart {
         view.errors = errors
         noteTurn(at: host.now())
         view.totalMiB = driver.totalMiB
+        view.cpuModels = driver.capabilities.cpuModels
         if rest.hasWork { view.guests = driver.guests().map { RunningGuest($0) } }
         operators.publish(view)
     }

@@ -103,12 +103,12 @@ final class RecordReader: LoopPart {
         let words = damaged.sorted { $0.key < $1.key }.map {
             "the record area of \(name($0.key)) is damaged: \($0.value)"
         }
-        settle("record-damage", words.isEmpty ? nil : words.joined(separator: "; "))
+        settle(.recordDamage, words.isEmpty ? nil : words.joined(separator: "; "))
     }
 
     /// Whether this manager would learn of an order; if not, its slot must not call it alive.
     func canRead(_ now: MonotonicInstant) -> Bool {
-        errors["record-reading"] == nil && now - (current?.since ?? now) < ManagerState.beatInterval
+        errors[.recordReading] == nil && now - (current?.since ?? now) < ManagerState.beatInterval
     }
 
     var nextPoll: MonotonicInstant {

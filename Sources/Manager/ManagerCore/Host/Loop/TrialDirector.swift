@@ -78,7 +78,7 @@ final class TrialDirector: LoopPart {
             || driver.guests().contains { $0.state != .running && $0.state != .paused }
         if isBusy { return "is starting, stopping or migrating VMs" }
         if core?.orders.record?.maintenance(of: liveset.own) != nil { return "is in maintenance" }
-        return isOff || liveset.isMember && !liveset.isFencing ? nil : "is not a member of the liveset"
+        return isOff || liveset.isMember && !liveset.isFencing ? nil : "is not a member of the pool"
     }
 
     /// Returns why the trial cannot begin now.

@@ -18,8 +18,8 @@ package protocol DaemonPort: AnyObject {
     func rejoin() throws(DaemonFailure)
     /// Asks for a view in which this host, called `host`, is the master ([VIEW-6]).
     func takeMastership(host: String, why: String) throws(DaemonFailure)
-    /// Makes this host fence itself ([FAULT-6]).
-    func fence(host: String, why: String) throws(DaemonFailure)
+    /// Makes this host fence itself, so that a guest's writes are over ([WRITE-2]).
+    func fence(hasLostDisk: Bool) throws(DaemonFailure)
 }
 
 /// The daemon did not answer.

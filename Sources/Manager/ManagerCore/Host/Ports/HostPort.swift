@@ -9,8 +9,10 @@ package protocol HostPort {
     func now() -> MonotonicInstant
     /// Seconds since 1970. No safety rule depends on them.
     var wallSeconds: Int64 { get }
-    /// The disk paths among `wanted` that this host does not have.
-    func missingStorages(of wanted: Set<String>) -> MissingStorages
+    /// The disk paths among `wanted` that this host does not have; its guests write to those `inUse`.
+    func missingStorages(of wanted: Set<String>, inUse: Set<String>) -> MissingStorages
+    /// The servers of the statefile and of what `gatePassages` has examined; any one of them is enough.
+    func servers(statefile: String) -> [String: [StorageServerName]]
     /// Whether writes to these paths and servers pass the gate; it leaves out those not examined yet.
     func gatePassages(of wanted: Set<String>) -> [String: GatePassage]
     /// Runs a readiness check for the VM of an order, and returns whether it has passed.

@@ -1,6 +1,6 @@
 package import DaemonAPI
 
-/// A condition of the pool that a person has to know of.
+/// An alert that lasts, as a line of an incident; all its words come from the table of conditions.
 package struct Problem: Equatable, Sendable {
     /// The name of the event that reports its beginning: `host-lost`.
     package var kind: String
@@ -12,6 +12,8 @@ package struct Problem: Equatable, Sendable {
     /// A few words for a subject line.
     package var title: String
     package var sentence: String
+    /// What to do; empty if the sentence says it.
+    package var remedy = ""
     /// When the incident learnt of it, in seconds since 1970.
     package var sinceWallSeconds: Int64 = 0
     /// When it ended; nil while it lasts.

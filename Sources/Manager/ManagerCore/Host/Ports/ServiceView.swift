@@ -1,5 +1,5 @@
 package import DaemonAPI
-package import Health
+import Health
 package import ManagerAPI
 import PoolModel
 

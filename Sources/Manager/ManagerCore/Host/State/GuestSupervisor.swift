@@ -44,6 +44,8 @@ struct GuestSupervisor {
         /// Its present migration by hand has had its other end in the pool, and since when that is gone.
         var hadPartner = false
         var aloneSince: MonotonicInstant?
+        /// As in `RunningGuest`.
+        var lacksAgent = false
         var unpausedAt = MonotonicInstant.distantPast
         var error: String?
         var kill: (why: String, at: MonotonicInstant, mark: StartOrderResult.Mark?)?
@@ -101,6 +103,10 @@ struct GuestSupervisor {
         if guest.state != .running || guest.pause != nil || seen.lostDisk != nil || seen.isHypervisorDown {
             state.excusedAt = now
         }
+        let patience = policy.heartbeatSeconds ?? 0
+        state.lacksAgent =
+            patience > 0 && seen.guestAgentAnsweredAt == nil
+            && now - state.excusedAt > .milliseconds((readySeconds + patience) * 1000)
         state.strandedSince = seen.lostDisk != nil && seen.hasRefuge ? state.strandedSince ?? now : nil
         let isFailing =
             guest.pause == .diskError && guest.hasFailedIO && seen.lostDisk == nil && seen.hasStatefile

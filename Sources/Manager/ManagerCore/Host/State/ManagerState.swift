@@ -232,10 +232,16 @@ package struct ManagerState: Sendable {
     }
 
     /// A guest has ended; `since` is set if this run of the manager has not seen it from then on.
-    mutating func date(_ orderID: StartOrderID, at wallSeconds: Int64, unwatchedSince since: Int64?) {
+    mutating func date(
+        _ orderID: StartOrderID,
+        at wallSeconds: Int64,
+        lastSeenAt: Int64?,
+        unwatchedSince since: Int64?
+    ) {
         orders.date(
             orderID,
             at: wallSeconds,
+            lastSeenAt: lastSeenAt ?? formerBeatWallSeconds,
             unwatchedSince: since.map { max($0, formerBeatWallSeconds ?? $0) }
         )
     }

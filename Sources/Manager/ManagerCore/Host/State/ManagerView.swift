@@ -21,13 +21,15 @@ package struct ManagerView: Sendable {
     /// A trial is under way.
     package var hasStandIn = false
     package var totalMiB = 0
+    /// As in `HostCapabilities`.
+    package var cpuModels: Set<String>?
     /// When the daemon last answered.
     package var daemonAnsweredAt: MonotonicInstant?
     /// When the areas were last read.
     package var readAt: MonotonicInstant?
     /// When this host's area was last written.
     package var writtenAt: MonotonicInstant?
-    package var errors: [String: String] = [:]
+    package var errors: [ManagerPart: String] = [:]
     /// Nothing has changed lately, and nothing is due.
     package var isIdle = false
     /// Grows with each turn that finds something new; waiting is no change.
@@ -74,7 +76,7 @@ extension ManagerView {
         guard record == nil else { return nil }
         // A pool that was never enabled has no record.
         if hasReadAreas, core?.damaged.isEmpty == true, liveset?.recoveries == 0 { return nil }
-        let error = ["record-opening", "record-reading", "record-damage"].compactMap { errors[$0] }.first
+        let error = [.recordOpening, .recordReading, .recordDamage].compactMap { errors[$0] }.first
         return error ?? "the manager has not read it yet"
     }
 
@@ -93,4 +95,19 @@ extension ManagerView {
         }
     }
 
+}
+
+/// What can fail in the manager's loop; each has one error at a time.
+package enum ManagerPart: String, CaseIterable, Sendable {
+    case daemon
+    case guestStorage = "guest-storage"
+    case hostTable = "host-table"
+    case hypervisor
+    case localCopy = "local-copy"
+    case powerOff = "power-off"
+    case recordDamage = "record-damage"
+    case recordOpening = "record-opening"
+    case recordPlace = "record-place"
+    case recordReading = "record-reading"
+    case recordWriting = "record-writing"
 }

@@ -17,7 +17,7 @@ extension OrderFollower {
             }
             guard vm.isWantedOn, hasWord(arrival) else { return nil }
             let isCurrent = liveset.isMember && record.version.epoch == epoch && arrival.epoch == epoch
-            guard isCurrent || liveset.phase == PhaseWord.disabled.rawValue else { return nil }
+            guard isCurrent || liveset.phase == .disabled else { return nil }
             return .resume(GuestSpec(vm, startOrder, definition: ""), startOrder)
         case .running:
             guard let vm, vm.isWantedOn, let startOrder else { return nil }
@@ -51,28 +51,28 @@ extension OrderFollower {
         _ liveset: LivesetSnapshot
     ) -> GuestAction? {
         // A VM was sent here just as this host asked to leave. It could neither run nor let the host go.
-        if liveset.phase == "leaving", !record.isInMaintenance(host),
+        if liveset.phase == .leaving, !record.isInMaintenance(host),
             running.contains(where: { $0.guest.orderID != nil })
         {
             return .rejoin
         }
         guard let entry = record.maintenance(of: host), (entry.lastBoot ?? boot) == boot else {
             // The master forgets a maintenance that ends while its host is still leaving.
-            if liveset.phase != "leaving", liveset.phase != "left" { hasAskedToLeave = false }
-            return hasAskedToLeave && liveset.phase == "left" ? .rejoin : nil
+            if liveset.phase != .leaving, liveset.phase != .left { hasAskedToLeave = false }
+            return hasAskedToLeave && liveset.phase == .left ? .rejoin : nil
         }
-        guard !entry.isOver else { return liveset.phase == "left" ? .rejoin : nil }
+        guard !entry.isOver else { return liveset.phase == .left ? .rejoin : nil }
         if let shutdown = entry.poolShutdown {
             // A host may serve the disks of other hosts' VMs.
             let isQuiet = !record.vms.contains { $0.startOrders.contains { liveset.members[$0.host] != nil } }
             return shutdown.powersOff && (isQuiet || shutdown.isOverdue)
                 ? .powerOff(by: entry.by) : nil
         }
-        guard !entry.staysMember else { return liveset.phase == "left" ? .rejoin : nil }
-        if entry.rebootsFrom != nil, entry.mayReboot == true, liveset.phase == "left", running.isEmpty {
+        guard !entry.staysMember else { return liveset.phase == .left ? .rejoin : nil }
+        if entry.rebootsFrom != nil, entry.mayReboot == true, liveset.phase == .left, running.isEmpty {
             return .reboot(by: entry.by)
         }
-        guard liveset.phase == "member", running.isEmpty, record.version.epoch == epoch else { return nil }
+        guard liveset.phase == .member, running.isEmpty, record.version.epoch == epoch else { return nil }
         let isNamed = record.vms.contains { vm in vm.startOrders.contains { $0.host == host } }
         guard !isNamed else { return nil }
         hasAskedToLeave = true

@@ -174,7 +174,7 @@ package struct OrderFollower: Sendable {
             guard let started = listed.number, started < life else { return nil }
             return .kill(
                 vm: listed.guest.id,
-                why: "it was started in incarnation \(started) of this host, which now is in \(life)"
+                why: "it was started before this host last dropped out of the pool"
             )
         }
     }
@@ -213,14 +213,14 @@ package struct OrderFollower: Sendable {
         }
         guard startOrder.orderID.epoch == epoch, record.version.epoch == epoch else { return nil }
         guard liveset.isMember else {
-            waiting[vm.name] = "this host is \(liveset.phase)"
+            waiting[vm.name] = "this host is \(liveset.phase.rawValue)"
             return nil
         }
         guard let definition = record.definition(of: vm) else {
             failed(
                 vm.name,
                 startOrder.orderID,
-                "its definition in the pool record is damaged; register it again"
+                "its definition in the pool record is damaged; release it, and protect it again"
             )
             return nil
         }
@@ -283,10 +283,16 @@ package struct OrderFollower: Sendable {
         results[index].hold = hold
     }
 
-    mutating func date(_ orderID: StartOrderID, at wallSeconds: Int64, unwatchedSince since: Int64?) {
+    mutating func date(
+        _ orderID: StartOrderID,
+        at wallSeconds: Int64,
+        lastSeenAt: Int64?,
+        unwatchedSince since: Int64?
+    ) {
         guard let index = results.firstIndex(where: { $0.orderID == orderID }) else { return }
         results[index].wallSeconds = wallSeconds
         results[index].unwatchedSince = since
+        results[index].lastSeenAt = lastSeenAt
     }
 
     private mutating func conclude(_ result: StartOrderResult) {
@@ -309,6 +315,9 @@ package struct OrderFollower: Sendable {
         report.requests = requests
         report.interruptedSequence = interruptedSequence
         report.beat = beat
+        report.formerFailure = liveset?.failedNumber.map {
+            .init(life: $0, wasFenced: liveset?.wasFenced == true)
+        }
         return report
     }
 }

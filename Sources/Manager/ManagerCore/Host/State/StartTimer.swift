@@ -49,7 +49,7 @@ struct StartTimer {
         guard let owner = order.proofs.first?.host else { return false }
         let outlook = DiskClient.lockOutlook(host: owner, diedAt: order.wallSeconds, now: wallSeconds)
         let text =
-            "its disk is still locked for \(owner), which is certified dead; \(outlook); trying every 2 s"
+            "its disk is still locked for \(owner), which is fenced; \(outlook); trying every 2 s"
         // The driver reports a try's failure at the next call, which starts nothing. So try again at once.
         starts[order.orderID] = Start(since: now, lock: text)
         return true

@@ -61,7 +61,8 @@ package struct Evacuation: Codable, Hashable, Sendable {
         // Unmanaged guests also keep the host from leaving.
         let running = transaction.evidence.report(of: host)?.running ?? []
         for guest in running where transaction.record.vm(of: guest) == nil {
-            let reason = "the pool does not know it: stop it there, or register it"
+            let reason =
+                "the pool does not know it: stop it there, or run 'holdfast vm protect \(guest.name)'"
             steps.append(Step(vm: guest.name, target: nil, reason: reason))
         }
     }
@@ -109,7 +110,7 @@ extension RecordTransaction {
         report.isShuttingDown = isShuttingDown(row)
         report.isInMaintenance = record.isInMaintenance(row)
         // A host that has left can still be a member of the last view that it knows.
-        report.isMember = liveset.members[row] != nil && !(row == liveset.own && liveset.phase == "left")
+        report.isMember = liveset.members[row] != nil && !(row == liveset.own && liveset.phase == .left)
         report.outcomes = outcomes(on: row)
         let restarts = restarts || record.maintenance(of: row)?.restarts == true
         report.steps = Evacuation(of: row, self, restarts: restarts).steps.map { step in

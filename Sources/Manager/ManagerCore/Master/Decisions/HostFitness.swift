@@ -1,4 +1,6 @@
+import DaemonAPI
 import FailoverPlanner
+import Health
 import ManagerAPI
 
 /// The one verdict on whether a VM can run on a host, whatever memory the host has.
@@ -12,6 +14,8 @@ struct HostFitness {
     /// If every reporting host lacks something, the probe is assumed to be wrong and the gap is ignored.
     private let gaps: [HostGaps]
     let inspections: [Inspection?]
+    /// The row of the host that alone serves the statefile or an entry of `GuestNeeds.storages`.
+    private var servers: [String: Int] = [:]
     /// The hosts' names by row.
     let hosts: [String]
     private(set) var rules = PlacementRules()
@@ -45,7 +49,19 @@ struct HostFitness {
             gaps.cpuModels.removeAll(where: nowhere.cpuModels.contains)
             return gaps
         }
+        for (row, places) in facts.compactMap({ $0?.servedBy }).joined()
+        where row < hostCount && hosts.count(where: { !$0.isEmpty }) > 1 {
+            for place in places { servers[place] = row }
+        }
         follow(record)
+    }
+
+    /// The host of the pool whose death takes the statefile with it.
+    var statefileServer: Int? { servers[StorageServerName.statefile] }
+
+    /// The hosts of the pool whose death takes a disk of the VM with it.
+    func diskServers(of vm: VMEntry) -> [Int] {
+        servers.isEmpty ? [] : vm.disksInUse.compactMap { servers[$0] }.uniqued
     }
 
     /// Takes the rules and settings of a changed record.
@@ -104,7 +120,10 @@ struct HostFitness {
 
     /// Why the checks of `host` expect a start to fail.
     func warning(_ vm: VMEntry, on host: Int) -> String? {
-        gap(vm.needs, on: host) ?? inspections[host]?.obstacles[vm.uuid]
+        if facts[host]?.conditions?.contains(where: { $0.code == .systemDiskFailed }) == true {
+            return "cannot write to its system disk"
+        }
+        return gap(vm.needs, on: host) ?? inspections[host]?.obstacles[vm.uuid]
             ?? secretWarning(vm, on: host)
     }
 

@@ -26,7 +26,7 @@ package indirect enum RecordChange: Hashable, Sendable {
     /// Every host has said what it runs since VMs came from a backup.
     case restored
     /// Why it is where it is, or why it does not run.
-    case note(vm: String, String)
+    case note(vm: String, String, VMSituation)
     /// An operator's request was carried out or refused.
     case answer(HostRequest, HostAnswer)
     /// Answers that nobody waits for any more.
@@ -39,6 +39,10 @@ package indirect enum RecordChange: Hashable, Sendable {
     case homeChange(host: Int, HomeChange, isAccepted: Bool)
     /// An outage has begun or ended; the ledger keeps at most `limit`.
     case outage(VMOutage, limit: Int)
+    /// A host has failed, or more is known of that.
+    case failure(HostFailure, limit: Int)
+    /// The ledger has the stalls of a host up to this number.
+    case stallsTaken(host: Int, Int64)
     /// The sequence of requests has advanced.
     case sequence(RunningSequence)
     /// Other fields of a VM's entry change; `text` explains that in the ledger.
@@ -55,22 +59,8 @@ extension PoolRecord {
         case .running(let vm, let orderID, let detail):
             markRunning(vm, orderID, detail, wallSeconds, name)
         case .release(let vm, let orderID, let release, let kind, let failures):
-            update(vm) { entry in
-                entry.startOrders.removeAll { $0.orderID == orderID }
-                entry.release = release
-                entry.failures = failures
-                if release.cause == .moved { entry.movedFrom = entry.movedFrom ?? release.host }
-                if release.cause == .hostLost, let host = release.host { entry.noteLoss(on: host) }
-            }
-            ledger.add(
-                kind,
-                vm: vm,
-                host: release.host,
-                orderID: orderID,
-                proofs: release.proofs,
-                text: release.text,
-                wallSeconds: wallSeconds
-            )
+            update(vm) { $0.failures = failures }
+            end(orderID, of: vm, release, kind, wallSeconds)
         case .found(let vm, let startOrder):
             markFound(vm, startOrder, wallSeconds, name)
         case .turnOn(let vm, let text):
@@ -103,8 +93,11 @@ extension PoolRecord {
             for old in ledger.note(outage, limit: limit, wallSeconds: wallSeconds) {
                 update(old.vm) { $0.recordedSince = old.ended?.latest }
             }
-        case .note(let vm, let text):
-            update(vm) { $0.note = text }
+        case .failure(let failure, let limit): ledger.note(failure, limit: limit)
+        case .stallsTaken(let host, let number):
+            ledger.takenStalls = (ledger.takenStalls ?? [:]).merging([host: number]) { $1 }
+        case .note(let vm, let text, let situation):
+            update(vm) { ($0.note, $0.situation) = (text, situation) }
         case .answer(let request, let answer):
             if answer.isAccepted { carryOut(request, wallSeconds) }
             answers.append(answer)
@@ -116,6 +109,31 @@ extension PoolRecord {
             take(change, of: host, named: name(host), isAccepted: isAccepted, wallSeconds: wallSeconds)
         case .amend(let entry, let text): amend(entry, text, wallSeconds)
         }
+    }
+
+    private mutating func end(
+        _ orderID: StartOrderID,
+        of vm: String,
+        _ release: OrderRelease,
+        _ kind: LedgerKind,
+        _ wallSeconds: Int64
+    ) {
+        update(vm) { entry in
+            entry.startOrders.removeAll { $0.orderID == orderID }
+            entry.release = release
+            if kind == .ended || kind == .stopped { entry.suspicion = nil }
+            if release.cause == .moved { entry.movedFrom = entry.movedFrom ?? release.host }
+            if release.cause == .hostLost, let host = release.host { entry.noteLoss(on: host) }
+        }
+        ledger.add(
+            kind,
+            vm: vm,
+            host: release.host,
+            orderID: orderID,
+            proofs: release.proofs,
+            text: release.text,
+            wallSeconds: wallSeconds
+        )
     }
 
     private mutating func advance(to next: RunningSequence, _ wallSeconds: Int64) {

@@ -1,3 +1,4 @@
+import DaemonAPI
 import ManagerAPI
 
 /// The record follows what runs, and no VM starts while the two may differ (decision 0100).
@@ -167,7 +168,7 @@ extension RecordTransaction {
         if let entry = record.maintenance(of: host), entry.endingBoot == nil, !entry.isConfirmedOff {
             return true
         }
-        return !input.silent.contains(host) && (input.reports[host]?.facts?.phase ?? "member") != "member"
+        return !input.silent.contains(host) && input.reports[host]?.facts.map { $0.phase != .member } == true
     }
 }
 

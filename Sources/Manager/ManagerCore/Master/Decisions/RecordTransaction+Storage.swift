@@ -1,4 +1,5 @@
 import DaemonAPI
+import Health
 import ManagerAPI
 
 /// What the master decides about storage that knows its clients, or that hosts serve (decision 0196).
@@ -14,6 +15,18 @@ extension RecordTransaction {
                 amend(vm.name) { $0.diskClients = addresses }
             }
         }
+    }
+
+    /// The VMs that should run, and whose disks only `host` serves.
+    func vms(servedBy host: Int) -> [VMEntry] {
+        record.vms.filter { $0.isWantedOn && fitness.diskServers(of: $0).contains(host) }
+    }
+
+    /// What stops with a host because only it serves that; nil if nothing does.
+    func servedStorage(of host: Int) -> String? {
+        guard fitness.statefileServer != host else { return "the statefile" }
+        let names = vms(servedBy: host).map(\.name)
+        return names.isEmpty ? nil : "disks of \(PlainWords.list(names))"
     }
 
     /// Why the storage cannot do without a host now; nil if nothing is known against it.

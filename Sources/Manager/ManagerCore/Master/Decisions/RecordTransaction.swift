@@ -11,12 +11,18 @@ struct RecordTransaction {
     var record: PoolRecord
     private(set) var changes: [RecordChange] = []
 
+    /// The migrations that were under way when it began, and those that it has begun.
+    private(set) var arrivals: [(vm: String, host: Int)] = []
+
     init(_ input: DecisionInput) {
         self.input = input
         evidence = Evidence(liveset: input.liveset, reports: input.reports, mutation: input.mutation)
         fitness = HostFitness(input.reports, hosts: input.liveset.hosts, record: input.record)
         record = input.record
         record.version = input.record.version.next
+        for index in record.vms.indices where record.vms[index].startOrders.count > 1 {
+            arrivals.append((record.vms[index].name, record.vms[index].startOrders[1].host))
+        }
     }
 
     var isActive: Bool {
@@ -33,6 +39,7 @@ struct RecordTransaction {
         changes.append(change)
         switch change {
         case .answer, .redefine, .rename, .homeChange: fitness.follow(record)
+        case .move(let vm, .begin(let order)): arrivals.append((vm, order.host))
         default: break
         }
     }
@@ -81,7 +88,7 @@ struct RecordTransaction {
         let why =
             input.doubtedBefore == nil ? "VMs came from a backup" : "a record area could not be read"
         return
-            "\(why), so nothing is started until every host of the liveset has said what it runs; waiting for"
+            "\(why), so nothing is started until every host of the pool has said what it runs; waiting for"
             + " \(mute.sorted().map(name).joined(separator: ", "))"
     }
 
@@ -103,7 +110,7 @@ struct RecordTransaction {
         let liveset = input.liveset
         guard liveset.members[host] != nil else {
             return liveset.liveset.contains(host)
-                ? "was removed and is not certified dead" : "is not in the liveset"
+                ? "has failed, and is not fenced yet" : "is out of the pool"
         }
         guard !record.isInMaintenance(host) else { return "is in maintenance" }
         guard liveset.storageLive.contains(host) else { return "has lost its storage" }

@@ -102,9 +102,9 @@ extension RestartDecider {
     }
 
     private mutating func begin(_ vm: VMEntry, to host: Int, _ transaction: inout RecordTransaction) -> Bool {
-        guard let number = transaction.input.liveset.members[host], let source = vm.startOrders.first else {
-            return false
-        }
+        guard let number = transaction.input.liveset.members[host], let source = vm.startOrders.first,
+            transaction.lackOfMemory(for: vm, on: host) == nil
+        else { return false }
         var startOrder = transaction.startOrder(
             host: host,
             number: number,
@@ -175,7 +175,7 @@ extension RestartDecider {
             // It was resumed after the source's confirmation, which this reading may not show yet.
             if source == nil { settle(vm, startOrder, standing, &transaction) }
         case .hostDead(let proof):
-            if transaction.isActive { clear(vm, startOrder, proof.sentence, &transaction) }
+            if transaction.isActive { clear(vm, startOrder, "\(proof.host) has failed", &transaction) }
         case .done(let result):
             // Only the source knows why a transfer broke off, and it may report that later.
             let refusal = source.flatMap { transaction.evidence.refusal(of: startOrder, by: $0) }

@@ -7,6 +7,8 @@ extension RestartDecider {
     struct Ordering {
         /// Why it is not started, or cannot leave its host.
         var reasons: [String: String] = [:]
+        /// The VMs that only wait for an earlier restart group.
+        var inLine: Set<String> = []
         /// Why a migration has not begun yet.
         var delays: [String: String] = [:]
         /// Protected VMs that have a place and are started before anything moves.
@@ -61,6 +63,12 @@ extension RestartDecider {
             }
             return ordering
         }
+        for vm in waitingSuspects(among: ready.filter { plan.placements[$0.name] != nil }, transaction) {
+            ordering.reasons[vm.name] =
+                "two hosts have died under it, so it starts last, and alone;"
+                + " 'holdfast vm start \(vm.name)' starts it now"
+            ready.removeAll { $0.name == vm.name }
+        }
         give(plan, to: ready, &transaction, &ordering)
         return ordering
     }
@@ -83,6 +91,7 @@ extension RestartDecider {
                     continue
                 }
                 ordering.reasons[vm.name] = blocker
+                ordering.inLine.insert(vm.name)
                 if vm.spec.priority == .restart { ordering.next.append(vm.name) }
             }
             guard blocker == nil else { continue }
@@ -145,6 +154,11 @@ extension RestartDecider {
         case .moved, .orderVoid: preferred = vm.release?.host
         case .hostLost, .failedStart: preferred = nil
         }
-        return transaction.need(of: vm, preferred: preferred, barred: barred)
+        guard vm.release?.cause == .crashed, vm.search == nil, let last = vm.release?.host,
+            transaction.keepsDying(vm, on: last)
+        else { return transaction.need(of: vm, preferred: preferred, barred: barred) }
+        var need = transaction.need(of: vm, barred: barred)
+        need.avoided.insert(HostIndex(last))
+        return need
     }
 }

@@ -7,6 +7,8 @@ extension RestartDecider {
     mutating func noteOutages(_ transaction: inout RecordTransaction) {
         let input = transaction.input
         defer { decidedAt = input.wallSeconds }
+        transaction.noteFailures()
+        transaction.takeStalls()
         var stopped: Set<String> = []
         for change in transaction.changes {
             if case .answer(let request, let answer) = change, answer.isAccepted, request.kind is StopRequest
@@ -24,22 +26,15 @@ extension RestartDecider {
             else { continue }
             transaction.beginOutage(of: vm, after: order, release, kind)
         }
-        for vm in transaction.record.vms where vm.isWantedOn && transaction.isPausedByDisk(vm) {
-            // A new master does not know since when it is paused.
-            let earliest = decidedAt == nil ? vm.startOrders[0].wallSeconds : input.wallSeconds - 3
-            transaction.beginOutage(
-                of: vm,
-                .diskError,
-                on: vm.startOrders[0].host,
-                TimeRange(earliest, input.wallSeconds)
-            )
-        }
         for var outage in transaction.record.ledger.outages where outage.ended == nil {
             let vm = transaction.record.vm(outage.vm)
             if let vm, let order = vm.startOrders.first(where: \.isRunning) {
-                guard transaction.evidence.guest(of: vm)?.state == .running else { continue }
+                guard let guest = transaction.evidence.guest(of: vm), guest.state == .running,
+                    guest.stall == nil
+                else { continue }
                 // It has not run when this master last decided, give or take the way of a report.
-                let notBefore = order.cause == .found ? outage.began.latest : order.wallSeconds
+                let notBefore =
+                    order.cause == .found || !outage.hasStopped ? outage.began.latest : order.wallSeconds
                 // The clock's seconds are rounded down, so the present one has not ended.
                 outage.ended = TimeRange(max(notBefore, (decidedAt ?? 0) - 2), input.wallSeconds + 1)
                 outage.nextHost = transaction.name(order.host)
@@ -54,72 +49,91 @@ extension RestartDecider {
 }
 
 extension RecordTransaction {
-    fileprivate func isPausedByDisk(_ vm: VMEntry) -> Bool {
-        guard vm.startOrders.first?.isRunning == true, let guest = evidence.guest(of: vm) else {
-            return false
+    /// Takes the times in which guests could not work; the last report of a dead host counts too.
+    fileprivate mutating func takeStalls() {
+        for row in input.liveset.rows {
+            let taken = record.ledger.takenStalls?[row] ?? 0
+            let stalls = input.reports[row]?.hypervisor?.stalls?.filter { $0.number > taken } ?? []
+            for stall in stalls { take(stall, on: row) }
+            if let last = stalls.last { add(.stallsTaken(host: row, last.number)) }
         }
-        return guest.state == .paused && guest.pause == .diskError
     }
 
+    private mutating func take(_ stall: GuestStall, on host: Int) {
+        guard let vm = record.vm(uuid: stall.uuid), let former = input.record.vm(uuid: stall.uuid),
+            stall.ended != nil
+                || former.isWantedOn && former.startOrders.contains(where: { $0.orderID == stall.orderID })
+        else { return }
+        var outage = newOutage(of: vm, stall.cause, on: host, stall.began)
+        outage.hasStopped = false
+        if let last = record.ledger.outages.last(where: { $0.vm == vm.name }) {
+            if last.ended == nil, last.began == stall.began {
+                outage.number = last.number
+            } else if last.ended?.latest ?? .max >= stall.ended?.earliest ?? .max,
+                last.began.earliest <= stall.began.latest || last.ended == nil
+            {
+                // That outage covers it.
+                return
+            }
+        }
+        outage.ended = stall.ended
+        outage.nextHost = stall.ended.map { _ in name(host) }
+        add(.outage(outage, limit: input.budget.outageLimit))
+    }
+
+    /// A VM has one outage at a time, with its first cause.
     fileprivate mutating func beginOutage(
         of vm: VMEntry,
         after order: StartOrder,
         _ release: OrderRelease,
         _ kind: LedgerKind
     ) {
-        if kind == .hostLost {
-            return beginOutage(of: vm, .hostFailed, on: order.host, lastSign(ofHostOf: order))
-        }
-        let result = evidence.report(of: order.host)?.result(of: order.orderID)
-        let isShutDown = result?.outcome == .shutDown
-        guard kind == .ended && (vm.isWantedOn || !isShutDown) || kind == .stopped && release.cause == .moved
+        guard
+            let new = kind == .hostLost
+                ? outage(of: vm, lost: order) : outage(of: vm, after: order, release, kind)
         else { return }
-        let cause: VMOutage.Cause =
-            kind == .stopped || isShuttingDown(order.host) ? .planned : isShutDown ? .shutDown : .crashed
-        let latest = min(result?.wallSeconds ?? .max, input.wallSeconds)
-        let earliest = result?.unwatchedSince ?? (result == nil ? order.wallSeconds : latest - 2)
-        beginOutage(of: vm, cause, on: order.host, TimeRange(earliest, latest))
-    }
-
-    /// A VM has one outage at a time, with its first cause.
-    fileprivate mutating func beginOutage(
-        of vm: VMEntry,
-        _ cause: VMOutage.Cause,
-        on host: Int,
-        _ began: TimeRange
-    ) {
-        let outages = record.ledger.outages
-        guard !outages.contains(where: { $0.ended == nil && $0.vm == vm.name }) else { return }
-        let number = (outages.last?.number ?? 0) + 1
-        var outage = VMOutage(number: number, vm: vm.name, cause: cause, host: name(host), began: began)
-        if cause == .hostFailed { outage.hostOffAt = loss(of: host).map { wall($0.certifiedAtNanoseconds) } }
+        var outage = record.ledger.outages.last { $0.ended == nil && $0.vm == vm.name } ?? new
+        outage.hasStopped = true
+        if kind == .hostLost, outage.failure == nil {
+            outage.failure = noteFailure(of: order.host, life: order.number)
+            outage.hostOffAt = loss(of: order.host, life: order.number).map {
+                wall($0.certifiedAtNanoseconds)
+            }
+        }
         add(.outage(outage, limit: input.budget.outageLimit))
     }
 
-    /// When the order's host stopped answering on both channels.
-    private func lastSign(ofHostOf order: StartOrder) -> TimeRange {
-        let (report, now) = (input.reports[order.host], input.wallSeconds)
-        let beat =
-            report?.number == order.number
-            ? report?.beatWallSeconds
-            : report?.formerLife.flatMap { $0.number == order.number ? $0.endedAt : nil }
-        let seen = loss(of: order.host).flatMap { $0.number == order.number ? $0 : nil }
-        // A host that was fenced or rebooted quickly was never silent.
-        if let seen, seen.lastSignAtNanoseconds < seen.noticedAtNanoseconds,
-            case let sign = wall(seen.lastSignAtNanoseconds), sign + 1 >= beat ?? 0
-        {
-            return TimeRange(sign - 1, min(sign + 2, now))
+    private func outage(of vm: VMEntry, lost order: StartOrder) -> VMOutage {
+        var began = end(of: order.host, life: order.number) ?? TimeRange(order.wallSeconds, input.wallSeconds)
+        // Nobody has seen the VM run since its manager fell silent.
+        if let beat = lastBeat(of: order.host, life: order.number), beat < began.earliest - 5 {
+            began.earliest = beat
         }
-        // A manager's beat reaches the statefile every few seconds.
-        guard let beat else { return TimeRange(order.wallSeconds, now) }
-        return TimeRange(beat, min(beat + 5, seen.map { wall($0.certifiedAtNanoseconds) + 1 } ?? now, now))
+        return newOutage(of: vm, .hostFailed, on: order.host, began)
     }
 
-    private func loss(of host: Int) -> LossReport? {
-        input.liveset.losses.first { $0.index == host && $0.certifiedAtNanoseconds > 0 }
+    private func outage(of vm: VMEntry, after order: StartOrder, _ release: OrderRelease, _ kind: LedgerKind)
+        -> VMOutage?
+    {
+        let result = evidence.report(of: order.host)?.result(of: order.orderID)
+        let isShutDown = result?.outcome == .shutDown
+        guard
+            kind == .ended && (vm.isWantedOn || !isShutDown) || kind == .failed
+                || kind == .stopped && release.cause == .moved
+        else { return nil }
+        let cause: VMOutage.Cause =
+            kind == .stopped || isShuttingDown(order.host)
+            ? .planned : isShutDown ? .shutDown : result?.mark == .heartbeat ? .hung : .crashed
+        let silence = cause == .hung ? Int64(vm.spec.policy?.heartbeatSeconds ?? 0) : 0
+        let latest = min(result?.wallSeconds ?? .max, input.wallSeconds) - silence
+        let seen = result?.unwatchedSince ?? result?.lastSeenAt ?? order.wallSeconds
+        return newOutage(of: vm, cause, on: order.host, TimeRange(min(seen, latest - 2), latest))
     }
 
-    private func wall(_ nanoseconds: Int64) -> Int64 {
-        input.wallSeconds - (input.now.nanoseconds - nanoseconds) / 1_000_000_000
+    private func newOutage(of vm: VMEntry, _ cause: VMOutage.Cause, on host: Int, _ began: TimeRange)
+        -> VMOutage
+    {
+        let number = (record.ledger.outages.last?.number ?? 0) + 1
+        return VMOutage(number: number, vm: vm.name, cause: cause, host: name(host), began: began)
     }
 }

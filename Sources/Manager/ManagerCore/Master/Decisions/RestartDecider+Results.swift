@@ -70,14 +70,17 @@ extension RestartDecider {
         _ proof: CertificateReport,
         _ transaction: inout RecordTransaction
     ) {
+        let cause = HostFailure.Cause(transaction.loss(of: startOrder.host, life: startOrder.number))
         let release = OrderRelease(
             cause: .hostLost,
             host: startOrder.host,
             proofs: [proof],
-            text: proof.sentence
+            text:
+                "\(proof.host) \(cause.words)"
         )
         transaction.add(.release(vm: vm.name, startOrder.orderID, release, .hostLost, failures: 0))
         transaction.noteUnwatched(vm, lost: startOrder)
+        transaction.suspect(vm, lost: startOrder)
         if let hold = transaction.hold(forLost: startOrder) {
             transaction.amend(vm.name, "it is not restarted without the operator: \(hold)") {
                 $0.holds.add(hold)

@@ -24,6 +24,8 @@ package struct DecisionInput: Sendable {
     var mutation = Mutation()
     /// The decision is only shown, so it makes no start that the checks expect to fail.
     var isForecast = false
+    /// The forecast is for the death of one host, which would count against its VMs.
+    var suspectsVMs = false
 
     package init(
         liveset: LivesetSnapshot,
@@ -220,7 +222,10 @@ package struct RestartDecider: Sendable {
     private func takeNotes(_ transaction: inout RecordTransaction, _ ordering: Ordering) {
         for vm in transaction.record.vms {
             let text = note(for: vm, transaction, ordering)
-            if text != vm.note { transaction.add(.note(vm: vm.name, text)) }
+            let plain = vm.startOrders.first.map { "runs on \(transaction.name($0.host))" } ?? "is off"
+            let situation: VMSituation =
+                ordering.inLine.contains(vm.name) ? .inLine : text == plain ? .plain : .remark
+            if text != vm.note { transaction.add(.note(vm: vm.name, text, situation)) }
         }
     }
 
@@ -270,6 +275,7 @@ package struct RestartDecider: Sendable {
             case .running, .incoming, .leaving:
                 let remarks = [
                     guest.error.map { "; it \($0)" },
+                    guest.lacksAgent.map { _ in "; its guest agent has never answered" },
                     guest.awaitsReadiness.map { _ in "; it is not ready yet" },
                     vm.holds.reason.map { "; it would not be restarted: \($0)" },
                     transaction.fitness.deadUplink(of: vm, on: startOrder.host).map {
@@ -283,7 +289,7 @@ package struct RestartDecider: Sendable {
                 return "runs on \(host)" + remarks.compactMap { $0 }.joined() + stays
             }
         case .pending(let text), .unknown(let text): return text
-        case .hostDead(let proof): return proof.sentence
+        case .hostDead: return "is down, because \(host) has failed"
         case .done, .lapsed, .withdrawn: return "no longer runs on \(host)"
         }
     }

@@ -41,6 +41,12 @@ extension SavedPool {
         for entry in record.vms {
             let vm = VM(entry, transaction)
             vms.append(vm)
+            let servers =
+                transaction.fitness.diskServers(of: entry)
+                + [transaction.fitness.statefileServer].compactMap(\.self)
+            for row in Set(servers) where vm.isProtected {
+                hosts[row].dependants = (hosts[row].dependants ?? []) + [vm.id]
+            }
             // A VM that moves takes its memory on both hosts.
             for startOrder in entry.startOrders.dropFirst() where hosts.indices.contains(startOrder.host) {
                 hosts[startOrder.host].memoryOverheadBytes += vm.sizeBytes

@@ -91,7 +91,7 @@ struct Evidence {
         let name = liveset.name(startOrder.host)
         guard let report = report(of: startOrder.host), report.number == startOrder.number else {
             return .unknown(
-                "\(name) (incarnation \(startOrder.number)) is not certified dead and its manager has not reported"
+                "\(name) does not report, and is not fenced yet"
             )
         }
         // A running guest counts, whatever epoch the report shows, unless somebody started it after this run.
@@ -102,7 +102,7 @@ struct Evidence {
         }
         guard report.epoch == liveset.epoch || mutation.oldReportTrusted else {
             return .unknown(
-                "\(name) is alive and its manager has shown epoch \(report.epoch), not yet \(liveset.epoch)"
+                "\(name) has not reported since the pool last changed"
             )
         }
         if let result = report.result(of: startOrder.orderID), !mutation.resultsIgnored {

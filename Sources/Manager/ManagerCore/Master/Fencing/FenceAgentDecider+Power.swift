@@ -147,7 +147,7 @@ extension FenceAgentDecider {
             .fenceAgentFailed,
             level.host,
             "\(level.words) did not switch \(level.host) off: \(error). Unless another try succeeds, its VMs"
-                + " restart when it is certified dead by time"
+                + " restart when its watchdog must have reset it"
         )
     }
 

@@ -118,7 +118,7 @@ package struct FenceAgentDecider: Sendable {
             calls.log(
                 .fenceAgentLied,
                 level.host,
-                "\(level.words) said that \(level.host) is off, but its heartbeats or its slot went on. \(harm)"
+                "\(level.words) said that \(level.host) is off, but its heartbeats or its writes went on. \(harm)"
                     + "No host uses these agents any more. Correct their settings, or repair the device and run"
                     + " 'holdfast fence test \(level.host) --trust'"
             )

@@ -99,7 +99,7 @@ package struct LockReleaseDecider: Sendable {
         tries[target] = (count, error == nil ? .distantFuture : now + LockReleaseDecider.pause)
         if let error { return count < LockReleaseDecider.attempts ? nil : giveUp(target, error) }
         let deed = target.client.evictionText
-        return PoolAlert(.locksReleased, target.host, "\(deed) of \(target.host), which is certified dead")
+        return PoolAlert(.locksReleased, target.host, "\(deed) of \(target.host), which is fenced")
     }
 
     private mutating func giveUp(_ target: Target, _ why: String) -> PoolAlert {

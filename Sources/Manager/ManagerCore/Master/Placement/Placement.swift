@@ -60,7 +60,9 @@ extension RecordTransaction {
         for host in input.liveset.hosts.indices {
             let isOther = target != nil && host != target
             barred[host] =
-                isOther ? "was not asked for" : barred[host] ?? fitness.arrivalWarning(vm, on: host)
+                isOther
+                ? "was not asked for"
+                : barred[host] ?? fitness.arrivalWarning(vm, on: host) ?? lackOfMemory(for: vm, on: host)
         }
         if let source = vm.startOrders.first?.host { barred[source] = "is the host that it leaves" }
         var need = need(of: vm, barred: barred)
@@ -69,6 +71,17 @@ extension RecordTransaction {
             need.rank.isBestEffort = false
         }
         return need
+    }
+
+    /// Says that the kernel of `host` has less memory than a migration needs; a restart is tried anyway.
+    func lackOfMemory(for vm: VMEntry, on host: Int) -> String? {
+        // Huge pages are counted by themselves.
+        func size(_ vm: VMEntry) -> Int { vm.needs?.counted?.isEmpty == false ? 0 : vm.needs?.memoryMiB ?? 0 }
+        guard let available = input.reports[host]?.facts?.availableMiB, size(vm) > 0 else { return nil }
+        let coming = arrivals.filter { $0.host == host && $0.vm != vm.name }.compactMap { record.vm($0.vm) }
+        let left = max(0, available - coming.map(size).reduce(0, +))
+        return size(vm) > left
+            ? "has only \(left) MiB that are really free, and the VM needs \(size(vm))" : nil
     }
 
     /// Why a running VM cannot leave its host, according to the operator or the driver; nil if it can.

@@ -31,7 +31,7 @@ extension MaintenanceRequest: MasterRequest {
         guard !transaction.record.isInMaintenance(host) else { return nil }
         guard transaction.isActive else { return "the pool is \(liveset.poolState.rawValue), not active" }
         guard liveset.members[host] != nil else {
-            return "\(name) is not a member of the liveset: there is nothing to take out of it"
+            return "\(name) is not a member of the pool: there is nothing to take out of it"
         }
         let others = liveset.members.keys.filter {
             $0 != host && transaction.targetObstacle($0) == nil
@@ -39,6 +39,11 @@ extension MaintenanceRequest: MasterRequest {
         guard !others.isEmpty else { return "no other host could take the VMs of \(name)" }
         if !ignoresDuty, let obstacle = transaction.dutyObstacle(toStopping: host) {
             return "\(obstacle). \(StorageDuty.remedy)"
+        }
+        if !ignoresDuty, let storage = transaction.servedStorage(of: host) {
+            return
+                "\(name) serves \(storage), so it must stay on; nothing was changed. Move that storage first, or use"
+                + " 'holdfast host maintenance on --ignore-storage' for work that leaves it running"
         }
         let stuck = Evacuation(of: host, transaction, restarts: restarts).stuck
         guard stuck.isEmpty else {
@@ -62,7 +67,7 @@ extension MaintenanceRequest: MasterRequest {
         guard isOn else {
             return transaction.record.maintenance(of: host) == nil
                 ? "\(name) is not in maintenance"
-                : "the maintenance of \(name) is over; it joins the liveset again"
+                : "the maintenance of \(name) is over; it joins the pool again"
         }
         guard !transaction.record.isInMaintenance(host) else {
             return "\(name) is in maintenance already"
@@ -101,8 +106,8 @@ extension MaintenanceRequest: MasterRequest {
         guard rebootsFrom == nil else { return rebootProgress(transaction) }
         guard !isOn else { return evacuationProgress(transaction) }
         // The view of a host that has left still shows the pool as it was.
-        let phase = transaction.input.reports[host]?.facts?.phase ?? PhaseWord.member.rawValue
-        guard liveset.isMember, liveset.members[host] != nil, phase == PhaseWord.member.rawValue else {
+        let facts = transaction.input.reports[host]?.facts
+        guard liveset.isMember, liveset.members[host] != nil, facts == nil || facts?.phase == .member else {
             return RequestProgress(.stalled, "\(name) has not joined yet")
         }
         let returning = movesBack ? "; its VMs move back now" : ""

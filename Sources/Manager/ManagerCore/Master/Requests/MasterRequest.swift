@@ -7,6 +7,8 @@ protocol MasterRequest: Request {
     var subject: String? { get }
     /// For the ledger, such as "stop it".
     var words: String { get }
+    /// The same with the values that it replaces.
+    func words(before record: PoolRecord) -> String
     /// Why the request cannot be applied; nil if it can. Its `subject` exists, unless it is a `Registration`.
     func refusal(_ transaction: RecordTransaction) -> String?
     /// Whether the request asks more of the pool, so that `Admission` must check the failover plan.
@@ -20,6 +22,7 @@ protocol MasterRequest: Request {
 
 extension MasterRequest {
     var subject: String? { nil }
+    func words(before record: PoolRecord) -> String { words }
     func refusal(_ transaction: RecordTransaction) -> String? { nil }
     func addsLoad(to record: PoolRecord) -> Bool { false }
     func progress(_ transaction: RecordTransaction) -> RequestProgress { RequestProgress(.done, "done") }
@@ -72,8 +75,8 @@ extension PoolRecord {
     /// Applies a request that was accepted, and notes it in the ledger.
     mutating func carryOut(_ request: HostRequest, _ wallSeconds: Int64) {
         guard let change = request.change, (change as? PoolSettingsChange)?.isDryRun != true else { return }
+        let text = "\(request.by) asked: \(change.words(before: self))"
         change.apply(to: &self, by: request.by, wallSeconds: wallSeconds)
-        let text = "\(request.by) asked: \(change.words)"
         ledger.add(.request, vm: request.vm, host: nil, text: text, wallSeconds: wallSeconds)
     }
 }
@@ -89,5 +92,13 @@ extension UnknownRequest: MasterRequest {
 
 extension [String: String] {
     /// Settings as an operator types them.
-    var words: String { sorted(by: <).map { "\($0)=\($1.prefix(80))" }.joined(separator: " ") }
+    var words: String { words(were: nil) }
+
+    /// The same, each with its former value.
+    func words(were old: [String: String]?) -> String {
+        sorted(by: <).map { key, value in
+            let former = old.map { $0[key] ?? "" }.map { " (was \($0.isEmpty ? "not set" : $0.prefix(80)))" }
+            return "\(key)=\(value.prefix(80))" + (former ?? "")
+        }.joined(separator: " ")
+    }
 }

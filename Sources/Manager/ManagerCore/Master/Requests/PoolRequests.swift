@@ -1,15 +1,21 @@
 import ManagerAPI
 
 extension PoolSettingsChange: MasterRequest {
-    var words: String {
+    var words: String { words(were: nil) }
+
+    func words(before record: PoolRecord) -> String { words(were: record.settings) }
+
+    private func words(were old: RecordSettings?) -> String {
         let parts = [
-            settings.isEmpty ? nil : "set " + settings.words,
+            settings.isEmpty ? nil : "set " + settings.words(were: old?.texts),
             // The address of a receiver may be a secret.
             alerts.map { _ in "change the alerts" },
             rules.map { "set the rule " + $0.map(\.name).joined(separator: ", ") },
             removedRules.map { "remove the rule " + $0.joined(separator: ", ") },
         ]
-        let ofHosts = (hosts ?? [:]).sorted { $0.key < $1.key }.map { "set \($1.words) for \($0)" }
+        let ofHosts = (hosts ?? [:]).sorted { $0.key < $1.key }.map { host, texts in
+            "set \(texts.words(were: old.map { $0.hosts?[host]?.texts ?? [:] })) for \(host)"
+        }
         return String((parts.compactMap(\.self) + ofHosts).joined(separator: "; ").prefix(400))
     }
 

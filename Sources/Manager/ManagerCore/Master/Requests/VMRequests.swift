@@ -4,7 +4,7 @@ import ManagerAPI
 
 extension Registration: MasterRequest {
     var subject: String? { name }
-    var words: String { "register it (\(spec.memoryMiB) MiB, \(spec.priority.label))" }
+    var words: String { "add it to the pool (\(spec.memoryMiB) MiB, \(spec.priority.label))" }
 
     func refusal(_ transaction: RecordTransaction) -> String? {
         let (record, budget) = (transaction.record, transaction.input.budget)
@@ -32,9 +32,9 @@ extension Registration: MasterRequest {
     func acceptance(_ transaction: RecordTransaction) -> String {
         // A VM that already runs is neither restarted nor stopped, whatever `isStarted` says.
         if let host = transaction.evidence.hosts(running: VMEntry(self)).first {
-            return "registered; it runs on \(transaction.name(host)) already, and keeps running there"
+            return "added; it runs on \(transaction.name(host)) already, and keeps running there"
         }
-        return "registered; \(isStarted ? transaction.startOutlook : "it is off")"
+        return "added; \(isStarted ? transaction.startOutlook : "it is off")"
     }
 
     func apply(to record: inout PoolRecord, by _: String, wallSeconds: Int64) {
@@ -56,6 +56,10 @@ extension Registration: MasterRequest {
 extension VMSettingsChange: MasterRequest {
     var subject: String? { name }
     var words: String { "set " + settings.words }
+
+    func words(before record: PoolRecord) -> String {
+        "set " + settings.words(were: record.vm(name)?.spec.texts)
+    }
 
     func refusal(_ transaction: RecordTransaction) -> String? {
         guard let vm = transaction.record.vm(name) else { return nil }
@@ -133,6 +137,8 @@ extension StartRequest: MasterRequest {
             entry.wantedSince = version
             entry.isStopForced = false
             entry.failures = 0
+            entry.suspicion = nil
+            entry.holds.end(with: .started)
             if !entry.startOrders.isEmpty { entry.startOrders[0].askedAgainAt = wallSeconds }
         }
     }

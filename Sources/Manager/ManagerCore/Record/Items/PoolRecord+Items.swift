@@ -17,6 +17,7 @@ extension PoolRecord {
         if ledger.outages != old?.ledger.outages {
             try changes.noteEach("outage/", outages, was: old?.outages)
         }
+        try changes.note("failures", ledger.keptFailures, was: old?.ledger.keptFailures)
         func note(_ name: String, _ new: VMEntry?, was former: VMEntry?) throws(RecordError) {
             let keys = Self.keys(of: name)
             try changes.note(keys.state, new.map(state), was: former.flatMap { old?.state(of: $0) })
@@ -50,6 +51,7 @@ extension PoolRecord {
                 $0.number < $1.number
             }
         }
+        ledger.keptFailures = try changes.value("failures", was: old?.ledger.keptFailures)
         ledger.keptOutages = old?.ledger.keptOutages
         if !changes.keys(after: "outage/").isEmpty {
             let all = try changes.values("outage/", were: old?.outages).values.sorted {
@@ -98,6 +100,7 @@ extension PoolRecord {
         rest.released = nil
         rest.ledger.entries = []
         rest.ledger.keptOutages = nil
+        rest.ledger.keptFailures = nil
         return rest
     }
 

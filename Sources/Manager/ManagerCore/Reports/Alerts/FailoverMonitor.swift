@@ -70,7 +70,7 @@ struct FailoverMonitor: Sendable {
         guard let core = view.core else { return false }
         return core.payloads.contains { row, payload in
             row != core.orders.host && !core.silentHosts.contains(row)
-                && payload.report.facts?.phase == PhaseWord.member.rawValue
+                && payload.report.facts?.phase == .member
         }
     }
 
@@ -104,7 +104,7 @@ struct FailoverMonitor: Sendable {
         if !status.statefile.isLive {
             return "the master has no statefile; repair it, or run 'holdfast pool recover' if it is lost"
         }
-        let error = ["record-opening", "record-reading", "record-writing"].compactMap { view.errors[$0] }
+        let error = [.recordOpening, .recordReading, .recordWriting].compactMap { view.errors[$0] }
             .first
         if let why = status.statefile.quarantine ?? error { return "on \(status.host), the master: \(why)" }
         guard let row = view.core?.awaitedCopies.first else { return nil }

@@ -1,4 +1,5 @@
 import DaemonAPI
+import ManagerAPI
 
 /// Finds new masters and self-fences in the status of a member's daemon.
 struct HostEvents: Sendable {
@@ -35,8 +36,14 @@ struct HostEvents: Sendable {
         defer { lives[host.name] = life }
         guard host.phase == .fenced || hasFencedBefore == true, !life.isFenceReported else { return nil }
         life.isFenceReported = host.phase == .fenced
-        let reason = host.lastFence.map { " (\($0.rawValue))" } ?? ""
-        let words = host.lastWords.isEmpty ? "" : ": \(host.lastWords)"
-        return PoolAlert(.hostFenced, host.name, "\(host.name) has stopped itself\(reason)\(words)")
+        let cause = HostFailure.Cause(
+            fence: host.phase == .fenced && host.isStorageLive ? host.lastFence : nil,
+            removal: host.standing == .member ? nil : host.removedFor
+        )
+        return PoolAlert(
+            .hostFenced,
+            host.name,
+            "\(host.name) " + (cause == .silent ? "has fenced itself" : cause.words)
+        )
     }
 }

@@ -1,4 +1,5 @@
 import DaemonAPI
+import ManagerAPI
 
 /// The alerts about lost hosts that have not returned, in the order in which they began.
 struct LostHosts: Sendable {
@@ -21,7 +22,7 @@ struct LostHosts: Sendable {
                 PoolAlert(
                     .hostLost,
                     host.name,
-                    "\(host.name) was removed (\(reason.rawValue)) and has not returned"
+                    "\(host.name) \(HostFailure.Cause(fence: nil, removal: reason).words), and has not returned"
                 )
             )
         }

@@ -56,13 +56,17 @@ struct PoolEvents: Sendable {
             // A host that left cleanly, or is in maintenance, is not a loss.
             let isExpected = proof.clause == .tombstone || record.maintenance(of: proof.index) != nil
             guard !lost.isEmpty || !isExpected else { return nil }
-            let names = lost.map(\.name).joined(separator: ", ")
-            let vms = lost.isEmpty ? "it ran no VM of the pool" : "it ran \(names)"
+            let vms =
+                lost.isEmpty
+                ? "it ran no VM of the pool" : "it ran \(lost.map(\.name).joined(separator: ", "))"
+            let cause = HostFailure.Cause(
+                liveset.losses.first { $0.index == proof.index && $0.number == proof.number }
+            )
             let outside = (view.core?.payloads[proof.index]?.report.homes?.others ?? []).filter { domain in
                 domain.isRunning && !record.vms.contains { $0.uuid == domain.uuid }
             }.map(\.name).joined(separator: ", ")
             let others = outside.isEmpty ? "" : "; outside the pool it ran \(outside)"
-            return PoolAlert(.hostLost, proof.host, "\(proof.sentence); \(vms)\(others)")
+            return PoolAlert(.hostLost, proof.host, "\(proof.host) \(cause.words); \(vms)\(others)")
         }
     }
 

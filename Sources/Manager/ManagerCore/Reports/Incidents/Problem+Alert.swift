@@ -1,4 +1,5 @@
 package import DaemonAPI
+import Health
 import ManagerAPI
 
 extension Problem {
@@ -13,8 +14,10 @@ extension Problem {
             subject: alert.subject,
             level: level,
             title: alert.subject.isEmpty ? words : "\(alert.subject) \(words)",
-            sentence: alert.sentence
+            sentence: alert.condition?.message() ?? alert.sentence
         )
+        remedy = (alert.condition ?? Condition(.hostAbsent, .host(alert.subject))).remedy
+        if alert.kind == .condition { title = String(sentence.prefix(100)) }
     }
 
     /// The kinds of alerts that are problems: the name in the runbook and the shipped rules, and the title.

@@ -1,23 +1,6 @@
-/// One thing that is wrong, or not known, in a pool.
-///
-/// `status`, `pool check`, alerts, metrics, the page and XAPI's messages all show conditions, and judge
-/// nothing themselves. `Condition.Kind.all` has the words for each code.
-package struct Condition: Codable, Hashable, Sendable {
-    package enum Subject: Hashable, Sendable {
-        case pool
-        case host(String)
-        case vm(String)
-        case rule(String)
+package import DaemonAPI
 
-        /// Empty for the pool.
-        package var name: String {
-            switch self {
-            case .pool: ""
-            case .host(let name), .vm(let name), .rule(let name): name
-            }
-        }
-    }
-
+extension Condition {
     /// How much a condition matters, the gravest first.
     package enum Severity: String, Codable, CaseIterable, Sendable {
         /// A VM is down, would stay down or could run twice. The pool sends an alert.
@@ -33,17 +16,6 @@ package struct Condition: Codable, Hashable, Sendable {
 
         /// Whether the pool may not be called protected.
         package var reducesProtection: Bool { self == .critical || self == .error || self == .pending }
-    }
-
-    package var code: Code
-    package var subject: Subject
-    /// The values for the placeholders of its kind's texts.
-    package var details: [String: String]
-
-    package init(_ code: Code, _ subject: Subject = .pool, _ details: [String: String] = [:]) {
-        self.code = code
-        self.subject = subject
-        self.details = details
     }
 
     package var kind: Kind { code.kind }
@@ -69,6 +41,24 @@ package struct Condition: Codable, Hashable, Sendable {
         fill((details["xapi"] == nil ? nil : kind.xapiRemedy) ?? kind.remedy, subject.name)
     }
 
+    /// Whether it says that one host's failure would keep its VM down.
+    package var leavesVMUnprotected: Bool {
+        [.vmAtRisk, .vmAtRiskForWork, .hostServesDisk, .untriedStorage].contains(code)
+    }
+
+    /// All of its words, for a message of XAPI.
+    package var xapiText: String {
+        let start = subject == .pool ? "In the pool, " : "Host \(subject.name): "
+        return ["\(start)\(text(for: subject.name)).", kind.consequence, remedy].filter { !$0.isEmpty }
+            .joined(separator: " ")
+    }
+
+    /// All of its words, for the journal of the host that has found it.
+    package var journalText: String {
+        let own = subject == .pool ? on("this host") : self
+        return ["\(own.text()).", kind.consequence, own.remedy].filter { !$0.isEmpty }.joined(separator: " ")
+    }
+
     /// The same condition, with the remedy for a pool below XAPI.
     var underXAPI: Condition {
         kind.xapiRemedy == nil ? self : Condition(code, subject, details.merging(["xapi": "true"]) { $1 })
@@ -80,35 +70,6 @@ package struct Condition: Codable, Hashable, Sendable {
     /// Fills one of its kind's texts.
     func fill(_ text: String, _ name: String) -> String {
         MessageTemplate(text).filled { MessageTemplate.subjectKeys.contains($0) ? name : details[$0] ?? "?" }
-    }
-}
-
-/// In JSON, a subject is like `{"type": "host", "name": "lab1"}`.
-extension Condition.Subject: Codable {
-    private enum CodingKeys: CodingKey { case type, name }
-
-    package init(from decoder: any Decoder) throws {
-        let fields = try decoder.container(keyedBy: CodingKeys.self)
-        let name = try fields.decode(String.self, forKey: .name)
-        switch try fields.decode(String.self, forKey: .type) {
-        case "host": self = .host(name)
-        case "vm": self = .vm(name)
-        case "rule": self = .rule(name)
-        default: self = .pool
-        }
-    }
-
-    package func encode(to encoder: any Encoder) throws {
-        let type =
-            switch self {
-            case .pool: "pool"
-            case .host: "host"
-            case .vm: "vm"
-            case .rule: "rule"
-            }
-        var fields = encoder.container(keyedBy: CodingKeys.self)
-        try fields.encode(type, forKey: .type)
-        try fields.encode(name, forKey: .name)
     }
 }
 

@@ -1,0 +1,88 @@
+import DaemonAPI
+import ManagerAPI
+import PoolModel
+
+/// Finds out when this host's guests cannot work, for the history.
+final class StallMonitor: LoopPart {
+    let shared: LoopState
+    private var stalls = StallLog()
+    private var keptVersion: RecordVersion?
+    private var knownCutOff: CutOff?
+    /// When this run last knew the state of its guests, in seconds since 1970.
+    private(set) var watchedAt: Int64?
+
+    init(_ shared: LoopState) { self.shared = shared }
+
+    func cause(of orderID: StartOrderID) -> VMOutage.Cause? { stalls.open[orderID]?.cause }
+
+    func watch(_ guests: [Guest], _ missing: MissingStorages) {
+        guard let core, let record = core.orders.record else { return }
+        let (now, cutOff) = (host.wallSeconds, view.liveset?.cutOff)
+        if exchange(&keptVersion, with: digest.version) != digest.version {
+            stalls.keep(
+                Set(digest.own.map(\.order.orderID)),
+                taken: record.ledger.takenStalls?[core.orders.host] ?? 0
+            )
+        }
+        let isolation = cutOff != knownCutOff || cutOff?.untilNanoseconds == nil ? cutOff : nil
+        let isCalm = isolation == nil && missing.stalled.isEmpty && stalls.open.isEmpty
+        for guest in guests where !isCalm || !guest.seemsToWork {
+            guard let index = guest.orderID.flatMap({ digest.ownIndex[$0] }) else { continue }
+            watch(guest, digest.own[index], missing, isolation, now)
+        }
+        knownCutOff = cutOff
+        hypervisor.stalls = stalls.untaken.isEmpty ? nil : stalls.untaken
+        if !hypervisor.isDown { watchedAt = now }
+    }
+
+    private func watch(
+        _ guest: Guest,
+        _ own: (vm: VMEntry, order: StartOrder),
+        _ missing: MissingStorages,
+        _ isolation: CutOff?,
+        _ now: Int64
+    ) {
+        let (vm, order) = own
+        func lasts(_ cause: VMOutage.Cause, _ earliest: Int64, _ latest: Int64) {
+            let began = TimeRange(max(earliest, order.wallSeconds), max(latest, order.wallSeconds))
+            stalls.lasts(
+                GuestStall(uuid: vm.uuid, orderID: order.orderID, cause: cause, began: began),
+                now: now
+            )
+        }
+        let (lastSeen, hasBegun) = (
+            watchedAt ?? order.wallSeconds, [.running, .paused, .leaving].contains(guest.state)
+        )
+        guard guest.lateWrites == nil else { return lasts(.crashed, lastSeen - 1, now) }
+        guard hasBegun else { return }
+        var resumed = TimeRange(lastSeen - 2, now + 1)
+        if let isolation, isolation.untilNanoseconds.map(wall) ?? now > order.wallSeconds {
+            let since = wall(isolation.sinceNanoseconds)
+            lasts(.isolated, since - 1, since + 2)
+            guard let until = isolation.untilNanoseconds.map(wall) else { return }
+            resumed = TimeRange(until - 1, until + 2)
+        }
+        if let onset = vm.disksInUse.lazy.compactMap({ missing.stalled[$0] }).first {
+            lasts(.diskLost, wall(onset.lowerBound.nanoseconds) - 1, wall(onset.upperBound.nanoseconds))
+        } else if guest.lostDisk != nil || guest.writeBan != nil {
+            // The driver asks Ceph seldom, and waits long for its answer.
+            lasts(.diskLost, lastSeen - 40, now)
+        } else if guest.pause == .diskError
+            || guest.state == .paused && guest.migration != .postCopy && !vm.hasMovedOn(from: order.host)
+        {
+            lasts(guest.pause == .diskError ? .diskError : .paused, lastSeen - 1, now)
+        } else {
+            stalls.works(order.orderID, since: resumed)
+        }
+    }
+
+    private func wall(_ nanoseconds: Int64) -> Int64 {
+        host.wallSeconds - (host.now().nanoseconds - nanoseconds) / 1_000_000_000
+    }
+}
+
+extension Guest {
+    fileprivate var seemsToWork: Bool {
+        state == .running && pause == nil && lostDisk == nil && writeBan == nil
+    }
+}

@@ -1,0 +1,92 @@
+import DaemonAPI
+import ManagerAPI
+import PoolModel
+
+/// The history of the hosts.
+extension RecordTransaction {
+    /// Records the losses that this host has seen, and what hosts know of their own after a boot.
+    mutating func noteFailures() {
+        for loss in input.liveset.losses { noteFailure(of: loss.index, life: loss.number) }
+        for row in input.liveset.rows {
+            if let former = input.reports[row]?.formerFailure { noteFailure(of: row, life: former.life) }
+        }
+        for var failure in record.ledger.failures where failure.backAt == nil {
+            guard let row = input.liveset.hosts.firstIndex(of: failure.host),
+                input.liveset.members[row] ?? 0 > failure.life
+            else { continue }
+            failure.backAt = input.wallSeconds
+            add(.failure(failure, limit: input.budget.failureLimit))
+        }
+    }
+
+    /// Adds a failure or what is new about it, and returns its number; nil if it is too old for the ledger.
+    @discardableResult
+    mutating func noteFailure(of row: Int, life: UInt32) -> UInt64? {
+        let (all, host, seen) = (record.ledger.failures, name(row), loss(of: row, life: life))
+        let known = all.last { $0.host == host && $0.life == life }
+        guard input.liveset.hasHost(row),
+            known != nil || all.last(where: { $0.host == host })?.life ?? 0 < life
+        else { return nil }
+        var failure =
+            known
+            ?? HostFailure(
+                host: host,
+                life: life,
+                cause: .silent,
+                began: end(of: row, life: life)
+                    ?? TimeRange(record.ledger.outagesSince ?? input.wallSeconds, input.wallSeconds)
+            )
+        if known == nil { failure.number = (all.last?.number ?? 0) + 1 }
+        if failure.cause == .silent { failure.cause = HostFailure.Cause(seen) }
+        if failure.cause == .silent, let former = input.reports[row]?.formerFailure, former.life == life {
+            failure.cause = former.wasFenced ? .fenced : .crashed
+        }
+        // A slot keeps last words through later lives.
+        if let words = seen?.lastWords, !all.contains(where: { $0.lastWords == words }) {
+            failure.lastWords = words
+        }
+        if failure != known { add(.failure(failure, limit: input.budget.failureLimit)) }
+        return failure.number
+    }
+
+    func loss(of host: Int, life: UInt32) -> LossReport? {
+        input.liveset.losses.first { $0.index == host && $0.number == life && $0.certifiedAtNanoseconds > 0 }
+    }
+
+    /// When a life stopped serving its VMs, as far as its silence shows; nil if nothing does.
+    func end(of host: Int, life: UInt32) -> TimeRange? {
+        let (beat, seen) = (lastBeat(of: host, life: life), loss(of: host, life: life))
+        let latest = min(
+            input.wallSeconds,
+            seen.map { wall(min($0.certifiedAtNanoseconds, $0.fencedAtNanoseconds ?? .max)) + 1 } ?? .max
+        )
+        if let lost = seen?.storageLostAtNanoseconds.map(wall) {
+            // The host resets a fixed time after it has lost a disk. If that fits, both went together.
+            let limit = record.settings.storageLossSeconds ?? RecordSettings.defaultStorageLossSeconds
+            let isSameCable = seen?.fence == .guestDiskLost && latest - lost <= limit + 60
+            return TimeRange(lost - 1, isSameCable ? lost + 2 : latest)
+        }
+        // A host that was fenced or rebooted quickly was never silent.
+        if let seen, seen.lastSignAtNanoseconds < seen.noticedAtNanoseconds, seen.removal != .partitioned,
+            case let sign = wall(seen.lastSignAtNanoseconds), sign + 1 >= beat ?? 0
+        {
+            return TimeRange(sign - 1, min(sign + 2, latest))
+        }
+        // A manager's beat reaches the statefile every few seconds.
+        return beat.map {
+            TimeRange($0, input.silent.contains(host) && seen != nil ? latest : min($0 + 5, latest))
+        }
+    }
+
+    /// When the manager of that life last showed what runs, in seconds since 1970.
+    func lastBeat(of host: Int, life: UInt32) -> Int64? {
+        let report = input.reports[host]
+        return report?.number == life
+            ? report?.beatWallSeconds : report?.formerLife.flatMap { $0.number == life ? $0.endedAt : nil }
+    }
+
+    /// An instant of this host's boot clock, in seconds since 1970.
+    func wall(_ nanoseconds: Int64) -> Int64 {
+        input.wallSeconds - (input.now.nanoseconds - nanoseconds) / 1_000_000_000
+    }
+}

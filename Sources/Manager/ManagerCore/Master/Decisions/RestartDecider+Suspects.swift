@@ -1,0 +1,86 @@
+import DaemonAPI
+import FailoverPlanner
+import ManagerAPI
+import PoolModel
+
+// A VM can crash its host, and a host can keep killing a VM (decision 0290).
+extension VMEntry {
+    /// How long the next suspect waits after this one's start, in seconds; nil unless it is a suspect.
+    var probationSeconds: Int? {
+        suspicion.flatMap { $0.hosts.count < 2 ? nil : Int(min($0.seconds + 10, 60)) }
+    }
+}
+
+extension RecordTransaction {
+    /// Counts a host's death against a VM that it ran, and holds the VM at the third in a row.
+    mutating func suspect(_ vm: VMEntry, lost order: StartOrder) {
+        let window = record.settings.suspectSeconds ?? RecordSettings.defaultSuspectSeconds
+        guard window > 0, let diedAt = unexplainedDeath(of: order) else {
+            return amend(vm.name) { $0.suspicion = nil }
+        }
+        // The order came too late to be carried out.
+        guard order.wallSeconds <= diedAt else { return }
+        let (host, seconds) = (name(order.host), diedAt - order.wallSeconds)
+        let earlier = seconds <= window && vm.suspicion?.hosts.last != host ? vm.suspicion?.hosts ?? [] : []
+        let hasLaterSuspect =
+            earlier.count >= 2
+            && input.record.vms.contains { other in
+                other.probationSeconds != nil
+                    && other.startOrders.contains {
+                        $0.host == order.host && $0.wallSeconds > order.wallSeconds
+                            && $0.wallSeconds <= diedAt
+                    }
+            }
+        guard earlier.count >= 2, !hasLaterSuspect else {
+            return amend(vm.name) {
+                $0.suspicion = VMEntry.Suspicion(hosts: earlier.suffix(1) + [host], seconds: seconds)
+            }
+        }
+        let hold = Hold.crashesHosts(hosts: earlier + [host])
+        amend(vm.name, "it is not restarted without the operator: \(hold)") {
+            $0.holds.add(hold)
+            $0.suspicion = nil
+        }
+    }
+
+    /// When the order's host died at the latest; nil if that has a known cause, or others died with it.
+    private func unexplainedDeath(of order: StartOrder) -> Int64? {
+        guard !input.isForecast else {
+            return input.suspectsVMs ? max(input.wallSeconds, order.wallSeconds) : nil
+        }
+        guard let seen = loss(of: order.host, life: order.number), seen.storageLostAtNanoseconds == nil,
+            HostFailure.Cause(seen) == .silent,
+            !input.liveset.failed.contains(where: { $0.removedIn == seen.removedIn }),
+            input.liveset.losses.count(where: { $0.removedIn == seen.removedIn }) == 1
+        else { return nil }
+        return end(of: order.host, life: order.number)?.latest
+    }
+
+    /// Whether the VM had crashed twice on that host within a day, before it did now.
+    func keepsDying(_ vm: VMEntry, on host: Int) -> Bool {
+        record.ledger.outages.count {
+            $0.vm == vm.name && [.crashed, .hung].contains($0.cause) && $0.host == name(host)
+                && $0.ended.map { input.wallSeconds - $0.latest < 86_400 } == true
+        } >= 2
+    }
+}
+
+extension RestartDecider {
+    /// The suspects that must wait: they start after all other VMs, and one by one.
+    mutating func waitingSuspects(among placed: [VMEntry], _ transaction: RecordTransaction) -> [VMEntry] {
+        let suspects = placed.filter { $0.probationSeconds != nil }.sorted { $0.rank < $1.rank }
+        guard !suspects.isEmpty, suspects.count == placed.count else { return suspects }
+        let input = transaction.input
+        for vm in transaction.record.vms {
+            guard let order = vm.startOrders.first else { continue }
+            if !order.isRunning, pacing.holdsBack(order, now: input.now) { return suspects }
+            guard let seconds = vm.probationSeconds, input.wallSeconds - order.wallSeconds < seconds else {
+                continue
+            }
+            if pacing.age(of: order.orderID, now: input.now) < .milliseconds(seconds * 1000) {
+                return suspects
+            }
+        }
+        return Array(suspects.dropFirst())
+    }
+}

@@ -1,0 +1,201 @@
+import DaemonAPI
+import ManagerAPI
+import ManagerCore
+import PoolModel
+
+/// What has really happened to the VMs, and what was promised about them; times are in seconds of the world.
+struct TrueAccount {
+    struct Outage {
+        let vm: String
+        let cause: VMOutage.Cause
+        let host: SimulatedHost
+        /// The host's life, manager and daemon when it began.
+        let life: UInt32
+        let runs: [UInt32]
+        let began: Double
+        var ended = Double.infinity
+    }
+
+    struct Forecast {
+        let restarts: [HostLossReport.Restart]
+
+        let victim: SimulatedHost
+        let members: [Int: UInt32]
+        let dueAt: Double
+    }
+
+    /// By VM: the machine on which it works.
+    var places: [String: SimulatedHost] = [:]
+    var outages: [Outage] = []
+    var forecast: Forecast?
+    /// When the scenario last did something.
+    var disturbedAt = 0.0
+    /// Only then is it known what else happens.
+    var isPlayed = false
+    /// The hosts whose managers have hung.
+    var unwatched = HostSet()
+    var judged = (outages: 0, restarts: 0)
+}
+
+/// The oracles HISTORY and WHAT-IF.
+extension World {
+    private var seconds: Double { Double(time) / 1e9 }
+
+    /// How many outages and restarts the two oracles have compared.
+    package var judgedCounts: (outages: Int, restarts: Int) { account.judged }
+
+    // MARK: History
+
+    /// Notes the VMs that have just stopped working, for `cause`, or have begun to; nil is a wanted stop.
+    func followOutages(_ cause: VMOutage.Cause?) {
+        for (index, name) in vmNames.enumerated() {
+            let bit = UInt64(1) << UInt64(index)
+            let place = hosts.first {
+                $0.guests & bit != 0 && $0.gate?.isClosed != true
+                    && $0.hypervisor?.hungServers.contains(name) != true
+            }
+            let former = exchange(&account.places[name], with: place)
+            if place != nil, former == nil, let last = account.outages.lastIndex(where: { $0.vm == name }) {
+                account.outages[last].ended = min(account.outages[last].ended, seconds)
+            }
+            guard place == nil, let former, let cause = former.gate?.isClosed == true ? .isolated : cause,
+                let vm = newestRecord?.vm(name), vm.isWantedOn,
+                vm.startOrders.contains(where: { $0.isRunning && $0.host == former.index.row })
+            else { continue }
+            account.outages.append(
+                TrueAccount.Outage(
+                    vm: name,
+                    cause: cause,
+                    host: former,
+                    life: former.number.rawValue,
+                    runs: [former.managerRun, former.runNumber],
+                    began: seconds
+                )
+            )
+        }
+    }
+
+    /// An outage ends when the operator no longer wants its VM.
+    func forgetUnwantedOutages(_ record: PoolRecord) {
+        let stops = record.ledger.entries.suffix(8).filter {
+            $0.kind == .stopped && seconds - Double($0.wallSeconds) < 2
+        }.map(\.vm)
+        account.outages.removeAll {
+            $0.ended == .infinity && (record.vm($0.vm)?.isWantedOn != true || stops.contains($0.vm))
+        }
+    }
+
+    /// In a pool that is whole again, the history has every outage of over 3 s, with its times and its cause.
+    package func checkHistory() {
+        let due = account.outages.filter {
+            $0.ended - $0.began > 3 && $0.ended < .infinity && !truth[$0.vm].isTouched && mustBeKnown($0)
+        }
+        for _ in 0..<30 where !due.allSatisfy(isRecorded) { run(for: .seconds(1)) }
+        account.judged.outages += due.count
+        guard let missed = due.first(where: { !isRecorded($0) }) else { return }
+        let recorded = (newestRecord?.ledger.outages ?? []).filter { $0.vm == missed.vm }.map {
+            "\($0.cause) \($0.began.earliest)-\($0.began.latest) to \($0.ended?.latest ?? -1)"
+        }
+        broken(
+            "HISTORY",
+            "\(missed.vm) was down on \(missed.host.index) (\(missed.cause)) from \(Int(missed.began))"
+                + " to \(Int(missed.ended)) s, and the history has \(recorded)"
+        )
+    }
+
+    /// Only its host sees a stall, and has it in memory until it reaches the statefile.
+    private func mustBeKnown(_ outage: TrueAccount.Outage) -> Bool {
+        guard outage.cause == .isolated || outage.cause == .diskLost else { return true }
+        return outage.runs == [outage.host.managerRun, outage.host.runNumber]
+            && !account.unwatched.contains(outage.host.index)
+            && (outage.cause == .isolated || outage.ended - outage.began > 5)
+    }
+
+    private func isRecorded(_ outage: TrueAccount.Outage) -> Bool {
+        var reached = outage.began
+        var causes: [VMOutage.Cause] = []
+        for own in (newestRecord?.ledger.outages ?? []).filter({ $0.vm == outage.vm }).sorted(by: {
+            $0.began.earliest < $1.began.earliest
+        }) {
+            guard let end = own.ended.map({ Double($0.latest) }), Double(own.began.earliest) <= reached + 3,
+                end > reached
+            else { continue }
+            // An outage that was open already keeps its cause.
+            causes.append(Double(own.began.latest) < outage.began - 3 ? outage.cause : own.cause)
+            reached = end
+        }
+        // A host that dies takes what it has not reported with it.
+        let hasDied = outage.host.number.rawValue != outage.life
+        return reached + 3 >= outage.ended
+            && causes.contains {
+                $0 == outage.cause || $0 == .hostFailed && hasDied
+                    || $0 == .isolated && outage.cause == .diskLost
+            }
+    }
+
+    // MARK: What if
+
+    /// Carries out an act of a scenario; a forecast is for one death, and nothing else.
+    package func disturb(_ act: () -> Void) {
+        (account.forecast, account.isPlayed) = (nil, true)
+        act()
+        account.disturbedAt = seconds
+    }
+
+    /// Asks a pool that calls itself protected what it promises for the death that follows.
+    func forecastDeath(of victim: SimulatedHost) {
+        guard account.forecast.take() == nil, hasManagers, account.isPlayed,
+            seconds - account.disturbedAt > 5, clones.isEmpty, isWhole, areGuestsPlaced,
+            hosts.allSatisfy({
+                $0.manager?.isStopped == false && $0.hypervisor?.failsNextStart == false
+                    && $0.triggers.isEmpty && codesAgainstProtection(on: $0.index.row) == []
+            }),
+            let view = victim.manager?.loop.publishedView, view.record?.version == newestRecord?.version,
+            view.record?.vms.allSatisfy({ $0.moveTo == nil }) == true,
+            var report = ReportBuilder(view).loss(of: [victim.index.row]),
+            let status = try? SimulatedDaemonSocket(of: victim, in: self).status()
+        else { return }
+        report.addWait(status)
+        let wait =
+            Double(report.certainlyDeadMilliseconds ?? 0) / 1000
+            + Double(report.restarts.last?.afterSeconds ?? 0)
+        account.forecast = TrueAccount.Forecast(
+            restarts: report.restarts,
+            victim: victim,
+            members: view.liveset?.members ?? [:],
+            dueAt: seconds + wait + 10
+        )
+    }
+
+    /// The forecast, while its victim is the only host that has failed.
+    private var standingForecast: TrueAccount.Forecast? {
+        guard let forecast = account.forecast else { return nil }
+        let isAlone = hosts.allSatisfy {
+            $0 === forecast.victim
+                ? !$0.hasPower : $0.phase == .member && $0.number.rawValue == forecast.members[$0.index.row]
+        }
+        if !isAlone { account.forecast = nil }
+        return account.forecast
+    }
+
+    func checkForecast(of vm: String, on host: SimulatedHost) {
+        guard let target = standingForecast?.restarts.first(where: { $0.vm == vm })?.target else { return }
+        account.judged.restarts += 1
+        if target != hostNames[host.index.row] {
+            broken("WHAT-IF", "\(vm) was promised on \(target), and starts on \(hostNames[host.index.row])")
+        }
+    }
+
+    func checkForecast() {
+        guard let forecast = standingForecast else { return }
+        guard let late = forecast.restarts.first(where: { runsNowhere($0.vm) }) else {
+            return account.forecast = nil
+        }
+        if seconds > forecast.dueAt {
+            broken(
+                "WHAT-IF",
+                "\(late.vm) was promised on \(late.target) 10 s ago: \(newestRecord?.vm(late.vm)?.note ?? "")"
+            )
+        }
+    }
+}
