@@ -41,7 +41,7 @@ elif [ "${1:-}" = --servers ]; then
     packages+=(openvswitch-switch tgt strace curl qemu-block-extra swtpm swtpm-tools ovmf lvm2 virtinst python3-hypothesis)
     shift
 elif [ "${1:-}" = --recovery ]; then
-    packages+=(fence-agents ipmitool openipmi openssl python3-requests python3-venv python3-fusepy binutils nfs-common)
+    packages+=(fence-agents ipmitool openipmi openssl socat python3-requests python3-venv python3-fusepy binutils nfs-common)
     shift
 elif [ "${1:-}" = --xapi ]; then
     packages+=(busybox-static binutils rpm)

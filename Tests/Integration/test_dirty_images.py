@@ -29,6 +29,6 @@ def test_a_long_repair_is_no_hung_start(pool):
     guest.start("lab3")
     within(60, "the image is marked as dirty", lambda: '"dirty-flag": true' in run("qemu-img", "info", "-U", "--output=json", image).stdout)
     pool.power_off("lab3")
-    within(90, "the pool says what the start waits for", lambda: "repairs a large image" in guest.entry["note"])
+    within(90, "the pool says what the start waits for", lambda: "reading or writing its files" in guest.entry["note"])
     print(f"  it runs again after {guest.wait_until_running(besides='lab3', seconds=240):.0f} s")
     assert "start failed" not in guest.history()

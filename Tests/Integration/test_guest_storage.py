@@ -93,7 +93,7 @@ def test_nfs_lock(pool):
     client.prints("qemu-io>")
     client.process.kill()
     died = locked = time.monotonic()
-    guest.says("still locked for lab3, which is certified dead")
+    guest.says("still locked for lab3, which is fenced")
     before = guest.count()
     while "lock:" in run("sh", "-c", f"grep -hs ':{disk.stat().st_ino} ' /proc/{server}/fdinfo/*", check=False).stdout:
         locked = time.monotonic()

@@ -62,7 +62,7 @@ def test_dead_hosts_lock(pool):
     guest.counts_on()
     pool.power_off("lab3")
     holder = pool.spawn("qemu-io", "-f", "raw", guest.disk, stdin=subprocess.PIPE)
-    is_told = happens(60, lambda: "still locked for lab3, which is certified dead; an NFSv4 server lets go by" in guest.entry["note"])
+    is_told = happens(60, lambda: "still locked for lab3, which is fenced; an NFSv4 server lets go by" in guest.entry["note"])
     # The first order became void when its host gave the gate up.
     before = guest.history().count("is to start it")
     time.sleep(15)

@@ -10,7 +10,7 @@ from datetime import datetime
 import pytest
 
 from lab import run, within
-from lab.cables import are_gated, cables, is_isolated
+from lab.cables import cables, is_isolated
 
 
 def outages(pool):

@@ -75,7 +75,7 @@ def test_the_metrics_have_the_right_formats(pool, world):
 def test_each_receiver_gets_a_test_message(pool, world):
     for receiver in ("mail", "chat"):
         pool.holdfast("alerts", "test", receiver, on="lab3")
-    assert world.mails.pop()["Subject"] == "[lab] Test message from lab3" and world.posts.pop()["state"] == "test"
+    assert world.mails.pop()["Subject"].startswith("[lab] Test message from lab3 (") and world.posts.pop()["state"] == "test"
     assert pool.refuses("certificate", "alerts", "test", "untrusted", on="lab3").returncode == 3
     assert pool.refuses("nobody", "alerts", "test", "nobody", on="lab3").returncode == 1
 
@@ -105,7 +105,8 @@ def test_the_death_of_the_master_is_one_incident(pool, world):
     # The receiver that hangs holds its message for 20 s.
     assert line["failover"]["placeMilliseconds"] + line["failover"]["startMilliseconds"] < 15_000
     wait("a mail names the host and the restart", lambda: any(f"{line['vm']} runs on" in mail.get_content() for mail in world.mails))
-    assert world.mails[0]["Subject"] == f"[lab] {master} is lost"
+    assert world.mails[0]["Subject"].startswith(f"[lab] {master} is lost (20")
+    assert f"What to do: Bring {master} back" in world.mails[0].get_content() and "file:" not in world.mails[0].get_content()
     wait("the webhook has failed", lambda: query("holdfast_receiver_failing{receiver='chat'} == 1"))
     world.webhook_status = 204
     post = wait("the webhook gets it on a retry", lambda: world.posts)[0]

@@ -70,7 +70,7 @@ def test_a_hook_runs_behind_one_that_hangs(pool):
     pool.power_off(master)
     within(90, "the hook names the master", lambda: f" {master} " in output.read_text())
     events = pool.holdfast("events", "--last", 400, "--level", "notice").stdout
-    assert "certified dead" in events or "master now" in events
+    assert "stopped answering" in events or "master now" in events
     pool.power_on(master)
     pool.wait_until_whole(180)
 

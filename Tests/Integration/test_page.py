@@ -352,7 +352,7 @@ def test_host_loss(page, pool):
     page.look("dead-dark")
     page.choose_style("Light")
     page.click(f"Why: {host}")
-    page.sees("dialog", "certified dead")
+    page.sees("dialog", "is fenced")
     page.look("why-host")
     page.click("Close")
     page.find("//nav/a[.='History']", "xpath").click()

@@ -148,4 +148,4 @@ def test_a_host_whose_system_disk_has_died(pool):
     shows(pool, "system-disk-failed", on="lab2", seconds=60)
     assert "system disk" in stays_down(pool, "lab2", on="lab2")["crm"]
     pool.holdfast("host", "maintenance", "on", "lab1", "--no-wait", on="lab2")
-    within(90, "wiki runs on lab2", lambda: "wiki" in pool.running_on("lab2"))
+    within(90, "wiki runs on lab2", lambda: [pool.vm("wiki", "lab2").get(key) for key in ("host", "state")] == ["lab2", "running"])

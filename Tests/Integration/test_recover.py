@@ -157,7 +157,7 @@ def test_a_change_waits_for_a_dead_portal(pool):
     job = pool.begin(pool.command("lab1", "pool", "set", "policy.removal-limit=9", "--yes"))
     assert any("does not answer, and a restarted service" in line for line in job.stdout)
     run("kill", "-HUP", pool.pid("lab2", "holdfastd"))
-    within(90, "the restart says why it waits", lambda: any("portal" in one["message"] for one in pool.status("lab2")["warnings"]))
+    within(90, "the restart says why it waits", lambda: any("portal" in str(one["details"]) for one in pool.status("lab2")["warnings"]))
     assert pool.services() == services
     pool.power_off("lab3")
     within(90, "its VMs run elsewhere", lambda: len(pool.guests()) == len(pool.definitions))
@@ -254,5 +254,5 @@ def test_host_fence_waits_for_the_certificate(pool):
     pool.heal()
     pool.power_off("lab2")
     within(60, "lab2 is certified dead", lambda: "lab2" not in pool.status()["liveset"])
-    assert "certified dead" in pool.holdfast("host", "fence", "lab2", "--yes").stdout
+    assert "is fenced" in pool.holdfast("host", "fence", "lab2", "--yes").stdout
     pool.heal()

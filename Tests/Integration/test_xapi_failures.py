@@ -29,7 +29,7 @@ def test_failover(pool):
     for host in "lab3", "lab1":
         pool.fault("power-off", host)
         pool.wait_for_vms(besides=host)
-        pool.cli(pool.coordinator, "why", host, says="certified dead")
+        pool.cli(pool.coordinator, "why", host, says="is fenced")
         pool.fault("heal")
         pool.wait_until_whole()
     expect(pool.xapi_events("wake") and pool.coordinator != "lab1", "XAPI was woken, and has a new coordinator")

@@ -152,7 +152,7 @@ def test_a_dead_toolstack_is_reported(pool):
     pool.wait_until_whole()
     pool.xe("toolstack-restart", on="lab2")
     pool.signal("STOP", pool.pids("lab3", r"xapi\.py"))
-    within(60, "a message names lab3", lambda: any("Host lab3: its XAPI does not" in one["text"] for one in pool.xapi_events("message")))
+    within(60, "a message names lab3", lambda: any("Host lab3: XAPI does not" in one["text"] for one in pool.xapi_events("message")))
     assert not any("lab2" in one["text"] for one in pool.xapi_events("message"))
 
 

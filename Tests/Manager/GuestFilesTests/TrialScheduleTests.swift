@@ -14,15 +14,25 @@ struct TrialScheduleTests {
         book.due(after: .seconds(10), now: time(seconds), wallSeconds: 0) == ["a"]
     }
 
-    @Test func aProofLastsUntilTheNextChange() {
+    @Test func aChangeEndsAProof() {
         var book = TrialSchedule()
         book.follow(["a": 1], now: time(0))
         #expect(!isDue(book, at: 9) && isDue(book, at: 10))
         book.note(TrialSchedule.Entry(fingerprint: 1, wallSeconds: 7), of: "a", now: time(10))
         book.follow(["a": 1], now: time(20))
-        #expect(!isDue(book, at: 1_000_000) && book.current["a"]?.wallSeconds == 7)
+        #expect(!isDue(book, at: 1000) && book.current["a"]?.wallSeconds == 7)
         book.follow(["a": 2], now: time(30))
         #expect(book.current.isEmpty && !isDue(book, at: 39) && isDue(book, at: 40))
+    }
+
+    @Test func aProofIsRenewedDailyAndAfterAFailedMigration() {
+        var book = TrialSchedule()
+        book.follow(["a": 1], now: time(0))
+        book.note(TrialSchedule.Entry(fingerprint: 1, wallSeconds: 7), of: "a", now: time(10))
+        #expect(book.due(after: .seconds(10), now: time(90_000), wallSeconds: 90_000) == ["a"])
+        #expect(!isDue(book, at: 11))
+        book.doubt("a")
+        #expect(isDue(book, at: 11) && book.current.isEmpty)
     }
 
     @Test func aFailureIsTriedAgainLaterEachTime() {

@@ -33,12 +33,12 @@ export async function request(command, names, options = []) {
     return JSON.parse(await spawn(line(command, [...options, ...by], names))).message;
 }
 
-/** Protects a VM outside the pool, and resolves to what stands in the way of its failover. */
+/** Protects a VM outside the pool, and resolves to the sentences that say how that went. */
 export async function protect(vm) {
     const by = state.user ? [`--by=${state.user}`] : [];
-    const { refusals, obstacles } = await ask("vm protect", [vm.uuid], [`--host=${vm.home}`, ...by]);
+    const { vms, refusals, obstacles } = await ask("vm protect", [vm.uuid], [`--host=${vm.home}`, ...by]);
     if (refusals.length) throw new Error(refusals.join(" "));
-    return obstacles;
+    return [`${vm.name} is ${vms[0]?.risk ? "in the pool, but not " : ""}protected.`, obstacles];
 }
 
 /** Runs a command that a condition recommends. `isQuestion` says that it has done nothing, and asks for confirmation. */

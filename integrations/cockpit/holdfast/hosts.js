@@ -11,12 +11,13 @@ function hearing(host, hosts) {
     return missing.length ? h("span", { class: "trouble" }, `not ${list(missing, 3)}`) : "all";
 }
 
-function remark(host, { timing, statefile, poolState }) {
+function remark(host, { statefile, poolState }) {
     if (host.word === "Entering maintenance" && host.vmCount) return `${count(host.vmCount, "VM")} left`;
     if (poolState !== "active" || host.word === "Off") return "";
     if (!host.isInLiveset || !host.isSilent || host.isStorageLive || !statefile.isLive) return "";
-    const left = timing.certainlyDeadMilliseconds - Math.min(host.slotAge ?? 0, host.heartbeatAgeMilliseconds ?? Infinity);
-    return left > 0 ? `certainly off in about ${Math.ceil(left / 1000)} s` : "it may still run";
+    const left = host.majorityWaitMilliseconds
+        ?? host.restartAfterMilliseconds - Math.min(host.slotAge ?? 0, host.heartbeatAgeMilliseconds ?? Infinity);
+    return left > 0 ? `fenced in about ${Math.ceil(left / 1000)} s` : "it may still run";
 }
 
 function used({ totalMiB, freeMiB }) {

@@ -29,7 +29,7 @@ export async function protectVM(vm) {
     state.notice = `Protecting ${vm.name}…`;
     changed();
     state.notice = await protect(vm).then(
-        obstacles => [`${vm.name} is protected.`, ...obstacles.map(sentence)].join(" "),
+        ([verdict, obstacles]) => [verdict, ...obstacles.map(sentence)].join(" "),
         error => `Not done: ${reasonOf(error)}`);
     changed();
 }
