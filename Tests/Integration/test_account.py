@@ -45,5 +45,5 @@ def test_the_last_report_of_a_host_without_its_storage_is_not_current(pool):
     guest = Guest(pool, "db").at_work("lab3")
     pool.lose_statefile("lab3")
     run("kill", "-KILL", *guest.emulators())
-    within(90, "the pool alerts", lambda: "whether db still" in "".join(pool.ask("alerts", "status", check=False)["problems"]))
+    within(90, "the pool alerts", lambda: "is known of db" in "".join(pool.ask("alerts", "status", check=False)["problems"]))
     assert "0 of 1 VM runs" in text(pool, "status") and guest.entry["state"] == "unknown"

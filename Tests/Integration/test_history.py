@@ -130,6 +130,7 @@ def test_all_four_cables(pool):
     print(pool.holdfast("history").stdout, [(time.strftime("%T", time.gmtime(began)), ended - began) for began, ended in watching.result()])
     told = outages(pool)
     assert [one.get("hostCause", one["cause"]) for one in told] == ["disk-lost", "isolated", "guest-disk-lost", "partitioned", "crashed"]
+    assert "its last words" in pool.holdfast("why", told[3]["host"]).stdout
     assert "the operator asked for it" not in pool.log("lab1")
     for began, ended in watching.result():
         outage, = (one for one in told if one["began"]["earliest"] - 3 <= began <= one["began"]["latest"] + 3)

@@ -129,7 +129,7 @@ class OwnDisk(EmptyPool):
     def after_boot(self):
         super().after_boot()
         for name, place in ("etc", "/etc/libvirt"), ("log", "/var/log/libvirt"), ("lib", "/var/lib/libvirt"):
-            run("cp", "-ax", self.root / "lab1/libvirt" / name, self.work / "system" / name)
+            self.inside("lab1", "cp", "-a", place, self.work / "system" / name)
             self.inside("lab1", "mount", "--bind", self.work / "system" / name, place)
 
     def break_system_disk(self):

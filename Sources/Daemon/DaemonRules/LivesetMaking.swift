@@ -86,10 +86,11 @@ extension LossReport {
             if loss.fence != nil { report.fencedAtNanoseconds = loss.fencedAt.nanoseconds }
             if loss.storageLostAt < .distantFuture {
                 report.storageLostAtNanoseconds = max(loss.storageLostAt, start).nanoseconds
-            } else if peer.phase == .fenced || loss.fence != nil, peer.incarnation.number == loss.number,
-                let fence = peer.lastFence, loss.fence ?? fence == fence
-            {
-                (report.fence, report.lastWords) = (SelfFenceWord(fence), peer.lastWords.text)
+            } else if let fence = peer.lastFence {
+                report.lastWords = peer.lastWords.text
+                if peer.phase == .fenced, peer.incarnation.number == loss.number {
+                    report.fence = report.fence ?? SelfFenceWord(fence)
+                }
             }
             return report
         }

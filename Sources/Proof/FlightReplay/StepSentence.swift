@@ -112,6 +112,7 @@ struct StepSentence {
         case .releaseMaster: "release the master lock"
         case .viewShown(let epoch): "note that XAPI has acted on view \(epoch)"
         case .fenceForToolstack: "fence this host: XAPI has failed"
+        case .fenceForGuest: "fence this host, so that a VM can restart"
         case .shutDown: "stop the guests: the system is shut down by force [LEAVE-3]"
         case .restart(let isWanted):
             "\(isWanted ? "prepare" : "call off") a restart of the daemon [RESTART-1]"

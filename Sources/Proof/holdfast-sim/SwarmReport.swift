@@ -64,6 +64,7 @@ struct SwarmReport {
             fences         \(list(tally.fencesInWords.map { ($0.reason, $0.count) }))
             certificates   \(list(tally.certificatesInWords.map { ($0.clause, $0.count) }))
             VMs            \(tally.restarts) restarted
+            oracles        \(tally.judgedOutages) outages in history, \(tally.judgedRestarts) restarts as foretold
             runs in which two features were at work at the same instant:
             \(meetings)
 

@@ -147,6 +147,7 @@ extension Condition {
         case vmAtRisk = "vm-at-risk"
         case hostServesDisk = "host-serves-disk"
         case vmAtRiskForWork = "vm-at-risk-for-work"
+        case vmSuspect = "vm-suspect"
         case vmCutOff = "vm-cut-off"
         case vmOffBridge = "vm-off-bridge"
         case ruleBroken = "rule-broken"

@@ -83,7 +83,7 @@ package struct LossReport: Codable, Hashable, Sendable {
     package var fencedAtNanoseconds: Int64?
     /// Its last write to the statefile; nil unless it lived on without that.
     package var storageLostAtNanoseconds: Int64?
-    /// Nil unless its slot has those of this life.
+    /// Those in its slot, which can be from an earlier life; nil if there are none.
     package var lastWords: String?
 
     package init() {}

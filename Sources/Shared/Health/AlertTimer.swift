@@ -11,7 +11,7 @@ package struct AlertTimer: Sendable {
 
     private struct Entry {
         var condition: Condition
-        let since: MonotonicInstant
+        var since: MonotonicInstant
         /// Its place among the alerts; nil until it is reported.
         var number: Int?
         var goneSince: MonotonicInstant?
@@ -39,6 +39,8 @@ package struct AlertTimer: Sendable {
             let key = Key(name: name, subject: condition.subject)
             guard entries[key] == nil else { continue }
             var entry = former.removeValue(forKey: key) ?? Entry(condition: condition, since: now)
+            // The time of planned work does not count towards the alarm that may follow.
+            if entry.condition.severity == .pending, condition.severity != .pending { entry.since = now }
             entry.condition = condition
             entry.goneSince = nil
             if entry.number == nil, now - entry.since >= alert.delay {

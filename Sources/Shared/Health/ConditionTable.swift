@@ -599,7 +599,7 @@ extension Condition.Kind {
         Self(
             .oneNetwork,
             .warning,
-            "one heartbeat network: a single switch or cable can partition the pool",
+            "the pool has one heartbeat network",
             consequence: "One switch can divide the pool, and the smaller side is then fenced.",
             remedy: "Add a second heartbeat network on another switch."
         ),
@@ -786,7 +786,7 @@ extension Condition.Kind {
         Self(
             .virtualHost,
             .warning,
-            "it is itself a virtual machine: {evidence}",
+            "{host} is itself a virtual machine: {evidence}",
             consequence: "Its clock does not count a pause, so its VMs may then run twice.",
             remedy:
                 "Do not pause it, restore it from a snapshot with memory, or migrate it with a stop of more than "
@@ -1057,7 +1057,7 @@ extension Condition.Kind {
         Self(
             .vmsUnknown,
             .error,
-            "it is not known whether {vms} still run, because {host} does not report",
+            "nothing current is known of {vms}, because {host} does not report",
             consequence: "A VM that crashes there is not restarted.",
             remedy: "Run 'holdfast status' and 'virsh list' on {host}.",
             alert: .general
@@ -1101,6 +1101,13 @@ extension Condition.Kind {
             "no other host would restart {vm} while {place} is in maintenance",
             consequence: "The VM is not protected meanwhile.",
             remedy: "Finish the work on {place}."
+        ),
+        Self(
+            .vmSuspect,
+            .pending,
+            "{hosts} have just died under {vm}, so it is held if a third host does",
+            consequence: "That ends when it has run for host-crash-window.",
+            remedy: "If you know that the VM was not the cause, run 'holdfast vm start {vm}'."
         ),
         Self(
             .vmCutOff,

@@ -2,8 +2,15 @@
 package enum HostMemory {
     /// What a new process could get without swapping, in MiB; nil if the kernel does not say.
     package static var availableMiB: Int? {
-        let lines = String(decoding: (try? SmallFile.read("/proc/meminfo")) ?? [], as: UTF8.self)
-        let line = lines.split(separator: "\n").first { $0.hasPrefix("MemAvailable:") }
-        return line.flatMap { Int($0.filter(\.isNumber)) }.map { $0 / 1024 }
+        guard let kibibytes = number("MemAvailable:", in: "/proc/meminfo") else { return nil }
+        // ZFS gives its cache up on demand, but the kernel counts it as used.
+        let cache = ["size", "c_min"].map { number($0, in: "/proc/spl/kstat/zfs/arcstats") ?? 0 }
+        return kibibytes >> 10 + max(0, cache[0] - cache[1]) >> 20
+    }
+
+    /// The last number in the line that begins with `key`.
+    private static func number(_ key: String, in path: String) -> Int? {
+        let lines = String(decoding: (try? SmallFile.read(path)) ?? [], as: UTF8.self).split(separator: "\n")
+        return lines.first { $0.hasPrefix(key + " ") }?.split(separator: " ").compactMap { Int($0) }.last
     }
 }

@@ -4,6 +4,7 @@ import DaemonAPI
 import Foundation
 import Health
 import ManagerAPI
+import PoolModel
 import Testing
 
 @testable import Commands
@@ -12,6 +13,7 @@ import Testing
 
 @Suite("All conditions in all views")
 struct ViewsTests {
+    private static let root = "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/") + "/"
     private let ink = Ink(isColoured: false)
 
     private func sample(_ code: Condition.Code) -> Condition {
@@ -87,15 +89,31 @@ struct ViewsTests {
 
     @Test("no text in the sources names a command that does not exist")
     func commands() throws {
-        let root = "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/") + "/Sources/"
+        let root = Self.root + "Sources/"
         for path in try FileManager.default.subpathsOfDirectory(atPath: root) where path.hasSuffix(".swift") {
             expectCommandsExist(in: try String(contentsOfFile: root + path, encoding: .utf8))
         }
     }
 
+    @Test("the manual has the daemon's own time for a failover")
+    func figures() throws {
+        let seconds = [true, false].map {
+            (Timing(.standard).certainlyDead(isGated: $0).inMilliseconds + 500) / 1000
+        }
+        let phrases = [
+            ("README.md", "After \(seconds[0]) s"), ("docs/start/how-it-works.md", "after \(seconds[0]) s"),
+            ("docs/how-to/fence-agents.md", "the default | \(seconds[0]) s"),
+            ("docs/how-to/fence-agents.md", "without the gate | \(seconds[1]) s"),
+        ]
+        for (file, phrase) in phrases {
+            #expect(try String(contentsOfFile: Self.root + file, encoding: .utf8).contains(phrase), "\(file)")
+        }
+    }
+
     private func expectPlain(_ text: String) throws {
         let jargon = try Regex(
-            #"incarnation|liveset|epoch|\bviews?\b|certified|death cert| lease\b|\bslot|vouch|register|file:/|\[[A-Z]+-"#
+            #"incarnation|liveset|epoch|\bviews?\b|certified|death cert"#
+                + #"| lease\b|\bslot|vouch|register|file:/|\[[A-Z]+-"#
         )
         #expect(text.firstMatch(of: jargon) == nil, "\(text)")
         expectCommandsExist(in: text)

@@ -1,6 +1,7 @@
 import Config
 import DaemonAPI
 import DaemonRules
+import Health
 import LivesetEngine
 import PoolModel
 import Statefile

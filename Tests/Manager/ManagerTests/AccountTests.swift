@@ -73,6 +73,35 @@ struct AccountTests {
         #expect(pool.place("db") != nil)
     }
 
+    @Test("a suspect is shown, and cleared when it has run for long enough")
+    mutating func cleared() throws {
+        pool.reports[0]?.totalMiB = 200
+        for _ in 0..<2 { try kill() }
+        #expect(codes == [.vmSuspect])
+        let (host, later) = (try #require(pool.place("db")), Int64(pool.seconds) + 200)
+        pool.reports[host]?.beatWallSeconds = later
+        settle()
+        #expect(codes.isEmpty)
+    }
+
+    @Test("a stall that a new manager reports again is listed once")
+    mutating func repeatedStall() throws {
+        let (uuid, order) = (try #require(pool.record.vm("db")).uuid, try #require(pool.startOrder("db")))
+        pool.reports[1]?.hypervisor = HypervisorReport()
+        pool.reports[1]?.hypervisor?.stalls = [Int64(100), 200, 101].enumerated().map { index, at in
+            GuestStall(
+                number: Int64(index + 1),
+                uuid: uuid,
+                orderID: order.orderID,
+                cause: .isolated,
+                began: TimeRange(at, at + 3),
+                ended: TimeRange(at + 20, at + 23)
+            )
+        }
+        settle()
+        #expect(pool.record.ledger.outages.map(\.began.earliest) == [100, 200])
+    }
+
     @Test("suspects start after the other VMs, and one by one")
     mutating func suspects() throws {
         for name in ["a", "z"] { pool.register(name, order: 1, host: 1, with: &decider) }

@@ -1,4 +1,5 @@
 import FailoverPlanner
+import Health
 import ManagerAPI
 import Testing
 

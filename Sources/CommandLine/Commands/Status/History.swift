@@ -79,6 +79,8 @@ struct History: ParsableCommand {
         }
         if steps { report.steps = ledger.entries }
         connection.noteBlindness(output)
+        let conditions = (try? connection.ask(.manager, ConditionsCommand()))?.conditions ?? []
+        for condition in conditions where condition.code == .vmsUnknown { output.note(condition.message()) }
         try output.show(report) { report.text($0, hosts: ledger.hosts) }
     }
 }

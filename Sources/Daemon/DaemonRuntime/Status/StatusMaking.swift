@@ -53,6 +53,11 @@ extension StatusReport {
     private mutating func take(_ engine: EngineStatus, _ facts: DaemonFacts) {
         take(engine, hosts: facts.hosts, now: facts.now)
         gate?.obstacle = facts.gateObstacle
+        // On such a path the wait counts from the host's removal ([DEAD-1]).
+        for index in hosts.indices
+        where facts.device.map(facts.settings.statefile.pathMayRepeatWrites) == true {
+            hosts[index].restartAfterMilliseconds += timing.networkTimeoutMilliseconds
+        }
         if !engine.elsewhere.isEmpty {
             let names = facts.names(engine.elsewhere).joined(separator: ", ")
             warnings.append(Condition(.statefileDivided, ["hosts": names]))

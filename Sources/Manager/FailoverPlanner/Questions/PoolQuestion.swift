@@ -86,7 +86,7 @@ package struct PoolQuestion {
                 }
             }
             answer.planExists = answer.planExists && answer.failures == 0 && host.live
-            guard answer.breach?.failures != 0 else { continue }
+            guard answer.breach?.failures ?? .max > 1 else { continue }
             answer.breach = PoolAnswer.Explanation(
                 failures: host.live ? 1 : 0,
                 isProven: true,
@@ -95,6 +95,7 @@ package struct PoolQuestion {
                 missingBytes: 0,
                 remedies: ["move the storage that \(host.id) serves out of the pool"]
             )
+            answer.breach?.isByStorage = true
             answer.breach?.rule = "that host serves their storage or the statefile"
         }
     }

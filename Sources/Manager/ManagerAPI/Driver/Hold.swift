@@ -135,7 +135,7 @@ extension Hold: CustomStringConvertible {
         case .mayRunAnywhere:
             "migrate it back, or let it go with 'holdfast vm release'; if it runs nowhere and still has the recorded"
                 + " disks, run 'holdfast vm start --force'"
-        case .crashesHosts: "look for the cause in their kernel logs, then run 'holdfast vm start'"
+        case .crashesHosts: "look for the cause in their kernel logs, then run 'holdfast vm start NAME'"
         case .boundHostRemoved: "name another one with 'holdfast vm start --force --host'"
         }
     }

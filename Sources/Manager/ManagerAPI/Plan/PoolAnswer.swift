@@ -16,10 +16,13 @@ package struct PoolAnswer: Codable, Equatable, Sendable {
         package var remedies: [String]
         /// What keeps those VMs from the hosts that have room, such as a rule; nil if nothing does.
         package var rule: String?
+        /// There is room, but one of `hosts` serves storage; nil for false.
+        package var isByStorage: Bool?
 
         enum CodingKeys: String, CodingKey {
             case failures, hosts, vms, remedies, rule
             case isProven = "is_proven"
+            case isByStorage = "is_by_storage"
             case missingBytes = "missing_bytes"
         }
 

@@ -88,7 +88,7 @@ extension ReportBuilder {
             return [Condition(.overCommitted, .pool, details)]
         }
         // A host that serves storage has a condition of its own.
-        guard outlook.pool.hosts.allSatisfy({ $0.dependants == nil }) else { return [] }
+        guard answer.breach?.isByStorage != true else { return [] }
         let isFull = answer.breach != nil && (answer.maxFailures == 0 || liveset.members.count == 1)
         return isFull && liveset.rows.count > 1 ? [Condition(.noRoom)] : []
     }
@@ -127,6 +127,9 @@ extension ReportBuilder {
             found.append(vm.condition(.guestAgentMissing, [:]))
         }
         guard vm.spec.priority == .restart else { return found }
+        if vm.probationSeconds != nil, let hosts = vm.suspicion?.hosts {
+            found.append(vm.condition(.vmSuspect, ["hosts": hosts.joined(separator: " and ")]))
+        }
         found += transaction.fitness.diskServers(of: vm).map {
             vm.condition(.hostServesDisk, ["place": name($0)])
         }
@@ -155,7 +158,7 @@ extension ReportBuilder {
         if view.core?.orders.mutation.outageNotShown == true { return nil }
         if vm.situation == .inLine { return vm.condition(.vmInLine, ["state": vm.note]) }
         if vm.needsStart, vm.holds.isEmpty, vm.release?.cause == .moved, let host = vm.release?.host,
-            transaction.record.maintenance(of: host) != nil
+            transaction.isShuttingDown(host)
         {
             return vm.condition(.vmStoppedForWork, ["place": name(host), "state": vm.note])
         }

@@ -138,8 +138,8 @@ struct AlertDecider {
         return record.ledger.entries.compactMap { line in
             guard line.number > known, let vm = record.vm(line.vm) else { return nil }
             if line.kind == .running, vm.startOrders.first?.proofs.isEmpty == false {
-                let time =
-                    line.failover.map { ", \(($0.totalMilliseconds + 500) / 1000) s after the failure" } ?? ""
+                let down = record.ledger.outages.last { $0.vm == line.vm }?.seconds(now: line.wallSeconds)
+                let time = down.map { ", after about \(($0.lowerBound + $0.upperBound) / 2) s" } ?? ""
                 let host = line.host.map(view.knownLiveset.name) ?? "another host"
                 return IncidentNote(
                     wallSeconds: line.wallSeconds,

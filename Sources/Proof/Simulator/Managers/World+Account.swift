@@ -172,7 +172,9 @@ extension World {
         guard let forecast = account.forecast else { return nil }
         let isAlone = hosts.allSatisfy {
             $0 === forecast.victim
-                ? !$0.hasPower : $0.phase == .member && $0.number.rawValue == forecast.members[$0.index.row]
+                ? !$0.hasPower
+                : $0.phase == .member && $0.path == .healthy
+                    && $0.number.rawValue == forecast.members[$0.index.row]
         }
         if !isAlone { account.forecast = nil }
         return account.forecast

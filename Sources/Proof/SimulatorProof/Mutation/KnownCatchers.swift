@@ -130,7 +130,7 @@
             case .arrivalTakesRecorded: .template("cold-move", seed: 1)
             case .leftDiskBoots: .byHand(seed: 11)
             case .silenceAdmits: .byHand(seed: 5)
-            case .otherDisksIgnored: .byHand(seed: 11)
+            case .otherDisksIgnored: .byHand(seed: 261)
             case .silentHomePassedOver: .byHand(seed: 50)
             case .oldListCounts: .template("new-disk-beside-old-copy", seed: 6)
             case .departureUnwatched: .template("migrated-out-unheard", seed: 1)

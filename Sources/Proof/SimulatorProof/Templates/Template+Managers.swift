@@ -32,6 +32,27 @@ extension Template {
             stage.expect(world.missingDisks(on: sick).isEmpty, "the disk is back", in: world)
             stage.mend(world)
         },
+        Template("true-account", "disks stall, a host dies, and both oracles have something to compare") {
+            stage in
+            guard let world = stage.pool(hosts: 3, .fast, { $0.hosts.guests = 6 }) else { return }
+            world.run(for: .seconds(10))
+            guard let host = world.places(ofVM: 0).first else { return }
+            for fault in [ManagerFault.stallDisks, .resumeDisks] {
+                world.strike(fault, on: host)
+                world.run(for: .seconds(15))
+            }
+            world.disturb { world.powerOff(host) }
+            world.run(for: .seconds(30))
+            stage.mend(world)
+            world.checkHistory()
+            stage.keeps(world)
+            let (outages, restarts) = world.judgedCounts
+            stage.expect(
+                restarts > 0 && outages == 2 * restarts,
+                "judged: \(outages) and \(restarts)",
+                in: world
+            )
+        },
         withVMs("vm-stays-down", "a VM fails again and again, and nothing else is wrong") { world in
             for _ in 0..<120 {
                 for row in 0..<3 { world.strike(.failStart, on: row) }

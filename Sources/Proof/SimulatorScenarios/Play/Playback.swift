@@ -28,6 +28,8 @@ package struct Playback: Sendable {
     package internal(set) var reached = ClauseSet()
     /// The pairs of features that were at work together.
     package internal(set) var metFeatures: Set<FeaturePair> = []
+    /// What the oracles HISTORY and WHAT-IF have compared.
+    var judged = (outages: 0, restarts: 0)
     /// Identifies the run by a hash over its whole trace; zero when nobody asked for it.
     package internal(set) var traceHash: UInt64 = 0
     /// The last trace entries and each host's status; set only after a failure.

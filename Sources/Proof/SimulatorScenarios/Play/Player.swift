@@ -97,6 +97,7 @@ struct Player {
         result.events = world.eventCount
         result.reached = world.reached
         result.metFeatures = world.metFeatures
+        result.judged = world.judgedCounts
         if hashesTrace || !result.failures.isEmpty { result.traceHash = TraceHash(of: world.trace).value }
         if !result.failures.isEmpty { result.tail = world.reportTail(400) }
         return result

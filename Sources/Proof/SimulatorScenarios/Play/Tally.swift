@@ -20,6 +20,9 @@ package struct Tally: Sendable {
     package private(set) var certificates: [CertificateClause: Int] = [:]
     /// VMs that were restarted after their host was lost.
     package private(set) var restarts = 0
+    /// The outages that were compared with `history`, and the restarts that were compared with `what-if`.
+    package private(set) var judgedOutages = 0
+    package private(set) var judgedRestarts = 0
 
     /// How many runs reached each clause of the protocol.
     package private(set) var coverage = ClauseCoverage()
@@ -42,6 +45,7 @@ package struct Tally: Sendable {
             certificates[certificate.clause, default: 0] += 1
         }
         restarts = playback.chronicle.lost.count { $0.restart != nil }
+        (judgedOutages, judgedRestarts) = playback.judged
         coverage.add(playback.reached)
         for pair in playback.metFeatures { meetings[pair] = 1 }
     }
@@ -56,6 +60,8 @@ package struct Tally: Sendable {
         fences.merge(other.fences, uniquingKeysWith: +)
         certificates.merge(other.certificates, uniquingKeysWith: +)
         restarts += other.restarts
+        judgedOutages += other.judgedOutages
+        judgedRestarts += other.judgedRestarts
         coverage.add(other.coverage)
         meetings.merge(other.meetings, uniquingKeysWith: +)
     }

@@ -51,7 +51,8 @@ final class StallMonitor: LoopPart {
             )
         }
         let (lastSeen, hasBegun) = (
-            watchedAt ?? order.wallSeconds, [.running, .paused, .leaving].contains(guest.state)
+            watchedAt ?? core?.formerBeatWallSeconds ?? order.wallSeconds,
+            [.running, .paused, .leaving].contains(guest.state)
         )
         guard guest.lateWrites == nil else { return lasts(.crashed, lastSeen - 1, now) }
         guard hasBegun else { return }

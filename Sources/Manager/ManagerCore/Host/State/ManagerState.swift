@@ -83,7 +83,7 @@ package struct ManagerState: Sendable {
     private var beatWrittenAt = MonotonicInstant.distantPast
     private var isBeatDue = false
     /// The last sign of life of the manager's previous run.
-    private var formerBeatWallSeconds: Int64?
+    private(set) var formerBeatWallSeconds: Int64?
     /// Its end is nil if it is that beat.
     private let formerLife: ManagerReport.FormerLife?
 
@@ -294,6 +294,7 @@ package struct ManagerState: Sendable {
         hasDecided =
             decision.changes.isEmpty && !decider.failback.isWaiting && !decider.defersRequests
             && part.sequence?.step == nil && !decider.copies.isWaiting
+            && !part.vms.contains { $0.probationSeconds != nil }
         guard !decision.changes.isEmpty else { return }
         self.part = decision.record
         journal += decision.changes

@@ -25,7 +25,9 @@ struct HostFitness {
 
     /// Uses the newest reports, including those of dead hosts, so what only a dead host had counts as
     /// missing.
-    init(_ reports: [Int: ManagerReport], hosts: [String], record: PoolRecord) {
+    ///
+    /// Only what `living` hosts say of servers counts.
+    init(_ reports: [Int: ManagerReport], hosts: [String], record: PoolRecord, living: Set<Int> = []) {
         let hostCount = hosts.count
         self.hosts = hosts
         facts = (0..<hostCount).map { reports[$0]?.facts }
@@ -49,7 +51,7 @@ struct HostFitness {
             gaps.cpuModels.removeAll(where: nowhere.cpuModels.contains)
             return gaps
         }
-        for (row, places) in facts.compactMap({ $0?.servedBy }).joined()
+        for (row, places) in living.sorted().compactMap({ reports[$0]?.facts?.servedBy }).joined()
         where row < hostCount && hosts.count(where: { !$0.isEmpty }) > 1 {
             for place in places { servers[place] = row }
         }

@@ -8,7 +8,11 @@ extension RecordTransaction {
     mutating func noteFailures() {
         for loss in input.liveset.losses { noteFailure(of: loss.index, life: loss.number) }
         for row in input.liveset.rows {
-            if let former = input.reports[row]?.formerFailure { noteFailure(of: row, life: former.life) }
+            // A host can boot before the pool is done with its former life.
+            guard let life = input.reports[row]?.formerFailure?.life,
+                input.liveset.members[row] ?? 0 > life || !input.liveset.liveset.contains(row)
+            else { continue }
+            noteFailure(of: row, life: life)
         }
         for var failure in record.ledger.failures where failure.backAt == nil {
             guard let row = input.liveset.hosts.firstIndex(of: failure.host),
@@ -37,12 +41,16 @@ extension RecordTransaction {
                     ?? TimeRange(record.ledger.outagesSince ?? input.wallSeconds, input.wallSeconds)
             )
         if known == nil { failure.number = (all.last?.number ?? 0) + 1 }
-        if failure.cause == .silent { failure.cause = HostFailure.Cause(seen) }
+        if [.silent, .crashed, .fenced].contains(failure.cause), HostFailure.Cause(seen) != .silent {
+            failure.cause = HostFailure.Cause(seen)
+        }
         if failure.cause == .silent, let former = input.reports[row]?.formerFailure, former.life == life {
             failure.cause = former.wasFenced ? .fenced : .crashed
         }
         // A slot keeps last words through later lives.
-        if let words = seen?.lastWords, !all.contains(where: { $0.lastWords == words }) {
+        if let words = seen?.lastWords, failure.lastWords == nil, failure.backAt == nil,
+            ![.silent, .crashed].contains(failure.cause), !all.contains(where: { $0.lastWords == words })
+        {
             failure.lastWords = words
         }
         if failure != known { add(.failure(failure, limit: input.budget.failureLimit)) }

@@ -17,7 +17,12 @@ struct RecordTransaction {
     init(_ input: DecisionInput) {
         self.input = input
         evidence = Evidence(liveset: input.liveset, reports: input.reports, mutation: input.mutation)
-        fitness = HostFitness(input.reports, hosts: input.liveset.hosts, record: input.record)
+        fitness = HostFitness(
+            input.reports,
+            hosts: input.liveset.hosts,
+            record: input.record,
+            living: input.liveset.liveset
+        )
         record = input.record
         record.version = input.record.version.next
         for index in record.vms.indices where record.vms[index].startOrders.count > 1 {

@@ -20,6 +20,15 @@ extension RestartDecider {
         let ordered =
             now - max(pacing.age(of: order.orderID, now: input.now).nanoseconds, seconds * 1_000_000_000)
         var reached = loss.lastSignAtNanoseconds
+        // A host that rebooted quickly was never missed; its manager's last beat says when it went.
+        if reached >= loss.noticedAtNanoseconds,
+            let outage = input.record.ledger.outages.last(where: { $0.vm == vm.name && $0.ended == nil })
+        {
+            reached = min(
+                reached,
+                now - min(max(input.wallSeconds - outage.began.latest, 0), 86_400) * 1_000_000_000
+            )
+        }
         func phase(until end: Int64) -> Int {
             defer { reached = max(reached, end) }
             return Int(max(end - reached, 0) / 1_000_000)

@@ -66,15 +66,22 @@ extension RecordTransaction {
         else { return }
         var outage = newOutage(of: vm, stall.cause, on: host, stall.began)
         outage.hasStopped = false
-        if let last = record.ledger.outages.last(where: { $0.vm == vm.name }) {
-            if last.ended == nil, last.began == stall.began {
-                outage.number = last.number
-            } else if last.ended?.latest ?? .max >= stall.ended?.earliest ?? .max,
-                last.began.earliest <= stall.began.latest || last.ended == nil
-            {
-                // That outage covers it.
+        let known = record.ledger.outages.filter { $0.vm == vm.name }
+        if let open = known.last(where: { $0.ended == nil }) {
+            // An outage that is open covers all that follows its begin.
+            if open.began == stall.began {
+                outage.number = open.number
+            } else if stall.ended?.earliest ?? .max >= open.began.earliest {
                 return
             }
+        }
+        // A new manager reports its daemon's last isolation again.
+        if let end = stall.ended,
+            known.contains(where: {
+                $0.began.earliest <= stall.began.latest && $0.ended?.latest ?? .min >= end.earliest
+            })
+        {
+            return
         }
         outage.ended = stall.ended
         outage.nextHost = stall.ended.map { _ in name(host) }
@@ -105,6 +112,12 @@ extension RecordTransaction {
 
     private func outage(of vm: VMEntry, lost order: StartOrder) -> VMOutage {
         var began = end(of: order.host, life: order.number) ?? TimeRange(order.wallSeconds, input.wallSeconds)
+        // The manager of a host that has withdrawn goes on, and has seen the end itself.
+        if let result = input.reports[order.host]?.result(of: order.orderID), let end = result.wallSeconds,
+            end < began.earliest
+        {
+            began = TimeRange(min(result.lastSeenAt ?? order.wallSeconds, end - 2), end)
+        }
         // Nobody has seen the VM run since its manager fell silent.
         if let beat = lastBeat(of: order.host, life: order.number), beat < began.earliest - 5 {
             began.earliest = beat

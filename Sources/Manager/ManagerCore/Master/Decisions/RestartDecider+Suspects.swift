@@ -12,26 +12,33 @@ extension VMEntry {
 }
 
 extension RecordTransaction {
+    private var window: Int { record.settings.suspectSeconds ?? RecordSettings.defaultSuspectSeconds }
+
+    /// Clears the suspects that have run for long enough.
+    mutating func clearSuspects() {
+        for vm in record.vms where vm.probationSeconds != nil {
+            // A host's death shows only later, so its last sign of life is the measure.
+            let lived = vm.startOrders.first.map {
+                (lastBeat(of: $0.host, life: $0.number) ?? 0) - $0.wallSeconds
+            }
+            if !vm.isWantedOn || lived ?? 0 > window { amend(vm.name) { $0.suspicion = nil } }
+        }
+    }
+
     /// Counts a host's death against a VM that it ran, and holds the VM at the third in a row.
     mutating func suspect(_ vm: VMEntry, lost order: StartOrder) {
-        let window = record.settings.suspectSeconds ?? RecordSettings.defaultSuspectSeconds
+
         guard window > 0, let diedAt = unexplainedDeath(of: order) else {
             return amend(vm.name) { $0.suspicion = nil }
         }
         // The order came too late to be carried out.
         guard order.wallSeconds <= diedAt else { return }
         let (host, seconds) = (name(order.host), diedAt - order.wallSeconds)
-        let earlier = seconds <= window && vm.suspicion?.hosts.last != host ? vm.suspicion?.hosts ?? [] : []
-        let hasLaterSuspect =
-            earlier.count >= 2
-            && input.record.vms.contains { other in
-                other.probationSeconds != nil
-                    && other.startOrders.contains {
-                        $0.host == order.host && $0.wallSeconds > order.wallSeconds
-                            && $0.wallSeconds <= diedAt
-                    }
-            }
-        guard earlier.count >= 2, !hasLaterSuspect else {
+        let isRestart = ![.moved, .found].contains(order.cause)
+        let earlier = seconds <= window && isRestart ? vm.suspicion?.hosts ?? [] : []
+        // A host that dies twice may be at fault itself.
+        guard earlier.last != host else { return }
+        guard earlier.count >= 2, likeliestSuspect(on: order.host, diedAt: diedAt) == vm.name else {
             return amend(vm.name) {
                 $0.suspicion = VMEntry.Suspicion(hosts: earlier.suffix(1) + [host], seconds: seconds)
             }
@@ -41,6 +48,16 @@ extension RecordTransaction {
             $0.holds.add(hold)
             $0.suspicion = nil
         }
+    }
+
+    /// The suspect whose time on the host is most like that before the former death.
+    private func likeliestSuspect(on host: Int, diedAt: Int64) -> String? {
+        input.record.vms.compactMap { vm -> (Int64, String)? in
+            guard let former = vm.suspicion, vm.probationSeconds != nil, let order = vm.startOrders.first,
+                order.host == host, order.wallSeconds <= diedAt
+            else { return nil }
+            return (abs(diedAt - order.wallSeconds - former.seconds), vm.name)
+        }.min(by: <)?.1
     }
 
     /// When the order's host died at the latest; nil if that has a known cause, or others died with it.

@@ -124,6 +124,7 @@ package struct RestartDecider: Sendable {
         comeBack(&transaction)
         transaction.extendPoolShutdown()
         transaction.holdStrandedVMs()
+        transaction.clearSuspects()
 
         // VMs that are down get free memory before VMs that only move. A failback asks for a move,
         // and a shutdown stops the VMs that could not move.
