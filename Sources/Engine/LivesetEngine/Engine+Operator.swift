@@ -76,13 +76,10 @@ extension Engine {
             return takeLockRequest(claims: request == .claimMaster)
         case .viewShown(let epoch): if epoch == adopted.epoch { joinsWaitUntil = .distantPast }
         case .configure(let change): return takeChange(change)
-        case .configured(let id):
-            configuration = id
-            return .accepted
+        case .configured(let id): configuration = id
         case .giveUp: return stop(.crashLoop, now: now, into: &orders)
         case .fenceForToolstack: return stop(.toolstackFailed, now: now, into: &orders)
         case .fenceForGuest(let hasLostDisk):
-            guard life == .member else { return .wrongPhase }
             return stop(hasLostDisk ? .guestDiskLost : .guestWriteHung, now: now, into: &orders)
         case .shutDown: return stop(.operatorRequest, isShutdown: true, now: now, into: &orders)
         case .linksLost(let areLost): hasNoLinks = areLost

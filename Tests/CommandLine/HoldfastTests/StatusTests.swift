@@ -39,7 +39,7 @@ struct StatusTests {
         Weakness(words: "still enabling") { $0.poolState = .enabling },
         Weakness(words: "high availability is off") { $0.poolState = .disabled },
         Weakness(words: "watchdog is not armed") { $0.fencing.isArmed = false },
-        Weakness(words: "no lease") { $0.lease.ground = .none },
+        Weakness(words: "about to fence itself") { $0.lease.ground = .none },
         Weakness(words: "/srv/statefile cannot be used") { $0.statefile.isLive = false },
         Weakness(words: "over 10.0.0.2:3260 has failed") { report in
             var path = StatefilePathReport()

@@ -99,15 +99,14 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
         #expect(report.paths[0].failureCount == 1)
     }
 
-    @Test func withoutItsStatefileTheHostSaysSoInTheWordsOfTheProtocol() throws {
+    @Test func withoutItsStatefileTheHostSaysSoInPlainWords() throws {
         var facts = try facts(nil)
         facts.statefileError = "open /srv/statefile: No such file or directory (ENOENT)"
         let report = StatusReport(facts)
         #expect(report.joinObstacle?.obstacle == .noStatefile)
         #expect(
             report.joinObstacle?.sentence
-                == "The host could not join the liveset because the HA daemon could not access the heartbeat"
-                + " disk."
+                == "The host has not read the statefile yet."
         )
         #expect(report.statefile.error?.contains("ENOENT") == true)
         #expect(report.host == "lab1")

@@ -65,7 +65,7 @@ struct EmptyingTests {
         reboot(1, &lab)
         lab.lose(2)
         #expect(
-            lab.pool.record.sequence?.outcome?.message == "lab2 is not rebooted: lab3 is not in the liveset"
+            lab.pool.record.sequence?.outcome?.message == "lab2 is not rebooted: lab3 is out of the pool"
         )
         #expect(!lab.pool.record.isInMaintenance(1))
     }
@@ -154,10 +154,22 @@ struct EmptyingTests {
     }
 
     @Test("an outage ends when the operator stops a VM that a disk error has paused")
-    func stoppedWhilePaused() {
+    func stoppedWhilePaused() throws {
         var lab = RunningPool(["a": (0, 100)])
         lab.pool.reports[0]?.running[0].state = .paused
-        lab.pool.reports[0]?.running[0].pause = .diskError
+        lab.pool.reports[0]?.running[0].stall = .diskError
+        let vm = try #require(lab.pool.record.vm("a"))
+        var report = HypervisorReport()
+        report.stalls = [
+            GuestStall(
+                number: 1,
+                uuid: vm.uuid,
+                orderID: vm.startOrders[0].orderID,
+                cause: .diskError,
+                began: TimeRange(1000, 1001)
+            )
+        ]
+        lab.pool.reports[0]?.hypervisor = report
         lab.wait(1)
         lab.ask(.stop(name: "a", isForced: true))
         lab.pool.end("a", outcome: .stopped)

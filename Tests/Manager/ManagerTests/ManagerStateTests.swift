@@ -208,7 +208,7 @@ struct ManagerStateTests {
             Issue.record("not killed")
             return
         }
-        #expect(why.contains("incarnation 2"))
+        #expect(why.contains("last dropped out"))
         let leftoverCount = orders.actions(listed).count
         #expect(leftoverCount == 1)
         liveset.isFencing = true

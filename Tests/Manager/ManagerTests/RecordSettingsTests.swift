@@ -22,6 +22,7 @@ struct RecordSettingsTests {
             "on-guest-storage-loss": "wait", "protect-new-vms": "true", "shutdown-limit": "50s",
             "on-uplink-loss": "stay",
             "test-failover-after": "never", "acknowledged-warnings": "softdog",
+            "host-crash-window": "off", "floating-addresses": "10.0.0.9",
         ])
         change.alerts = mail(to: "a@x")
         #expect(Set(change.settings.keys) == Set(RecordSettings.keys))

@@ -55,7 +55,7 @@ struct RestartDeciderTests {
             pool.decide(&decider)
         }
         #expect(pool.place("db") == 1)
-        #expect(pool.record.vm("db")?.note.contains("is not certified dead") == true)
+        #expect(pool.record.vm("db")?.note.contains("is not fenced yet") == true)
     }
 
     @Test("with the certificate it is restarted elsewhere, and the ledger holds the certificate")
@@ -72,7 +72,7 @@ struct RestartDeciderTests {
         let ordered = pool.record.ledger.entries.last { $0.kind == .ordered }
         #expect(ordered?.proofs.first?.boundMilliseconds == 21_000)
         #expect(
-            ordered?.text.contains("lab2 (incarnation 1) is certified dead [lease-expiry] by lab1") == true
+            ordered?.text.contains("lab2 stopped answering") == true
         )
     }
 
@@ -278,7 +278,7 @@ struct RestartDeciderTests {
         pool.decide(&decider)
         #expect(
             pool.record.vm("big")?.note
-                == "needs 900 MiB; lab1 has 300 MiB free, lab2: is not in the liveset, lab3 has 300 MiB free"
+                == "needs 900 MiB; lab1 has 300 MiB free, lab2: is out of the pool, lab3 has 300 MiB free"
         )
         #expect(pool.place("small") == 2)
     }
@@ -334,7 +334,7 @@ struct RestartDeciderTests {
         pool.liveset.members[1] = 2
         pool.decide(&decider)
         #expect(pool.startOrder("db")?.number == 1)
-        #expect(pool.record.vm("db")?.note.contains("is not certified dead") == true)
+        #expect(pool.record.vm("db")?.note.contains("is not fenced yet") == true)
         pool.reports[1] = PoolFixture.report(1, number: 2, epoch: pool.liveset.epoch)
         pool.reports[1]?.hypervisor = HypervisorReport()
         pool.reports[1]?.hypervisor?.hasRecalled = true

@@ -145,7 +145,7 @@ struct UnmanagedGuestTests {
         var request = Registration.sample(name: "web", memoryMiB: 100, definition: "x")
         request.isStarted = false
         let answer = pool.ask(request, with: &decider)
-        #expect(answer?.text == "registered; it runs on lab3 already, and keeps running there")
+        #expect(answer?.text == "added; it runs on lab3 already, and keeps running there")
         #expect(pool.place("web") == 2)
         #expect(pool.record.vm("web")?.isWantedOn == true)
     }

@@ -99,7 +99,7 @@ struct VocabularyTests {
         // Only fence agents, loops and XAPI's scripts send these, and `holdfast-sim` runs them.
         let sentByPrograms = [
             "confirmRemovedOff", "configure", "configured", "linksLost", "viewShown", "restart", "gate",
-            "allAbandoned",
+            "allAbandoned", "fenceForGuest",
         ]
         for request in requests where !sentByPrograms.contains(request) {
             let isSaid = Words.request.pairs.contains { "\($0.value)" == request }

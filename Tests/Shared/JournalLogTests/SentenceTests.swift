@@ -165,12 +165,11 @@ private func freshStatus() -> EngineStatus {
         #expect(EventRecord(announcement, in: context).sentence.contains("'xe pool-ha-enable'"))
     }
 
-    @Test func noStatefileIsReportedInTheWordsOfTheProtocol() {
+    @Test func noStatefileIsReportedInPlainWords() {
         let record = record(.waitingToJoin(.noStatefile, HostSet()))
         #expect(
             record.sentence
-                == "The host could not join the liveset because the HA daemon could not access the heartbeat"
-                + " disk."
+                == "The host has not read the statefile yet."
         )
         #expect(record.fields["REASON"] == "no-statefile")
     }

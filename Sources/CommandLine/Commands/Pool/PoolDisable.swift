@@ -42,13 +42,16 @@ struct PoolDisable: ParsableCommand {
     }
 
     /// Waits for the hosts, or a `ha-enable` right after this command would find the pool still on.
-    private func outcome() throws(CommandFailure) -> String {
+    private func outcome() -> String {
         let clock = BootClock()
         let deadline = clock.now() + .seconds(10)
         while true {
-            let status = try connection.ask(.daemon, StatusCommand())
-            let armed = status.hosts.filter { $0.phase == .member && status.sees($0) }.map(\.name)
-            if status.poolState == .disabled, armed.isEmpty { return "high availability is off" }
+            // The request was taken, so a daemon that restarts now is no error.
+            if let status = try? connection.ask(.daemon, StatusCommand()), status.poolState == .disabled,
+                !status.hosts.contains(where: { $0.phase == .member && status.sees($0) })
+            {
+                return "high availability is off"
+            }
             guard clock.now() < deadline else {
                 return "the request stands, but not every host has disarmed yet; see 'holdfast status'"
             }

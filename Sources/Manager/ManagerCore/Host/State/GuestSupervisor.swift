@@ -103,10 +103,10 @@ struct GuestSupervisor {
         if guest.state != .running || guest.pause != nil || seen.lostDisk != nil || seen.isHypervisorDown {
             state.excusedAt = now
         }
-        let patience = policy.heartbeatSeconds ?? 0
+        let agentSeconds = policy.heartbeatSeconds ?? 0
         state.lacksAgent =
-            patience > 0 && seen.guestAgentAnsweredAt == nil
-            && now - state.excusedAt > .milliseconds((readySeconds + patience) * 1000)
+            agentSeconds > 0 && seen.guestAgentAnsweredAt == nil
+            && now - state.excusedAt > .milliseconds((readySeconds + agentSeconds) * 1000)
         state.strandedSince = seen.lostDisk != nil && seen.hasRefuge ? state.strandedSince ?? now : nil
         let isFailing =
             guest.pause == .diskError && guest.hasFailedIO && seen.lostDisk == nil && seen.hasStatefile
