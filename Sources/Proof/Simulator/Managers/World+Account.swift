@@ -14,6 +14,8 @@ struct TrueAccount {
         let runs: [UInt32]
         let began: Double
         var ended = Double.infinity
+        /// The pool was whole some time after its end, and its host had not restarted anything.
+        var wasReportable = false
     }
 
     struct Forecast {
@@ -103,10 +105,20 @@ extension World {
         )
     }
 
+    /// Notes the stalls that have had the time and a way to reach the record.
+    func noteReportableStalls(on host: SimulatedHost) {
+        for (index, outage) in account.outages.enumerated()
+        where outage.host === host && !outage.wasReportable && (12...20).contains(seconds - outage.ended) {
+            account.outages[index].wasReportable =
+                outage.runs == [host.managerRun, host.runNumber] && seconds - account.disturbedAt > 10
+                && isWhole && account.unwatched.isEmpty && hosts.allSatisfy { $0.path == .healthy }
+        }
+    }
+
     /// Only its host sees a stall, and has it in memory until it reaches the statefile.
     private func mustBeKnown(_ outage: TrueAccount.Outage) -> Bool {
         guard outage.cause == .isolated || outage.cause == .diskLost else { return true }
-        return outage.runs == [outage.host.managerRun, outage.host.runNumber]
+        return (outage.wasReportable || outage.runs == [outage.host.managerRun, outage.host.runNumber])
             && !account.unwatched.contains(outage.host.index)
             && (outage.cause == .isolated || outage.ended - outage.began > 5)
     }

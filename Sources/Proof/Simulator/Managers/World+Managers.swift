@@ -136,6 +136,7 @@ extension World {
         let next = host.clock.worldTime(of: manager.loop.turn())
         checkHeadline(on: host)
         checkForecast()
+        noteReportableStalls(on: host)
         if manager.loop.ownsRecordArea { manager.store.start() }
         scheduleManager(
             host,

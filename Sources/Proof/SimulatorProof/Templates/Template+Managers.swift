@@ -39,7 +39,7 @@ extension Template {
             guard let host = world.places(ofVM: 0).first else { return }
             for fault in [ManagerFault.stallDisks, .resumeDisks] {
                 world.strike(fault, on: host)
-                world.run(for: .seconds(15))
+                world.run(for: .seconds(20))
             }
             world.disturb { world.powerOff(host) }
             world.run(for: .seconds(30))

@@ -154,8 +154,10 @@ extension RestartDecider {
         case .moved, .orderVoid: preferred = vm.release?.host
         case .hostLost, .failedStart: preferred = nil
         }
-        guard vm.release?.cause == .crashed, vm.search == nil, let last = vm.release?.host,
-            transaction.keepsDying(vm, on: last)
+        // Only another host shows whether the VM or its last host is at fault.
+        guard vm.search == nil, let last = vm.release?.host,
+            vm.release?.cause == .hostLost && vm.probationSeconds != nil
+                || vm.release?.cause == .crashed && transaction.keepsDying(vm, on: last)
         else { return transaction.need(of: vm, preferred: preferred, barred: barred) }
         var need = transaction.need(of: vm, barred: barred)
         need.avoided.insert(HostIndex(last))

@@ -36,8 +36,7 @@ extension RecordTransaction {
         let (host, seconds) = (name(order.host), diedAt - order.wallSeconds)
         let isRestart = ![.moved, .found].contains(order.cause)
         let earlier = seconds <= window && isRestart ? vm.suspicion?.hosts ?? [] : []
-        // A host that dies twice may be at fault itself.
-        guard earlier.last != host else { return }
+
         guard earlier.count >= 2, likeliestSuspect(on: order.host, diedAt: diedAt) == vm.name else {
             return amend(vm.name) {
                 $0.suspicion = VMEntry.Suspicion(hosts: earlier.suffix(1) + [host], seconds: seconds)
