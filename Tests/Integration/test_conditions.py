@@ -63,11 +63,11 @@ def test_a_vm_without_another_host_is_not_protected(pool):
 @pytest.mark.pool(kind=Pool, vms=1)
 def test_a_vm_that_is_down_and_an_acknowledged_warning(pool):
     pool.wait_until_whole()
-    assert "One heartbeat network" in pool.holdfast("status").stdout
+    assert "one heartbeat network" in pool.holdfast("status").stdout
     code, = (one["code"] for one in pool.conditions() if "ne heartbeat network" in one["text"])
     pool.refuses("is not a list of the codes of warnings", "pool", "set", "acknowledged-warnings=no-hook", "--yes")
     pool.holdfast("pool", "set", f"acknowledged-warnings={code}", "--yes")
-    within(20, "it leaves the first screen", lambda: "One heartbeat network" not in pool.holdfast("status", on="lab2").stdout)
+    within(20, "it leaves the first screen", lambda: "one heartbeat network" not in pool.holdfast("status", on="lab2").stdout)
     assert code in pool.holdfast("status", "--verbose").stdout
     assert code not in pool.holdfast("pool", "check", check=False).stdout
     Guest(pool, "broken", "<interface type='bridge'><source bridge='none'/></interface>").enter()

@@ -63,6 +63,15 @@ struct AccountTests {
         #expect(pool.place("db") != nil && codes.isEmpty)
     }
 
+    @Test("a death counts also if the host's reboot proves it before the next view")
+    mutating func quickReboot() throws {
+        pool.record.update("db") { $0.suspicion = .init(hosts: ["lab4", "lab5"], seconds: 0) }
+        pool.certify(try #require(pool.place("db")))
+        pool.liveset.certificates[0].clause = .newBoot
+        settle()
+        #expect(pool.place("db") == nil && codes == [.vmHalted])
+    }
+
     @Test("deaths that have a cause, or come late, do not count against a VM", arguments: [true, false])
     mutating func innocent(hasCause: Bool) throws {
         pool.reports[0]?.totalMiB = 200

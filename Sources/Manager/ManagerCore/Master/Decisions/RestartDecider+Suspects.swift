@@ -9,6 +9,9 @@ extension VMEntry {
     var probationSeconds: Int? {
         suspicion.flatMap { $0.hosts.count < 2 ? nil : Int(min($0.seconds + 10, 60)) }
     }
+
+    /// Whether two different hosts have died under the VM; one that dies twice may be at fault itself.
+    fileprivate var startsAlone: Bool { Set(suspicion?.hosts ?? []).count > 1 }
 }
 
 extension RecordTransaction {
@@ -27,7 +30,6 @@ extension RecordTransaction {
 
     /// Counts a host's death against a VM that it ran, and holds the VM at the third in a row.
     mutating func suspect(_ vm: VMEntry, lost order: StartOrder) {
-
         guard window > 0, let diedAt = unexplainedDeath(of: order) else {
             return amend(vm.name) { $0.suspicion = nil }
         }
@@ -36,7 +38,6 @@ extension RecordTransaction {
         let (host, seconds) = (name(order.host), diedAt - order.wallSeconds)
         let isRestart = ![.moved, .found].contains(order.cause)
         let earlier = seconds <= window && isRestart ? vm.suspicion?.hosts ?? [] : []
-
         guard earlier.count >= 2, likeliestSuspect(on: order.host, diedAt: diedAt) == vm.name else {
             return amend(vm.name) {
                 $0.suspicion = VMEntry.Suspicion(hosts: earlier.suffix(1) + [host], seconds: seconds)
@@ -51,12 +52,15 @@ extension RecordTransaction {
 
     /// The suspect whose time on the host is most like that before the former death.
     private func likeliestSuspect(on host: Int, diedAt: Int64) -> String? {
-        input.record.vms.compactMap { vm -> (Int64, String)? in
+        let suspects = input.record.vms.compactMap { vm -> (misfit: Int64, vm: VMEntry)? in
             guard let former = vm.suspicion, vm.probationSeconds != nil, let order = vm.startOrders.first,
                 order.host == host, order.wallSeconds <= diedAt
             else { return nil }
-            return (abs(diedAt - order.wallSeconds - former.seconds), vm.name)
-        }.min(by: <)?.1
+            return (abs(diedAt - order.wallSeconds - former.seconds), vm)
+        }
+        // Suspects that started together cannot be told apart.
+        return suspects.filter { $0.vm.startsAlone || suspects.count == 1 }.map { ($0.misfit, $0.vm.name) }
+            .min(by: <)?.1
     }
 
     /// When the order's host died at the latest; nil if that has a known cause, or others died with it.
@@ -64,12 +68,18 @@ extension RecordTransaction {
         guard !input.isForecast else {
             return input.suspectsVMs ? max(input.wallSeconds, order.wallSeconds) : nil
         }
-        guard let seen = loss(of: order.host, life: order.number), seen.storageLostAtNanoseconds == nil,
-            HostFailure.Cause(seen) == .silent,
+        let diedAt = end(of: order.host, life: order.number)?.latest ?? input.wallSeconds
+        guard let seen = loss(of: order.host, life: order.number) else {
+            // A quick reboot proves a member's death before any view records the loss.
+            let dead = input.liveset.members.filter { input.liveset.certificate(for: $0, number: $1) != nil }
+            let proof = input.liveset.certificate(for: order.host, number: order.number)
+            return dead == [order.host: order.number] && proof?.clause == .newBoot ? diedAt : nil
+        }
+        guard seen.storageLostAtNanoseconds == nil, HostFailure.Cause(seen) == .silent,
             !input.liveset.failed.contains(where: { $0.removedIn == seen.removedIn }),
             input.liveset.losses.count(where: { $0.removedIn == seen.removedIn }) == 1
         else { return nil }
-        return end(of: order.host, life: order.number)?.latest
+        return diedAt
     }
 
     /// Whether the VM had crashed twice on that host within a day, before it did now.
@@ -84,7 +94,7 @@ extension RecordTransaction {
 extension RestartDecider {
     /// The suspects that must wait: they start after all other VMs, and one by one.
     mutating func waitingSuspects(among placed: [VMEntry], _ transaction: RecordTransaction) -> [VMEntry] {
-        let suspects = placed.filter { $0.probationSeconds != nil }.sorted { $0.rank < $1.rank }
+        let suspects = placed.filter(\.startsAlone).sorted { $0.rank < $1.rank }
         guard !suspects.isEmpty, suspects.count == placed.count else { return suspects }
         let input = transaction.input
         for vm in transaction.record.vms {
