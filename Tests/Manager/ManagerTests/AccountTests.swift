@@ -68,6 +68,8 @@ struct AccountTests {
         pool.record.update("db") { $0.suspicion = .init(hosts: ["lab4", "lab5"], seconds: 0) }
         pool.certify(try #require(pool.place("db")))
         pool.liveset.certificates[0].clause = .newBoot
+        // The master first waits for the report of the new boot.
+        settle(seconds: 30)
         settle()
         #expect(pool.place("db") == nil && codes == [.vmHalted])
     }
