@@ -105,7 +105,7 @@ package struct ManagerReport: Codable, Hashable, Sendable {
 
     package struct FormerLife: Codable, Hashable, Sendable {
         package var number: UInt32
-        /// Its last beat, in seconds since 1970.
+        /// When it last ran guests, or its last beat, in seconds since 1970.
         package var endedAt: Int64?
     }
 

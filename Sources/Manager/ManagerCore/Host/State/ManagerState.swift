@@ -122,8 +122,11 @@ package struct ManagerState: Sendable {
         beat = previous?.report.beat ?? 0
         formerBeatWallSeconds = previous?.report.beatWallSeconds
         formerLife = previous.flatMap {
-            $0.report.boot != boot && $0.report.number != 0
-                ? .init(number: $0.report.number) : $0.report.formerLife
+            let former = $0.report
+            guard former.boot != boot, former.number != 0 else { return former.formerLife }
+            // The manager of a host that has withdrawn beats on after its guests have ended.
+            let endedAt = former.running.isEmpty ? former.results.compactMap(\.wallSeconds).max() : nil
+            return .init(number: former.number, endedAt: endedAt)
         }
         part = previous?.master
     }
