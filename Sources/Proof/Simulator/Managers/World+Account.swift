@@ -154,13 +154,16 @@ extension World {
         account.disturbedAt = seconds
     }
 
-    /// Asks a pool that calls itself protected what it promises for the death that follows.
+    /// Asks a healthy pool what it promises for the death that follows.
     func forecastDeath(of victim: SimulatedHost) {
+        // The swarm's pools have a spare row and rules; a forecast has to allow for both.
+        let foreseen: Set = ["host-absent", "vm-at-risk", "rule-broken"]
         guard account.forecast.take() == nil, hasManagers, account.isPlayed,
             seconds - account.disturbedAt > 5, clones.isEmpty, isWhole, areGuestsPlaced,
-            hosts.allSatisfy({
+            hosts.filter({ $0.phase == .member }).allSatisfy({
                 $0.manager?.isStopped == false && $0.hypervisor?.failsNextStart == false
-                    && $0.triggers.isEmpty && codesAgainstProtection(on: $0.index.row) == []
+                    && $0.triggers.isEmpty
+                    && codesAgainstProtection(on: $0.index.row)?.allSatisfy(foreseen.contains) == true
             }),
             let view = victim.manager?.loop.publishedView, view.record?.version == newestRecord?.version,
             view.record?.vms.allSatisfy({ $0.moveTo == nil }) == true,
@@ -183,10 +186,9 @@ extension World {
     private var standingForecast: TrueAccount.Forecast? {
         guard let forecast = account.forecast else { return nil }
         let isAlone = hosts.allSatisfy {
-            $0 === forecast.victim
-                ? !$0.hasPower
-                : $0.phase == .member && $0.path == .healthy
-                    && $0.number.rawValue == forecast.members[$0.index.row]
+            guard $0 !== forecast.victim else { return !$0.hasPower }
+            guard let number = forecast.members[$0.index.row] else { return $0.phase != .member }
+            return $0.phase == .member && $0.path == .healthy && $0.number.rawValue == number
         }
         if !isAlone { account.forecast = nil }
         return account.forecast

@@ -32,6 +32,8 @@ extension FaultSource {
             fault(.powerOff, victim, after: delay)
             fault(.powerOn, victim, after: delay + timing.certainlyDead + length())
         }
+        // WHAT-IF judges only a death that nothing disturbs, which a mix of faults hardly ever has.
+        if Set(kinds) == [.rules] { pause(calm + timing.certainlyDead * 4) }
     }
 
     mutating func hungWrite(_ host: HostSet) {

@@ -9,7 +9,7 @@ struct FaultSource {
     /// The world's initial settings.
     let settings: WorldSettings
     var chance: SeededRandom
-    private let kinds: [SwarmFault]
+    let kinds: [SwarmFault]
     /// What the operator of this seed does by hand; empty until it is first needed.
     var habits: [HandAction] = []
     /// What was drawn, in the order of drawing.
