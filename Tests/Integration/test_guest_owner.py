@@ -6,7 +6,7 @@ import time
 import pytest
 
 from lab import happens, run, within
-from lab.guest import FileGuest, Guest, disk_xml
+from lab.guest import ARRAY, FileGuest, Guest, disk_xml
 from lab.pool import EmptyPool
 
 pytestmark = pytest.mark.pool(kind=EmptyPool)
@@ -268,8 +268,8 @@ def test_the_hook_alone_knows_odd_names(pool):
     odd = FileGuest(pool, "odd", disk=FileGuest(pool, "x").new_disk().rename(pool.shared / "R&D.img")).without_locks()
     odd.xml = odd.xml.replace("R&D", "R&amp;D")
     net = FileGuest(pool, "net")
-    pool.spawn(*pool.on_network("lab1"), "qemu-nbd", "-f", "raw", "--persistent", "--shared=0", "-p", 10900, net.disk)
-    net.set_source("network", f"<source protocol='nbd'><host name='{pool.address('lab1')}' port='10900'/></source>")
+    pool.spawn(*pool.on_array, "qemu-nbd", "-f", "raw", "--persistent", "--shared=0", "-p", 10900, net.disk)
+    net.set_source("network", f"<source protocol='nbd'><host name='{ARRAY}' port='10900'/></source>")
     for guest in odd, net:
         guest.at_work("lab2")
     time.sleep(4)

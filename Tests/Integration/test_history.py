@@ -138,3 +138,17 @@ def test_all_four_cables(pool):
         assert outage["ended"]["earliest"] - 3 <= ended <= outage["ended"]["latest"] + boot + 3, (outage, began, ended)
         told.remove(outage)
     assert all(one["ended"]["earliest"] - one["began"]["latest"] <= 3 for one in told), "the history has an outage that never was"
+
+
+@pytest.mark.pool(vms=1)
+def test_a_pause_outlives_a_manager_without_the_statefile(pool):
+    guest = pool.lab_vms["vm-db"]
+    host = guest.host
+    pool.lose_statefile(host)
+    pool.virsh(host, "suspend", guest.uuid)
+    time.sleep(6)
+    pool.virsh(host, "resume", guest.uuid)
+    time.sleep(3)
+    pool.fault("kill-manager", host)
+    pool.heal()
+    within(60, "the history has the pause", lambda: [one["cause"] for one in outages(pool) if "ended" in one] == ["paused"])

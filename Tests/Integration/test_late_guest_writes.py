@@ -10,7 +10,7 @@ import pytest
 
 from lab import Broken, expect, run, within
 from lab.commands import shared_mount
-from lab.guest import FileGuest
+from lab.guest import ARRAY, FileGuest
 from lab.pool import EmptyPool
 
 pytestmark = pytest.mark.pool(kind=EmptyPool)
@@ -40,17 +40,17 @@ def force_shutdown(pool, guest, before=lambda: None):
 
 def test_forced_shutdown_with_a_write_in_a_socket(pool):
     """A host has lost its guest's NBD server. It issues no tombstone, and resets [WRITE-3]."""
-    guest, address = FileGuest(pool, "on-nbd").on_ide(), pool.address("lab1")
-    pool.spawn(*pool.on_network("lab1"), "qemu-nbd", "--persistent", "--shared=0", "-f", "raw", "-x", "disk", "-b", address,
+    guest, address = FileGuest(pool, "on-nbd").on_ide(), ARRAY
+    pool.spawn(*pool.on_array, "qemu-nbd", "--persistent", "--shared=0", "-f", "raw", "-x", "disk", "-b", address,
                guest.disk, stderr=subprocess.DEVNULL)
     guest.set_source("network", f"<source protocol='nbd' name='disk'><host name='{address}'/></source>")
     guest.at_work("lab3")
     pool.may_reset("lab3")
     force_shutdown(pool, guest, lambda: run(
-        *pool.on_network("lab1"), "nft", "add table ip nbd; add chain ip nbd in { type filter hook input priority 0; };"
-        f"add rule ip nbd in ip saddr {pool.address('lab3')} tcp dport 10809 drop"))
+        *pool.on_array, "nft", "add table ip nbd; add chain ip nbd in { type filter hook input priority 0; };"
+        "add rule ip nbd in ip saddr 10.77.1.3 tcp dport 10809 drop"))
     expect(pool.resets() == ["lab3"], "lab3 was reset")
-    run(*pool.on_network("lab1"), "nft", "delete table ip nbd")
+    run(*pool.on_array, "nft", "delete table ip nbd")
     keeps_its_records(guest, 40)
 
 

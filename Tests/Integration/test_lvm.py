@@ -68,7 +68,7 @@ def test_stale_volumes(pool):
     assert b.refresh("/dev/ubda") == "/dev/ubda"
     a.shell("lvm lvcreate -y -n new -L 8M vg")
     b.shell(f"{b.probe} contract /dev/vg/new LVMBackend /dev/vg/none")
-    b.shell(f"{b.probe} contract /dev/ubda DeviceBackend /dev/ubdz")
+    b.shell(f"{b.probe} contract /dev/ubda FileBackend /dev/ubdz")
 
 
 def test_under_lvmlockd(pool):

@@ -48,7 +48,7 @@ def nfs4(old, new, label, server):
         for host in (old, new):
             host.mount(server, "/disks", f"vers={version}")
         new.shell("qemu-img create -f qcow2 /mnt/disk 1M")
-        new.shell(f"{new.probe} contract /mnt/disk NFSBackend /mnt/none")
+        new.shell(f"{new.probe} contract /mnt/disk FileBackend /mnt/none")
         client = old.shell(f"{old.probe} names")
         take_over = f"{new.probe} take-over {server} {version[-1]}"
 

@@ -45,7 +45,9 @@ def test_a_disk_that_a_host_serves(pool):
     pool.spawn(*pool.on_network("lab1"), "qemu-nbd", "--persistent", "--shared=0", "-f", "raw", "-x", "disk", "-b", address, guest.disk,
                stderr=subprocess.DEVNULL)
     guest.set_source("network", f"<source protocol='nbd' name='disk'><host name='{address}'/></source>")
-    guest.start("lab2")
+    pool.virsh("lab2", f"define /dev/stdin; start {guest.uuid}", input=guest.xml)
+    said = pool.holdfast("vm", "protect", "db", check=False)
+    assert said.returncode == 3 and "db stops when lab1 fails" in said.stdout
     shows(pool, "host-serves-disk")
     assert stays_down(pool, "lab1") == {"db": "lab1 serves its disk"}
     pool.refuses("lab1 serves disks of db", "host", "maintenance", "on", "lab1")

@@ -12,23 +12,24 @@ package enum DiskContract {
     /// `kind` is the name of the backend's type. `gone` is a place of that kind that does not work.
     package static func violations(of place: String, kind: String, gone: String) throws(DiskError) -> [String]
     {
+        guard let disk = DiskPlace(place) else { return ["\(place) is no place of a disk"] }
         var broken: [String] = []
         func backend(_ rule: String) throws(DiskError) -> any DiskBackend {
-            let backend = try DiskBackends(listAge: .zero).backend(of: place)
+            let backend = try disk.backend(listAge: .zero)
             if "\(type(of: backend))" != kind { broken.append("\(rule): it is a \(type(of: backend))") }
-            if let fault = backend.probe(place) { broken.append("\(rule): it is \(fault)") }
+            if let fault = backend.probe() { broken.append("\(rule): it is \(fault)") }
             return backend
         }
-        try backend("at first").activate(place)
-        try backend("after an activation").activate(place)
-        if try backend("after a second one").condition(of: place) != nil {
+        try backend("at first").activate()
+        try backend("after an activation").activate()
+        if try backend("after a second one").condition != nil {
             broken.append("it has a condition")
         }
-        try backend("while it is active").deactivate(place)
-        try backend("after a deactivation").deactivate(place)
-        try backend("after a second one").activate(place)
+        try backend("while it is active").deactivate()
+        try backend("after a deactivation").deactivate()
+        try backend("after a second one").activate()
         _ = try backend("after its return")
-        if DiskBackends(listAge: .zero).probe(gone) == nil {
+        if try DiskPlace(gone)?.backend(listAge: .zero).probe() == nil {
             broken.append("\(gone) is taken for a working disk")
         }
         return broken

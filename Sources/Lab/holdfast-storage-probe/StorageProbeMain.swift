@@ -34,7 +34,7 @@ enum StorageProbeMain {
             { nil }
         case ("refresh", 3):
             return try DiskChain.activate(words[1], isQCOW2: words[2] == "qcow2").joined(separator: " ")
-        case ("passage", 2): return "\(DiskBackends().passage(of: words[1]))"
+        case ("passage", 2): return "\(DiskPlace(words[1])?.passage ?? .unknown)"
         case ("contract", 4):
             let broken = try DiskContract.violations(of: words[1], kind: words[2], gone: words[3])
             guard broken.isEmpty else { throw FencingError(broken.joined(separator: "; ")) }

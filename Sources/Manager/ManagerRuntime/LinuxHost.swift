@@ -23,7 +23,7 @@ package struct LinuxHost: HostPort {
         storages.missing(of: wanted, inUse: inUse, now: now())
     }
 
-    package func servers(statefile: String) -> [String: [StorageServerName]] {
+    package func servers(statefile: String) -> StorageServers {
         let hosts =
             switch try? StatefileAddress(statefile) {
             case .iscsi(let address): address.portals.map(\.host)

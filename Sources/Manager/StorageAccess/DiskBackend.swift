@@ -1,47 +1,38 @@
-import CephAccess
 package import DaemonAPI
 import Health
 import LinuxPlatform
 package import ManagerAPI
-package import Mounts
+import Mounts
 package import PoolModel
 package import Statefile
 import Synchronization
 
-/// One kind of storage for the disks of VMs.
+/// One `DiskPlace`, as its kind of storage handles it on this host.
 ///
-/// A *place* is an entry of `GuestNeeds.storages`: a path, or the servers of a network disk. Every call may
-/// block for as long as the storage does. `DiskContract` in the lab states what each backend must do.
+/// Every call may block for as long as the storage does. `DiskContract` in the lab states what each backend
+/// must do.
 package protocol DiskBackend: Sendable {
-    /// Whether `place` is of this kind, also while it is not active on this host.
-    func owns(_ place: String) throws(DiskError) -> Bool
-    /// Reads past every cache; nil if this host could use the place, after `activate` if need be.
-    func probe(_ place: String) -> DiskFault?
-    /// Makes the place usable and current on this host, before a start or an incoming migration.
-    func activate(_ place: String) throws(DiskError)
-    /// Gives the place up after its VM has left. It throws, and changes nothing, while the place is open.
-    func deactivate(_ place: String) throws(DiskError)
+    /// Reads past every cache; nil if this host could use the disk, after `activate` if need be.
+    func probe() -> DiskFault?
+    /// Makes the disk usable and current on this host, before a start or an incoming migration.
+    func activate() throws(DiskError)
+    /// Gives the disk up after its VM has left. The call throws, and changes nothing, while the disk is open.
+    func deactivate() throws(DiskError)
     /// What makes a failover unsafe there; nil if nothing is known.
-    func condition(of place: String) -> Condition.Code?
+    var condition: Condition.Code? { get }
     /// When a write fails while the storage is away; nil if it waits for ever, or nothing limits it here.
-    func writeLimit(of place: String) -> WriteLimit?
-    /// Whether writes to the place pass this host's gate ([GATE-1]); `unknown` while it cannot be reached.
-    func passage(of place: String) -> GatePassage
+    var writeLimit: WriteLimit? { get }
+    /// Whether writes to the disk pass this host's gate ([GATE-1]); `unknown` while it cannot be reached.
+    var passage: GatePassage { get }
     /// The names or addresses of which one must answer; empty for local storage and for a cluster.
-    func servers(of place: String) -> [String]
-
-    /// Makes the storage drop a dead host's locks; false if the client is of another kind.
-    ///
-    /// If the host's next life would be the same client, it asks `obstacle` just before the last step.
-    func evict(_ client: DiskClient, unless obstacle: () -> String?) throws(DiskError) -> Bool
+    var servers: [String] { get }
 }
 
 extension DiskBackend {
-    package func activate(_ place: String) {}
-    package func deactivate(_ place: String) {}
-    package func condition(of place: String) -> Condition.Code? { nil }
-    package func writeLimit(of place: String) -> WriteLimit? { nil }
-    package func evict(_ client: DiskClient, unless obstacle: () -> String?) -> Bool { false }
+    package func activate() {}
+    package func deactivate() {}
+    package var condition: Condition.Code? { nil }
+    package var writeLimit: WriteLimit? { nil }
 }
 
 extension GatePassage {
@@ -61,50 +52,32 @@ package struct DiskError: Error, CustomStringConvertible {
     init(_ cause: some Error) { description = "\(cause)" }
 }
 
-/// All backends, as of one reading of the mount table.
-package struct DiskBackends: Sendable {
-    /// The first one that owns a place is its backend.
-    private let all: [any DiskBackend]
-
-    /// A list of logical volumes may be as old as `listAge`.
-    ///
-    /// `cephLogin` finds the key of an account.
-    package init(
-        mounts: MountTable? = try? MountTable(),
-        listAge: TimeSpan = .seconds(10),
-        cephLogin: RBDBackend.Login? = nil
-    ) {
-        all = [
-            RBDBackend(login: cephLogin), NetworkBackend(), LVMBackend(listAge: listAge), DeviceBackend(),
-            NFSBackend(mounts: mounts),
-        ]
+extension DiskPlace {
+    /// Its backend, also while the disk is not active here. The list of logical volumes may be `listAge` old.
+    package func backend(listAge: TimeSpan = .seconds(10)) throws(DiskError) -> any DiskBackend {
+        if case .path(let path) = self, let volume = try LVMBackend(path: path, listAge: listAge) {
+            return volume
+        }
+        return plainBackend
     }
 
-    package func backend(of place: String) throws(DiskError) -> any DiskBackend {
-        for backend in all where try backend.owns(place) { return backend }
-        return FileBackend()
+    /// Takes a logical volume for an ordinary device, and so runs no program.
+    var plainBackend: any DiskBackend {
+        switch self {
+        case .path(let path): FileBackend(path: path)
+        case .network(let servers): NetworkBackend(addresses: servers)
+        case .ceph(let monitors): RBDBackend(monitors: monitors)
+        }
     }
 
-    /// A place whose kind cannot be found out is probed as a file.
-    package func probe(_ place: String) -> DiskFault? {
-        ((try? backend(of: place)) ?? FileBackend()).probe(place)
-    }
+    /// A path whose kind cannot be found out is probed as a file.
+    package func probe() -> DiskFault? { ((try? backend()) ?? plainBackend).probe() }
 
-    /// Unlike `backend(of:)` it runs no program, because all paths are judged alike.
-    package func passage(of place: String) -> GatePassage {
-        if place.hasPrefix("/") { return FileBackend().passage(of: place) }
-        return (try? backend(of: place))?.passage(of: place) ?? .bypasses(GateObstacle(.vmDisk, place))
-    }
+    package var passage: GatePassage { plainBackend.passage }
 
-    /// Like `passage`, it runs no program.
-    func servers(of place: String) -> [String] {
-        (place.hasPrefix("/") ? FileBackend() : try? backend(of: place))?.servers(of: place) ?? []
-    }
-
-    package func condition(of place: String, named disk: String, vm: String) -> Condition? {
-        guard let backend = try? backend(of: place) else { return nil }
-        if let code = backend.condition(of: place) { return Condition(code, .vm(vm), ["disk": disk]) }
-        guard let limit = backend.writeLimit(of: place), limit.seconds < WriteLimit.switchRebootSeconds else {
+    package func condition(named disk: String, vm: String) -> Condition? {
+        if let code = plainBackend.condition { return Condition(code, .vm(vm), ["disk": disk]) }
+        guard let limit = plainBackend.writeLimit, limit.seconds < WriteLimit.switchRebootSeconds else {
             return nil
         }
         return Condition(
@@ -112,11 +85,6 @@ package struct DiskBackends: Sendable {
             .vm(vm),
             ["disk": disk, "seconds": "\(limit.seconds)", "setting": limit.setting]
         )
-    }
-
-    package func evict(_ client: DiskClient, unless obstacle: () -> String?) throws(DiskError) {
-        for backend in all where try backend.evict(client, unless: obstacle) { return }
-        preconditionFailure("each kind of client has a backend")
     }
 }
 
@@ -133,14 +101,13 @@ package final class StorageProbe: Sendable {
     package init() {
         resolver.start { statefiles, report in
             for names in statefiles {
-                let servers = names.flatMap { $0.hasPrefix("/") ? FileBackend().servers(of: $0) : [$0] }
+                let servers = names.flatMap { $0.hasPrefix("/") ? FileBackend(path: $0).servers : [$0] }
                 report(names, Self.resolve(servers), .seconds(60))
             }
         }
         prober.start { places, report in
-            let backends = DiskBackends()
             for place in places {
-                let fault = backends.probe(place)
+                let fault = DiskPlace(place).map { $0.probe() } ?? .absent
                 report(
                     place,
                     fault,
@@ -152,16 +119,15 @@ package final class StorageProbe: Sendable {
             }
         }
         examiner.start { places, report in
-            let backends = DiskBackends()
             for place in places {
                 // A disk that fails, or is not active yet, keeps its last answer if it has one.
-                let passage = backends.passage(of: place)
-                if passage != .unknown {
-                    let servers = Self.resolve(backends.servers(of: place))
-                    self.diskServers.withLock { $0[place] = servers.isEmpty ? nil : servers }
-                }
+                let (backend, unknown) = (
+                    DiskPlace(place)?.plainBackend, GatePassage.bypasses(GateObstacle(.vmDisk, place))
+                )
+                let passage = backend?.passage ?? unknown
+                let servers = passage == .unknown ? nil : Self.resolve(backend?.servers ?? [])
+                self.diskServers.withLock { $0[place] = servers ?? $0[place] ?? [] }
                 let isKept = passage == .unknown && self.examiner.poll().findings[place] == .passes
-                let unknown = GatePassage.bypasses(GateObstacle(.vmDisk, place))
                 report(
                     place,
                     isKept ? .passes : passage == .unknown ? unknown : passage,
@@ -181,10 +147,12 @@ package final class StorageProbe: Sendable {
     }
 
     /// The servers of the examined places, and of the statefile, which is given as its path or its servers.
-    package func servers(statefile: [String]) -> [String: [StorageServerName]] {
+    package func servers(statefile: [String]) -> StorageServers {
         resolver.track([statefile: statefile.joined()])
-        var all = diskServers.withLock { $0 }
-        all[StorageServerName.statefile] = resolver.poll().findings[statefile]
+        var all = StorageServers()
+        all.found = diskServers.withLock { $0 }
+        all.pending = examined.withLock { $0 }.subtracting(all.found.keys)
+        all.found[StorageServerName.statefile] = resolver.poll().findings[statefile]
         return all
     }
 

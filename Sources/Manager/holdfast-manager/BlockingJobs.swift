@@ -63,7 +63,7 @@ final class BlockingJobs: Sendable {
             return .systemDisk(error: nil)
         case .duty(let source):
             do throws(CephError) {
-                return .duty(try RBDBackend(login: cephLogin).duty(source), error: nil)
+                return .duty(try StorageRequests(login: cephLogin).duty(source), error: nil)
             } catch {
                 return job.failure(error.description)
             }
@@ -129,7 +129,7 @@ final class BlockingJobs: Sendable {
         }
     }
 
-    private var cephLogin: RBDBackend.Login {
+    private var cephLogin: StorageRequests.Login {
         { [uri = settings.manager.libvirtURI] account throws(CephError) in try account.login(libvirtURI: uri)
         }
     }
@@ -137,7 +137,7 @@ final class BlockingJobs: Sendable {
     /// Returns what went wrong; nil if the server has dropped the client.
     private func takeOver(_ target: LockReleaseDecider.Target) -> String? {
         do throws(DiskError) {
-            try DiskBackends(cephLogin: cephLogin).evict(target.client) {
+            try StorageRequests(login: cephLogin).evict(target.client) {
                 let daemon = DaemonClient(
                     path: settings.paths.daemonSocket,
                     timeout: DaemonClient.serviceTimeout

@@ -12,7 +12,7 @@ struct OverviewTests {
 
     init() {
         var web = VMReport()
-        (web.name, web.state, web.host, web.haRestartPriority) = ("web", .running, "lab3", "restart")
+        (web.name, web.state, web.host, web.haRestartPriority) = ("web", .running, "lab3", .restart)
         (pool.vms, pool.promise) = (VMListReport(), PromiseCommand.Reply())
         pool.vms?.vms = [web]
         pool.managers = ConditionsCommand.Reply(conditions: [])
@@ -57,12 +57,12 @@ struct OverviewTests {
 
     @Test("a VM without a priority is named, and so is one that no other host can run")
     mutating func unprotected() {
-        pool.vms?.vms[0].haRestartPriority = ""
+        pool.vms?.vms[0].haRestartPriority = .unprotected
         pool.managers?.conditions = [Condition(.noVMProtected)]
         #expect(
             overview.headline == "No VM is protected yet" && overview.vms.hasSuffix("Not protected: web.")
         )
-        pool.vms?.vms[0].haRestartPriority = "restart"
+        pool.vms?.vms[0].haRestartPriority = .restart
         pool.managers?.conditions = [
             Condition(.vmAtRisk, .vm("web"), ["place": "lab3", "reason": "it is bound"])
         ]

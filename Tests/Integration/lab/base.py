@@ -218,6 +218,11 @@ class Lab:
         """The words that run a command in a host's network namespace."""
         return "ip", "netns", "exec", f"hfl-{self.name}-{host}"
 
+    @property
+    def on_array(self):
+        """The words that run a command beside the storage servers, outside all hosts."""
+        return "nsenter", f"--net=/run/netns/{self.switch}"
+
     def ask(self, *words, **options):
         """The answer of a command, from its JSON."""
         result = self.holdfast(*words, "--json", stderr=subprocess.PIPE, **options)

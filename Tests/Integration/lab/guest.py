@@ -58,7 +58,7 @@ class Guest:
 
     def serve_disk(self):
         port, ready = next(PORTS), self.pool.work / f"{self.uuid}.pid"
-        self.pool.spawn("nsenter", f"--net=/run/netns/{self.pool.switch}", "qemu-nbd", "--persistent", "--shared=0", "-f", "raw",
+        self.pool.spawn(*self.pool.on_array, "qemu-nbd", "--persistent", "--shared=0", "-f", "raw",
                         "-p", port, "-x", self.disk.stem, "--pid-file", ready, self.pool.root / "array/shared/guests" / self.disk.name,
                         stderr=subprocess.DEVNULL)
         within(60, "qemu-nbd listens", ready.exists, every=0.05)

@@ -15,7 +15,10 @@ struct DiskServersTests {
             ("iscsi", "<host name='a'/>", "tcp:a:3260"),
             ("nbd", "<host name='a'/>", "tcp:a:10809"),
             ("nbd", "<host name='fd00::1' port='99'/>", "tcp:fd00::1:99"),
-            ("rbd", "<host name='a'/><host name='b' port='6790'/>", "tcp:a:3300 or tcp:a:6789 or tcp:b:6790"),
+            (
+                "rbd", "<host name='a'/><host name='b' port='6790'/>",
+                "ceph:a:3300 or ceph:a:6789 or ceph:b:6790"
+            ),
             (
                 "gluster", "<host name='a' port='0'/><host name='b' transport='tcp'/>",
                 "tcp:a:24007 or tcp:b:24007"

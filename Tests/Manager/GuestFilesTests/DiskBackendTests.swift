@@ -31,13 +31,15 @@ struct DiskBackendTests {
         let device = try run("/sbin/losetup", "--find", "--show", path)
         defer { _ = try? run("/sbin/losetup", "--detach", device) }
         #expect(
-            try DiskContract.violations(of: device, kind: "DeviceBackend", gone: "/dev/holdfast-gone") == []
+            try DiskContract.violations(of: device, kind: "FileBackend", gone: "/dev/holdfast-gone") == []
         )
     }
 
     /// Only the servers are probed, so a listening socket is all that these backends see of them.
-    @Test(arguments: [("NetworkBackend", UInt16(10809)), ("RBDBackend", 3300)])
-    func servers(kind: String, port: UInt16) throws {
+    @Test(arguments: [("NetworkBackend", "tcp"), ("RBDBackend", "ceph")])
+    func servers(kind: String, scheme: String) throws {
+        // The port says nothing about the kind.
+        let port: UInt16 = 3301
         let net = "127.\(Int.random(in: 1...250)).\(Int.random(in: 1...250))"
         let listener = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
         defer { close(listener) }
@@ -49,9 +51,10 @@ struct DiskBackendTests {
             unsafe bind(listener, $0.bindMemory(to: sockaddr.self).baseAddress, socklen_t($0.count))
         }
         try #require(bound == 0 && listen(listener, 64) == 0)
-        let gone = "tcp:\(net).3:\(port)"
+        let gone = "\(scheme):\(net).3:\(port)"
         #expect(
-            try DiskContract.violations(of: "\(gone) or tcp:\(net).2:\(port)", kind: kind, gone: gone) == []
+            try DiskContract.violations(of: "\(gone) or \(scheme):\(net).2:\(port)", kind: kind, gone: gone)
+                == []
         )
     }
 }

@@ -46,8 +46,8 @@ struct CephDecisionTests {
     }
 
     @Test func aDiskWithOneMonitorIsFound() {
-        #expect(StorageFindings.soleMonitor("tcp:10.0.0.3:3300 or tcp:10.0.0.3:6789") == "10.0.0.3")
-        for other in ["tcp:10.0.0.2:6789 or tcp:10.0.0.3:6789", "tcp:10.0.0.3:3260", "/srv/web.img"] {
+        #expect(StorageFindings.soleMonitor("ceph:10.0.0.3:3300 or ceph:10.0.0.3:6789") == "10.0.0.3")
+        for other in ["ceph:10.0.0.2:6789 or ceph:10.0.0.3:6789", "tcp:10.0.0.3:3260", "/srv/web.img"] {
             #expect(StorageFindings.soleMonitor(other) == nil)
         }
     }

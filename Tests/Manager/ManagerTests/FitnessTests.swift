@@ -132,12 +132,12 @@ struct FitnessTests {
                 memoryBytes: gib,
                 overheadBytes: 0,
                 residentOn: "a",
-                haRestartPriority: "restart",
+                haRestartPriority: .restart,
                 haAlwaysRun: true,
                 agile: true,
                 order: 0,
                 startDelay: 0,
-                powerState: "Running",
+                powerState: .running,
                 storages: [storage],
                 networks: []
             )

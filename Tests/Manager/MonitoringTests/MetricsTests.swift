@@ -38,7 +38,7 @@ private func largestPool() -> String {
     pool.vms = (0..<2000).map { number in
         var vm = VMReport()
         (vm.name, vm.host, vm.state, vm.haRestartPriority) = (
-            name(number), name(number % 64), .running, "best-effort"
+            name(number), name(number % 64), .running, .bestEffort
         )
         return vm
     }

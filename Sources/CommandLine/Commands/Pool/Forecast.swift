@@ -35,7 +35,7 @@ extension SavedPool {
             return (name: host.id, bytes: host.memoryTotalBytes - host.memoryOverheadBytes - used)
         }
         guard let place = host ?? free.max(by: { $0.bytes < $1.bytes })?.name else { return }
-        (vms[index].residentOn, vms[index].powerState, vms[index].haAlwaysRun) = (place, "Running", true)
+        (vms[index].residentOn, vms[index].powerState, vms[index].haAlwaysRun) = (place, .running, true)
     }
 
     /// Protects a guest that runs outside the pool, and whose memory has counted as its host's own.
@@ -49,12 +49,12 @@ extension SavedPool {
                 memoryBytes: bytes,
                 overheadBytes: 0,
                 residentOn: guest.host,
-                haRestartPriority: "restart",
+                haRestartPriority: .restart,
                 haAlwaysRun: true,
                 agile: true,
                 order: 0,
                 startDelay: 0,
-                powerState: "Running",
+                powerState: .running,
                 storages: [],
                 networks: []
             )

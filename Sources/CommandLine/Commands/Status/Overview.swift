@@ -86,7 +86,7 @@ struct Overview: Codable, Equatable {
             $0.standing != .member || report.readsSlot(of: $0) && !report.isLate($0)
         }
         guard isSure, report.poolState == .active,
-            list.vms.contains(where: { $0.haRestartPriority == "restart" })
+            list.vms.contains(where: { $0.haRestartPriority == .restart })
         else { return nil }
         let most = min(answer.maxFailures, max(0, report.members.count - 1))
         // Ceph may run on these very hosts, and the plan knows only their room for VMs.
@@ -110,7 +110,7 @@ struct Overview: Codable, Equatable {
             return "Protect VMs with 'holdfast vm protect NAME', or all with 'holdfast vm protect --all'."
         }
         if list.vms.isEmpty { return "Make a VM with libvirt, then run 'holdfast vm protect NAME'." }
-        return list.vms.first(where: \.haRestartPriority.isEmpty).map {
+        return list.vms.first { $0.haRestartPriority == .unprotected }.map {
             "To protect \($0.name), run 'holdfast vm set \($0.name) ha-restart-priority=restart'."
         }
     }

@@ -25,7 +25,7 @@ struct WhyVM {
     static func text(_ report: VMWhyReport, _ ink: Ink) -> String {
         let vm = report.vm
         let place = vm.host.map { " on \($0)" } ?? ""
-        let priority = vm.haRestartPriority.isEmpty ? "not protected" : vm.haRestartPriority
+        let priority = vm.haRestartPriority.label
         var lines = [
             ink.strong("\(vm.name) is \(vm.state.rawValue)\(place) (\(priority), order \(vm.order)).")
         ]

@@ -47,7 +47,7 @@ enum VMListText {
             .init(vm.name) { $0.strong },
             .init(vm.state.rawValue) { ink in { paint($0, vm, ink) } },
             .init(vm.host ?? vm.home ?? "-"),
-            .init(vm.haRestartPriority.isEmpty ? "not protected" : vm.haRestartPriority),
+            .init(vm.haRestartPriority.label),
             .init("\(vm.order)"),
             .init("\(vm.startDelaySeconds) s"),
             .init("\(vm.memoryMiB) MiB"),

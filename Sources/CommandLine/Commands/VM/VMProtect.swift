@@ -158,8 +158,8 @@ struct VMProtect: RequestCommand {
             found = outside.filter { choice.includes($0) && !seen.contains($0.uuid) }
         }
         let old = before.vms.filter(choice.includes)
-        for vm in old where vm.haRestartPriority.isEmpty || !set.isEmpty && !choice.all {
-            let texts = (vm.haRestartPriority.isEmpty ? settings : set).byKey
+        for vm in old where vm.haRestartPriority == .unprotected || !set.isEmpty && !choice.all {
+            let texts = (vm.haRestartPriority == .unprotected ? settings : set).byKey
             do throws(CommandFailure) {
                 _ = try submit(VMSettingsChange(name: vm.name, settings: texts))
             } catch {
@@ -243,7 +243,7 @@ struct VMProtect: RequestCommand {
             guard
                 after.vms.contains(where: {
                     uuids.contains($0.uuid) && $0.isWantedOn && $0.risk == nil
-                        && $0.haRestartPriority == "restart" && check.bound?.contains($0.name) == true
+                        && $0.haRestartPriority == .restart && check.bound?.contains($0.name) == true
                 })
             else { break }
             after = try connection.ask(.manager, VMListCommand())
@@ -268,7 +268,7 @@ struct VMProtect: RequestCommand {
         outcome.notes.append(after.unprotectedWords)
         try outcome.conclude(output) { vm in
             let place = vm.host.map { "runs on \($0)" } ?? "is off, and defined on \(vm.home ?? "no host")"
-            let isProtected = !vm.haRestartPriority.isEmpty && vm.risk == nil
+            let isProtected = vm.haRestartPriority != .unprotected && vm.risk == nil
             return
                 "\(vm.name) is \(isProtected ? "protected" : "in the pool, but not protected"); it \(place)"
         }

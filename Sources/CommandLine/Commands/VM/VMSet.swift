@@ -39,7 +39,7 @@ struct VMSet: RequestCommand {
                 for index in pool.vms.indices where pool.vms[index].id == name {
                     if spec.memoryMiB > 0 { pool.vms[index].memoryBytes = spec.memoryMiB << 20 }
                     if spec.priority == .restart {
-                        pool.vms[index].haRestartPriority = spec.priority.rawValue
+                        pool.vms[index].haRestartPriority = spec.priority
                     }
                 }
             })

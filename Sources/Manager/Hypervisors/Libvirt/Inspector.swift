@@ -329,9 +329,8 @@ final class Inspector: Sendable {
         let isFit =
             obstacle == nil && !isSaved && (vm.hookProvidesDisks || volumes.values.allSatisfy(\.isListed))
             && serials.allSatisfy { $1 >= vm.firmware.serials[$0] ?? 0 }
-        let backends = DiskBackends()
         let conditions = files.filter { $0.use != .read }.compactMap {
-            backends.condition(of: $0.path, named: $0.name, vm: vm.name)
+            DiskPlace($0.path)?.condition(named: $0.name, vm: vm.name)
         }
         shared.withLock { shared in
             guard shared.vms[vm.uuid] == vm else { return }

@@ -143,7 +143,7 @@ final class MediaMonitor: Sendable {
     }
 
     private static func reads(_ medium: DomainDisk, _ probe: HostProbe) -> Bool {
-        if let servers = medium.servers { return DiskBackends(mounts: nil).probe(servers) == nil }
+        if let servers = medium.servers { return DiskPlace(servers)?.probe() == nil }
         var path = medium.path
         if let volume = medium.volume {
             path = try? probe.connection.path(ofVolume: volume.name, in: volume.pool)

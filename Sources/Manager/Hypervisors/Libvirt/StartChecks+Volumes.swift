@@ -30,9 +30,8 @@ extension StartChecks {
     ///
     /// The images below them stay, because another VM may be about to open one.
     func deactivateDisks() -> [String] {
-        let backends = DiskBackends()
-        return placed.all.filter { $0.disk.use == .write }.compactMap { _, _, path in
-            do throws(DiskError) { try backends.backend(of: path).deactivate(path) } catch {
+        placed.all.filter { $0.disk.use == .write }.compactMap { _, _, path in
+            do throws(DiskError) { try DiskPlace.path(path).backend().deactivate() } catch {
                 return "\(path) stays active here, although '\(domain.name)' has left: \(error)"
             }
             return nil
@@ -47,11 +46,10 @@ package enum DiskChain {
     package static func activate(_ top: String, isQCOW2: Bool, formats: [String: String] = [:])
         throws(DiskError) -> [String]
     {
-        let backends = DiskBackends(listAge: .zero)
         var chain = [ImageLayer(path: top, isQCOW2: isQCOW2)]
         while let layer = chain.last, chain.count < 200 {
             // A header can be read only when its volume is current.
-            try backends.backend(of: layer.path).activate(layer.path)
+            try DiskPlace.path(layer.path).backend(listAge: .zero).activate()
             guard let below = layer.below(formats: formats) else { break }
             chain.append(below)
         }

@@ -35,6 +35,8 @@ package struct HostFacts: Codable, Hashable, Sendable {
     package var addresses: [String]?
     /// By row: the statefile and the entries of `GuestNeeds.storages` that only that host serves to it.
     package var servedBy: [Int: [String]]?
+    /// Set until the host has found out who serves each disk, so `servedBy` may be incomplete.
+    package var awaitsServers: Bool?
     /// What its kernel could still give to a VM, in MiB, give or take an eighth; nil if that is not known.
     package var availableMiB: Int?
     /// Its NFS mounts; nil if it has none.

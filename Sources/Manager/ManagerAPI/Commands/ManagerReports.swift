@@ -18,7 +18,7 @@ package struct VMReport: Codable, Sendable, Equatable {
     /// The host that runs it, or may be running it.
     package var host: String?
     /// `restart`, `best-effort` or the empty word.
-    package var haRestartPriority = ""
+    package var haRestartPriority = RestartPriority.unprotected
     /// The restart group.
     package var order = 0
     /// How long the next restart group waits after this VM runs, in seconds.
@@ -84,7 +84,8 @@ package struct VMListReport: Codable, Sendable, Equatable {
     /// The VMs that one host's failure would keep down, sorted; every view takes them from here.
     package var unprotectedNames: [String] {
         let others = Dictionary((outside ?? []).map { ($0.uuid, $0.name) }) { first, _ in first }
-        return (vms.filter { $0.haRestartPriority.isEmpty || $0.risk != nil }.map(\.name) + others.values)
+        return
+            (vms.filter { $0.haRestartPriority == .unprotected || $0.risk != nil }.map(\.name) + others.values)
             .sorted()
     }
 

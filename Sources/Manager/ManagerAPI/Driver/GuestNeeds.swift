@@ -2,7 +2,7 @@
 package struct GuestNeeds: Codable, Hashable, Sendable {
     /// The required processor model; nil accepts any model.
     package var cpuModel: String?
-    /// The files and devices of the host that hold its disks, and its iSCSI portals as `tcp:HOST:PORT`.
+    /// Where its disks are: the text of a `DiskPlace`, or the name of a volume.
     package var storages: [String] = []
     /// The bridges and networks of the hypervisor that it is on.
     package var networks: [String] = []

@@ -92,7 +92,7 @@ extension MetricsText {
     private mutating func addVMs(_ vms: [VMReport]) {
         gauge("vm_info", "A VM's host, state and restart priority.")
         for vm in vms {
-            let priority = vm.haRestartPriority.isEmpty ? "none" : vm.haRestartPriority
+            let priority = vm.haRestartPriority == .unprotected ? "none" : vm.haRestartPriority.rawValue
             add(["vm": vm.name, "host": vm.host ?? "", "state": vm.state.rawValue, "priority": priority], 1)
         }
         gauge("vm_down", "Whether a VM should run and is not known to.")

@@ -59,8 +59,7 @@ package struct SavedPool: Codable, Equatable, Sendable {
         package var overheadBytes: Int
         /// The host that it runs on.
         package var residentOn: String?
-        /// `restart`, `best-effort` or empty.
-        package var haRestartPriority: String
+        package var haRestartPriority: RestartPriority
         package var haAlwaysRun: Bool
         /// It can run on any host; else it is bound to the one that it is on.
         package var agile: Bool
@@ -72,8 +71,7 @@ package struct SavedPool: Codable, Equatable, Sendable {
         package var order: Int
         /// How many seconds the next restart group waits after this VM runs.
         package var startDelay: Int
-        /// `Running`, `Halted`, `Paused` or `Suspended`.
-        package var powerState: String
+        package var powerState: PowerState
         /// The hosts on which one of its networks has lost its cable.
         package var avoided: [String]?
         /// The hosts to which it cannot migrate now, although it could start there.
@@ -92,23 +90,23 @@ package struct SavedPool: Codable, Equatable, Sendable {
         package var sizeBytes: Int { memoryBytes + overheadBytes }
         /// Whether it takes memory on its host.
         package var isResident: Bool {
-            residentOn != nil && powerState != "Halted" && powerState != "Suspended"
+            residentOn != nil && powerState != .halted && powerState != .suspended
         }
         /// Whether it is to survive the loss of its host.
-        package var isProtected: Bool { haRestartPriority == "restart" && haAlwaysRun }
+        package var isProtected: Bool { haRestartPriority == .restart && haAlwaysRun }
 
         package init(
             id: String,
             memoryBytes: Int,
             overheadBytes: Int,
             residentOn: String? = nil,
-            haRestartPriority: String,
+            haRestartPriority: RestartPriority,
             haAlwaysRun: Bool,
             agile: Bool,
             agileObstacle: String? = nil,
             order: Int,
             startDelay: Int,
-            powerState: String,
+            powerState: PowerState,
 
             cpuCount: Int? = nil,
             cpuModel: String? = nil,
@@ -132,6 +130,14 @@ package struct SavedPool: Codable, Equatable, Sendable {
             self.storages = storages
             self.networks = networks
         }
+    }
+
+    /// As XAPI names them.
+    package enum PowerState: String, Codable, CaseIterable, Sendable {
+        case running = "Running"
+        case paused = "Paused"
+        case halted = "Halted"
+        case suspended = "Suspended"
     }
 
     package var hosts: [Host]
@@ -193,15 +199,16 @@ extension SavedPool.VM: Codable {
         memoryBytes = try fields.decode(Int.self, forKey: .memoryBytes)
         overheadBytes = try fields.decodeIfPresent(Int.self, forKey: .overheadBytes) ?? 0
         residentOn = try fields.decodeIfPresent(String.self, forKey: .residentOn)
-        haRestartPriority = try fields.decodeIfPresent(String.self, forKey: .haRestartPriority) ?? ""
-        let isRestart = haRestartPriority == "restart"
+        haRestartPriority =
+            try fields.decodeIfPresent(RestartPriority.self, forKey: .haRestartPriority) ?? .unprotected
+        let isRestart = haRestartPriority == .restart
         haAlwaysRun = try fields.decodeIfPresent(Bool.self, forKey: .haAlwaysRun) ?? isRestart
         agile = try fields.decodeIfPresent(Bool.self, forKey: .agile) ?? true
         agileObstacle = try fields.decodeIfPresent(String.self, forKey: .agileObstacle)
         order = try fields.decodeIfPresent(Int.self, forKey: .order) ?? 0
         startDelay = try fields.decodeIfPresent(Int.self, forKey: .startDelay) ?? 0
-        let usual = residentOn == nil ? "Halted" : "Running"
-        powerState = try fields.decodeIfPresent(String.self, forKey: .powerState) ?? usual
+        let usual: SavedPool.PowerState = residentOn == nil ? .halted : .running
+        powerState = try fields.decodeIfPresent(SavedPool.PowerState.self, forKey: .powerState) ?? usual
         obstacles = try fields.decodeIfPresent([String: String].self, forKey: .obstacles)
         avoided = try fields.decodeIfPresent([String].self, forKey: .avoided)
         unreceiving = try fields.decodeIfPresent([String].self, forKey: .unreceiving)

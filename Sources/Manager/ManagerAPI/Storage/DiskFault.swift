@@ -52,3 +52,13 @@ package struct StorageServerName: Hashable, Sendable {
 
     package init(name: String, isOwn: Bool) { (self.name, self.isOwn) = (name, isOwn) }
 }
+
+/// Who serves the storage of one host.
+package struct StorageServers: Sendable {
+    /// By disk, or by `StorageServerName.statefile`; any one of the servers is enough.
+    package var found: [String: [StorageServerName]] = [:]
+    /// The disks whose first examination has not ended.
+    package var pending: Set<String> = []
+
+    package init() {}
+}

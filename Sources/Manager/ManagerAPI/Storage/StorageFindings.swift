@@ -18,10 +18,8 @@ package enum StorageFindings {
 
     /// The address in an entry of `GuestNeeds.storages` that has one Ceph monitor only.
     package static func soleMonitor(_ storage: String) -> String? {
-        let servers = storage.split(separator: " ").filter { $0.hasPrefix("tcp:") }
-        let addresses = Set(servers.map { String($0.dropFirst(4).dropLast(5)) })
-        let isCeph = servers.allSatisfy { $0.hasSuffix(":3300") || $0.hasSuffix(":6789") }
-        return isCeph && addresses.count == 1 ? addresses.first : nil
+        guard case .ceph(let monitors) = DiskPlace(storage) else { return nil }
+        return Set(monitors.map(\.host)).count == 1 ? monitors[0].host : nil
     }
 
     /// One sentence for each weakness; `mounts` holds each host's NFS mounts, by its name.

@@ -17,6 +17,8 @@ package struct LocalCopy: Codable, Sendable {
     /// The orders whose guests ran on when the manager was stopped.
     package var unwatched: [StartOrderID] = []
     package var homes: HomeStore?
+    /// As in `HypervisorReport`.
+    var stalls: [GuestStall]?
 
     package init(boot: String, hosts: [String], own: Int, record: PoolRecord) {
         self.boot = boot

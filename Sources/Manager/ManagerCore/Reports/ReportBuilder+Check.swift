@@ -24,7 +24,7 @@ extension ReportBuilder {
         report.unanswered = hosts.filter {
             (transaction.input.reports[$0]?.checked ?? .zero) < (view.claimed == nil ? since : .zero)
                 || reports[$0]?.homes?.checkedChange ?? .max < pending
-                || transaction.input.silent.contains($0)
+                || transaction.input.silent.contains($0) || reports[$0]?.facts?.awaitsServers == true
         }.map(self.name)
         var facts: [String: HostFacts] = [:]
         for row in hosts { facts[self.name(row)] = reports[row]?.facts }

@@ -127,7 +127,7 @@ extension ReportBuilder {
             found.append(vm.condition(.guestAgentMissing, [:]))
         }
         guard vm.spec.priority == .restart else { return found }
-        if vm.probationSeconds != nil, let hosts = vm.suspicion?.hosts {
+        if vm.isSuspect, let hosts = vm.suspicion?.hosts {
             found.append(vm.condition(.vmSuspect, ["hosts": hosts.joined(separator: " and ")]))
         }
         found += transaction.fitness.diskServers(of: vm).map {

@@ -35,7 +35,7 @@ package struct ReportBuilder {
         report.memoryMiB = entry.spec.memoryMiB
         report.note = entry.note
         report.situation = entry.missingMedia == nil ? entry.situation : .remark
-        report.haRestartPriority = entry.spec.priority.rawValue
+        report.haRestartPriority = entry.spec.priority
         report.order = entry.spec.order
         report.startDelaySeconds = entry.spec.startDelaySeconds
         report.failures = entry.failures

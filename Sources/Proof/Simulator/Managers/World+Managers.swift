@@ -28,7 +28,7 @@ final class ManagerRun {
             probes.missing(of: wanted, inUse: inUse, now: now())
         }
         /// The simulated storage runs on other machines.
-        func servers(statefile: String) -> [String: [StorageServerName]] { [:] }
+        func servers(statefile: String) -> StorageServers { StorageServers() }
         func gatePassages(of wanted: Set<String>) -> [String: GatePassage] { probes.passages(of: wanted) }
         func isReady(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool { true }
         func showLife() {}

@@ -264,10 +264,11 @@ final class DefinitionFollower: LoopPart {
         copy.unwatched = []
         copy.drifts = hypervisor.drifts
         copy.homes = homes.keptState
+        copy.stalls = hypervisor.stalls
         copy.edits = hypervisor.edits.filter { $0.diskTrail != nil }
         if let former = view.copy, former.record.version == copy.record.version, former.drifts == copy.drifts,
             former.hosts == copy.hosts, former.homes == copy.homes, former.boot == copy.boot,
-            former.edits == copy.edits, former.unwatched.isEmpty
+            former.edits == copy.edits, former.stalls == copy.stalls, former.unwatched.isEmpty
         {
             return
         }

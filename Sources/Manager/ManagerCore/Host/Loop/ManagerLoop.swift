@@ -43,8 +43,7 @@ package final class ManagerLoop: LoopPart {
     /// When this loop went on after a hang; nil once a reading has followed.
     private var resumedAt: MonotonicInstant?
     private var rest = IdleMonitor()
-    /// `HostFacts.servedBy`, and when it was worked out.
-    private var served: (places: [Int: [String]], at: MonotonicInstant) = ([:], .distantPast)
+    private let servers: ServerFinder
     private var beats: [ManagerBeat?] = []
     private var writeFailedAt = MonotonicInstant.distantPast
     /// The areas are being opened on another statefile.
@@ -82,7 +81,8 @@ package final class ManagerLoop: LoopPart {
         protector = Protector(shared, homes: homes, reporter: reporter)
         startGuard = StartGuard(shared, homes: homes, reporter: reporter)
         follower = DefinitionFollower(shared, homes: homes, copies: copies)
-        stalls = StallMonitor(shared)
+        stalls = StallMonitor(shared, inherited: copies?.inherited)
+        servers = ServerFinder(shared)
         controller = GuestController(
             shared,
             homes: homes,
@@ -180,30 +180,13 @@ package final class ManagerLoop: LoopPart {
         return digest.needs.missing(places: volumes) { host.missingStorages(of: $0, inUse: inUse) }
     }
 
-    private func servedPlaces() -> [Int: [String]] {
-        guard let liveset = view.liveset, host.now() - served.at >= .seconds(3) else { return served.places }
-        let (servers, volumes) = (host.servers(statefile: liveset.statefile), driver.volumes)
-        let serving = ServingHosts(
-            view.reports.filter { liveset.hasHost($0.key) },
-            own: liveset.own,
-            floating: core?.orders.record?.settings.floatingAddresses
-        )
-        served = ([:], host.now())
-        guard Set(servers.values).contains(where: { serving.host(of: $0) != nil }) else { return [:] }
-        for place in digest.needs.storages.sorted() + [StorageServerName.statefile] {
-            guard let row = servers[volumes[place]?.target ?? place].flatMap(serving.host) else { continue }
-            served.places[row, default: []].append(place)
-        }
-        return served.places
-    }
-
     /// This host's facts, including what it lacks for the pool's VMs.
     private func facts(_ surveyed: HostFacts?, _ missing: MissingStorages) -> HostFacts? {
         guard var facts = surveyed else { return nil }
         facts.taskProgress = errors[.powerOff] ?? facts.taskProgress
         guard digest.version != nil else { return facts }
         facts.gaps = digest.needs.gaps(driver.capabilities, missing: missing.all)
-        if case let places = servedPlaces(), !places.isEmpty { facts.servedBy = places }
+        servers.describe(in: &facts, missing: missing.all)
         return facts
     }
 

@@ -11,7 +11,12 @@ final class StallMonitor: LoopPart {
     /// When this run last knew the state of its guests, in seconds since 1970.
     private(set) var watchedAt: Int64?
 
-    init(_ shared: LoopState) { self.shared = shared }
+    init(_ shared: LoopState, inherited copy: LocalCopy?) {
+        self.shared = shared
+        guard let copy, copy.boot == settings.boot else { return }
+        stalls.recall(copy.stalls ?? [])
+        hypervisor.stalls = copy.stalls
+    }
 
     func cause(of orderID: StartOrderID) -> VMOutage.Cause? { stalls.open[orderID]?.cause }
 

@@ -12,7 +12,7 @@ package protocol HostPort {
     /// The disk paths among `wanted` that this host does not have; its guests write to those `inUse`.
     func missingStorages(of wanted: Set<String>, inUse: Set<String>) -> MissingStorages
     /// The servers of the statefile and of what `gatePassages` has examined; any one of them is enough.
-    func servers(statefile: String) -> [String: [StorageServerName]]
+    func servers(statefile: String) -> StorageServers
     /// Whether writes to these paths and servers pass the gate; it leaves out those not examined yet.
     func gatePassages(of wanted: Set<String>) -> [String: GatePassage]
     /// Runs a readiness check for the VM of an order, and returns whether it has passed.

@@ -297,7 +297,7 @@ package struct ManagerState: Sendable {
         hasDecided =
             decision.changes.isEmpty && !decider.failback.isWaiting && !decider.defersRequests
             && part.sequence?.step == nil && !decider.copies.isWaiting
-            && !part.vms.contains { $0.probationSeconds != nil }
+            && !part.vms.contains(where: \.isSuspect)
         guard !decision.changes.isEmpty else { return }
         self.part = decision.record
         journal += decision.changes

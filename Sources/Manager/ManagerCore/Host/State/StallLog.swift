@@ -13,6 +13,12 @@ struct StallLog {
     private static let shortestPause: Int64 = 2
     private static let limit = 1024
 
+    /// Continues with what the manager's former run could not hand over.
+    mutating func recall(_ kept: [GuestStall]) {
+        (untaken, number) = (kept, kept.last?.number ?? 0)
+        for stall in kept where stall.ended == nil { open[stall.orderID] = stall }
+    }
+
     /// A guest cannot work; only the first cause counts, unless that turns out to be the host's isolation.
     mutating func lasts(_ found: GuestStall, now: Int64) {
         var stall = open[found.orderID] ?? found

@@ -156,7 +156,7 @@ extension RestartDecider {
         }
         // Only another host shows whether the VM or its last host is at fault.
         guard vm.search == nil, let last = vm.release?.host,
-            vm.release?.cause == .hostLost && vm.probationSeconds != nil
+            vm.release?.cause == .hostLost && vm.isSuspect
                 || vm.release?.cause == .crashed && transaction.keepsDying(vm, on: last)
         else { return transaction.need(of: vm, preferred: preferred, barred: barred) }
         var need = transaction.need(of: vm, barred: barred)

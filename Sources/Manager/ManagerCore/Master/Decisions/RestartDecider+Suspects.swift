@@ -5,9 +5,12 @@ import PoolModel
 
 // A VM can crash its host, and a host can keep killing a VM (decision 0290).
 extension VMEntry {
+    /// Its last two runs, or more, have ended with an unexplained death of their host.
+    var isSuspect: Bool { suspicion?.hosts.count ?? 0 > 1 }
+
     /// How long the next suspect waits after this one's start, in seconds; nil unless it is a suspect.
     var probationSeconds: Int? {
-        suspicion.flatMap { $0.hosts.count < 2 ? nil : Int(min($0.seconds + 10, 60)) }
+        suspicion.flatMap { isSuspect ? Int(min($0.seconds + 10, 60)) : nil }
     }
 
     /// Whether two different hosts have died under the VM; one that dies twice may be at fault itself.
@@ -19,7 +22,7 @@ extension RecordTransaction {
 
     /// Clears the suspects that have run for long enough.
     mutating func clearSuspects() {
-        for vm in record.vms where vm.probationSeconds != nil {
+        for vm in record.vms where vm.isSuspect {
             // A host's death shows only later, so its last sign of life is the measure.
             let lived = vm.startOrders.first.map {
                 (lastBeat(of: $0.host, life: $0.number) ?? 0) - $0.wallSeconds
@@ -53,7 +56,7 @@ extension RecordTransaction {
     /// The suspect whose time on the host is most like that before the former death.
     private func likeliestSuspect(on host: Int, diedAt: Int64) -> String? {
         let suspects = input.record.vms.compactMap { vm -> (misfit: Int64, vm: VMEntry)? in
-            guard let former = vm.suspicion, vm.probationSeconds != nil, let order = vm.startOrders.first,
+            guard let former = vm.suspicion, vm.isSuspect, let order = vm.startOrders.first,
                 order.host == host, order.wallSeconds <= diedAt
             else { return nil }
             return (abs(diedAt - order.wallSeconds - former.seconds), vm)

@@ -76,13 +76,13 @@ extension SavedPool.VM {
             memoryBytes: entry.spec.memoryMiB << 20,
             overheadBytes: (entry.needs?.overheadMiB ?? 0) << 20,
             residentOn: startOrder.map { liveset.name($0.host) },
-            haRestartPriority: entry.spec.priority.rawValue,
+            haRestartPriority: entry.spec.priority,
             haAlwaysRun: entry.isWantedOn,
             agile: migrationBlocker == nil,
             agileObstacle: migrationBlocker,
             order: entry.spec.order,
             startDelay: entry.spec.startDelaySeconds,
-            powerState: startOrder == nil ? "Halted" : guest?.state == .paused ? "Paused" : "Running",
+            powerState: startOrder == nil ? .halted : guest?.state == .paused ? .paused : .running,
             storages: [],
             networks: []
         )
