@@ -43,6 +43,7 @@ nav:
           - how-to/pool-of-two.md
           - how-to/choose-times.md
           - how-to/protect-vms.md
+          - how-to/move-disks.md
           - how-to/migration.md
           - how-to/ansible.md
           - how-to/monitoring.md

@@ -9,7 +9,7 @@ import time
 import pytest
 
 from lab import TREE, expect, run
-from lab.guest import Guest
+from lab.guest import Guest, LocalGuest
 from lab.pool import EmptyPool
 
 Keys = pytest.importorskip("selenium.webdriver").Keys
@@ -269,6 +269,25 @@ def test_one_click_protects(page, pool):
     page.sees("body", "web is protected")
     expect(guest.entry["haRestartPriority"] == "restart", "the pool record has it")
     page.sees("#verdict", "No VM is left unprotected")
+
+
+@pytest.mark.pool(kind=EmptyPool, shared=False)
+def test_a_local_disk_is_moved(page, pool):
+    guest = LocalGuest(pool, "web", "lab2").define("lab2")
+    pool.virsh("lab2", "start", "web")
+    pool.protect(guest)
+    page.click("VMs")
+    page.sees("#vms", "is a local disk")
+    page.click("Move disks: web")
+    page.find("#disk-target").send_keys("/nowhere")
+    page.click("Move disks")
+    page.sees("dialog", "there is no folder /nowhere")
+    page.look("move-disks")
+    page.find("#disk-target").send_keys(Keys.BACKSPACE * 8, str(pool.shared))
+    page.click("Move disks")
+    page.closes()
+    page.sees("#verdict", "No VM is left unprotected")
+    assert guest.is_recorded("web-vdb")
 
 
 @pytest.mark.pool(shared=False)

@@ -114,6 +114,7 @@ def wire_board(pool):
 # with the words that replace them, and the host on which the operator types.
 PLAYED = {
     "protect-vms: Reserve room for failures": (None, {}),
+    "move-disks: Move the disks": (lambda pool: {" web": " vm-db", "/srv/vms": str(pool.shared)}, {}),
     "networks: The gate": (None, {}),
     "ups: Shut down on a UPS": (None, {}),
     "placement: Rules": (define_examples, {}),

@@ -29,7 +29,7 @@ package enum CommandAnswers {
         add(Accepted.self, "pool reboot")
         add(ProtectionOutcome.self, "vm protect, vm release")
         add(Trials.self, "vm test-failover")
-        add(RequestStatus.self, "vm set, vm start, vm stop, vm migrate, vm remove")
+        add(RequestStatus.self, "vm set, vm start, vm stop, vm migrate, vm move-disk, vm remove")
         add(RequestStatus.self, "rule add, rule remove, host set, host maintenance")
         add(RequestStatus.self, "host confirm-off, pool set, pool shutdown, pool import")
         add(RuleListReport.self, "rule list")

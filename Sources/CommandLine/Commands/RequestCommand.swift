@@ -115,7 +115,13 @@ extension Connection {
     /// Shows the progress of an accepted request until it is done; `advice` ends the message of a timeout.
     ///
     /// The manager may restart meanwhile.
-    func follow(_ request: some Request, for limit: TimeSpan, _ output: Output, advice: String)
+    func follow(
+        _ request: some Request,
+        for limit: TimeSpan,
+        _ output: Output,
+        advice: String,
+        until isEnough: (RequestProgress) -> Bool = { _ in false }
+    )
         throws(CommandFailure)
     {
         var bar = ProgressBar(output)
@@ -127,7 +133,7 @@ extension Connection {
                 guard progress.state != .failed else { throw CommandFailure(.refused, progress.message) }
                 let parts = ProgressBar.bar(progress.doneCount, of: progress.partCount) + "  "
                 bar.show((progress.partCount > 0 ? parts : "") + progress.message)
-                if progress.state == .done { return }
+                if progress.state == .done || isEnough(progress) { return }
                 if progress.state == .working { workedAt = elapsed }
             }
             if elapsed - workedAt > Connection.stallLimit { break }

@@ -377,6 +377,8 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case departureUnwatched
         /// [OWN-5] The hypervisor's description counts, and not the files that the emulator has open.
         case openFilesIgnored
+        /// [OWN-6] A guest goes on with the copy of its disk before the pool record has it.
+        case diskSwitchNotRecorded
         /// [REC-2] The first master of a recovered pool does not wait for the other hosts' copies.
         case copiesNotAwaited
         /// [REC-1] A manager writes to a place of its area that a late write may still reach.

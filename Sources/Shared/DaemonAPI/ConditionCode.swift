@@ -145,6 +145,7 @@ extension Condition {
         case vmInLine = "vm-in-line"
         case vmStoppedForWork = "vm-stopped-for-work"
         case vmAtRisk = "vm-at-risk"
+        case vmLocalDisk = "vm-local-disk"
         case hostServesDisk = "host-serves-disk"
         case vmAtRiskForWork = "vm-at-risk-for-work"
         case vmSuspect = "vm-suspect"

@@ -43,7 +43,9 @@ extension Condition {
 
     /// Whether it says that one host's failure would keep its VM down.
     package var leavesVMUnprotected: Bool {
-        [.vmAtRisk, .vmSuspect, .vmAtRiskForWork, .hostServesDisk, .untriedStorage].contains(code)
+        [.vmAtRisk, .vmLocalDisk, .vmSuspect, .vmAtRiskForWork, .hostServesDisk, .untriedStorage].contains(
+            code
+        )
     }
 
     /// All of its words, for a message of XAPI.

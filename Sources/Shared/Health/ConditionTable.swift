@@ -1078,6 +1078,14 @@ extension Condition.Kind {
             alert: Alert(.vmDown, after: .seconds(1800), end: (.vmBack, "{vm} is no longer down"))
         ),
         Self(
+            .vmLocalDisk,
+            .critical,
+            "no other host would restart {vm} if {place} failed: {disk} is a local disk",
+            consequence: "The VM is not protected.",
+            remedy: "Move it to shared storage with 'holdfast vm move-disk {vm} --to FOLDER'.",
+            alert: Alert(.vmAtRisk)
+        ),
+        Self(
             .vmAtRisk,
             .critical,
             "no other host would restart {vm} if {place} failed: {reason}",
@@ -1201,7 +1209,8 @@ extension Condition.Kind {
             .warning,
             "it cannot restart everywhere: {reason}",
             consequence: "The VM cannot restart on that host.",
-            remedy: "Give the host what it lacks, such as the same shared disk under the same path."
+            remedy:
+                "Give the host what it lacks. For a local disk, run 'holdfast vm move-disk {vm} --to FOLDER'."
         ),
         Self(
             .vmCannotMigrate,

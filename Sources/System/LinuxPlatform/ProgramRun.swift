@@ -15,7 +15,8 @@ package struct ProgramRun: Sendable {
     /// Runs the program and blocks until it ends, `deadline` passes or `isWanted` turns false.
     ///
     /// In the last two cases it kills the program's process group.
-    /// The program finds up to two `files` as /dev/fd/3 and /dev/fd/4.
+    /// The program finds up to two `files` as /dev/fd/3 and /dev/fd/4. `tail` sees the end of the
+    /// output while the program runs.
     package init(
         _ path: String,
         _ arguments: [String] = [],
@@ -24,7 +25,8 @@ package struct ProgramRun: Sendable {
         environment: [String] = [],
         as account: Account? = nil,
         deadline: MonotonicInstant,
-        isWanted: () -> Bool = { true }
+        isWanted: () -> Bool = { true },
+        tail: ((String) -> Void)? = nil
     ) throws(SystemError) {
         var sources: [Int32] = []
         defer { for number in sources { _ = hf_close(number) } }
@@ -49,6 +51,14 @@ package struct ProgramRun: Sendable {
         var ending: ChildProcess.Ending?
         while ending == nil, isWanted(), clock.now() < deadline {
             ending = child.ending(deadline: min(deadline, clock.now() + .milliseconds(50)))
+            guard let tail else { continue }
+            let offset = max(Int(lseek(sink.number, 0, SEEK_CUR)) - 64, 0)
+            tail(
+                String(
+                    decoding: ((try? sink.read(64, at: offset, path: path)) ?? []).prefix { $0 != 0 },
+                    as: UTF8.self
+                )
+            )
         }
         if ending == nil {
             // The group's id is still valid, because its leader is not yet reaped.

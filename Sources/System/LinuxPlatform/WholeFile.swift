@@ -50,10 +50,11 @@ package enum WholeFile {
         guard synced == 0 else { throw SystemError("fsync", path, result: synced) }
     }
 
-    private static func sync(_ directory: String) throws(SystemError) {
-        let folder = try Descriptor.open(directory, [.read, .directory])
-        let synced = hf_fsync(folder.number)
-        guard synced == 0 else { throw SystemError("fsync", directory, result: synced) }
+    /// Brings a file or a folder to the medium.
+    package static func sync(_ path: String) throws(SystemError) {
+        let file = try Descriptor.open(path, .read)
+        let synced = hf_fsync(file.number)
+        guard synced == 0 else { throw SystemError("fsync", path, result: synced) }
     }
 
     private static func writeSynced(_ pieces: [[UInt8]], to path: String, _ permissions: UInt32)

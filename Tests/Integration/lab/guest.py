@@ -308,3 +308,15 @@ class FileGuest(Guest):
         happens(seconds, lambda: stale.read_bytes() != content or self.count() > count + 10)
         if stale.read_bytes() != content:
             raise Broken(f"{self.name} writes to its old disk: {self.history()}")
+
+
+class LocalGuest(FileGuest):
+    """Its disk is a qcow2 overlay in a folder that each host has for itself."""
+
+    def __init__(self, pool, name, host):
+        super().__init__(pool, name, disk=f"/var/lib/libvirt/images/{name}.qcow2", kind="qcow2")
+        self.disk = pool.root / host / f"state/libvirt/lib/images/{name}.qcow2"
+        self.disk.parent.mkdir(exist_ok=True)
+        self.disk.with_suffix(".base").write_bytes(bytes(512 * 1024))
+        run("qemu-img", "create", "-f", "qcow2", "-F", "raw", "-b", f"{name}.base", self.disk)
+        self.xml = self.xml.replace("directsync", "writethrough")

@@ -177,6 +177,13 @@ struct AccountTests {
         #expect(answer?.text.hasPrefix("lab3 serves") == true)
     }
 
+    @Test("a host has not checked the VMs until it knows who serves their disks")
+    mutating func serversUnknown() {
+        #expect(!ReportBuilder(pool.view).check(nil).unanswered.contains("lab3"))
+        changeFacts(of: 2) { $0.awaitsServers = true }
+        #expect(ReportBuilder(pool.view).check(nil).unanswered.contains("lab3"))
+    }
+
     @Test("storage with a second server, or with an address that moves, does not die with a host")
     mutating func servingHosts() {
         changeFacts(of: 2) { $0.addresses = ["10.0.0.3"] }

@@ -101,4 +101,7 @@ final class MemoryHypervisor: HypervisorDriver {
     func refusal(ofTrial uuid: String) -> TrialOutcome? { lastTrial }
     func beginTrial(of uuid: String, isAwaited: Bool) { preconditionFailure("every trial is refused") }
     func abortTrial() {}
+    func advance(_ moves: [DiskMove], on host: String) -> [DiskMoveStep] {
+        preconditionFailure("its VMs have no disks")
+    }
 }

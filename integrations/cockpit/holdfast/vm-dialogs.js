@@ -83,6 +83,28 @@ function placeVM(vm, label, command) {
 export const startVM = vm => placeVM(vm, "Start", "vm start");
 export const migrateVM = vm => placeVM(vm, "Migrate", "vm migrate");
 
+export function moveDisks(vm) {
+    let target = "";
+    const option = () => `${target.startsWith("/") ? "--to" : "--to-pool"}=${target.trim()}`;
+    open(dialog => ({
+        title: `Move the disks of ${vm.name}`,
+        body: [
+            h("p", null, `Only ${vm.host} has ${vm.localDisk}. The VM runs during the copy, and is paused for a moment at the end. The old disks stay.`),
+            input("disk-target", "Shared folder or storage pool", target, text => { target = text; changed(); },
+                { required: true, placeholder: "/srv/vms" }, "Every host needs it under the same path."),
+        ],
+        action: { label: "Move disks", isDisabled: !target, run: () => dialog.conclude(request("vm move-disk", [vm.name], [option(), "--no-wait"])) },
+    }));
+}
+
+export function cancelDiskMove(vm) {
+    open(dialog => ({
+        title: `Cancel the move of ${vm.name}'s disks`,
+        body: h("p", null, "The VM keeps the disks that it has, and the copies are deleted."),
+        action: { label: "Cancel move", run: () => dialog.conclude(request("vm move-disk", [vm.name], ["--cancel"])) },
+    }));
+}
+
 export function stopVM(vm) {
     let isForced = false;
     open(dialog => ({

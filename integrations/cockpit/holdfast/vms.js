@@ -3,7 +3,7 @@ import { h } from "./dom.js";
 import { adminButton, badge, button, card, input, message, select, table } from "./parts.js";
 import { changed, state } from "./state.js";
 import { judgeVM } from "./verdicts.js";
-import { editVM, explainVM, migrateVM, protectVM, startVM, stopVM } from "./vm-dialogs.js";
+import { cancelDiskMove, editVM, explainVM, migrateVM, moveDisks, protectVM, startVM, stopVM } from "./vm-dialogs.js";
 import { PRIORITIES, count, memory, moment } from "./words.js";
 
 const PAGE_SIZE = 50;
@@ -34,7 +34,9 @@ function row({ vm, verdict }) {
             vm.isOutside ? adminButton("Protect", vm.name, () => protectVM(vm)) : [
                 button("Why", vm.name, () => explainVM(vm.name)),
                 adminButton("Edit", vm.name, () => editVM(vm)),
-                vm.state === "running" ? adminButton("Migrate", vm.name, () => migrateVM(vm)) : button("Migrate", vm.name, null, { disabled: true }),
+                vm.diskMovePercent !== undefined ? adminButton("Cancel move", vm.name, () => cancelDiskMove(vm))
+                    : vm.localDisk ? adminButton("Move disks", vm.name, () => moveDisks(vm))
+                    : vm.state === "running" ? adminButton("Migrate", vm.name, () => migrateVM(vm)) : button("Migrate", vm.name, null, { disabled: true }),
                 vm.isWantedOn ? adminButton("Stop", vm.name, () => stopVM(vm)) : adminButton("Start", vm.name, () => startVM(vm)),
             ],
         ],

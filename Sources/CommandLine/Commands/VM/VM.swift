@@ -16,7 +16,8 @@ struct VM: ParsableCommand {
             CommandGroup(
                 name: "Occasional",
                 subcommands: [
-                    VMTestFailover.self, VMRemove.self, VMAllowStart.self, VMAdmit.self, VMSharedFiles.self,
+                    VMMoveDisk.self, VMTestFailover.self, VMRemove.self, VMAllowStart.self, VMAdmit.self,
+                    VMSharedFiles.self,
                 ]
             ),
         ]

@@ -40,6 +40,8 @@ package final class LibvirtDriver: HypervisorDriver {
     var shutdown = (isUnderWay: false, askedAt: MonotonicInstant.distantPast)
     /// By UUID.
     var lives: [String: LiveDomain] = [:]
+    /// By the id of the request.
+    var diskMoves: [UInt32: DiskMoveRunner] = [:]
     /// By the other host's address.
     var peers: [String: PeerMonitor] = [:]
     /// The guests of other hosts that this host reports, by UUID.
@@ -139,6 +141,7 @@ package final class LibvirtDriver: HypervisorDriver {
         media.close()
         rbd.close()
         for peer in peers.values { peer.close() }
+        for runner in diskMoves.values { runner.close() }
     }
 
     /// A description for log and status.

@@ -132,6 +132,16 @@ import Synchronization
         }.sorted { $0.uuid < $1.uuid }
     }
 
+    /// Nil unless the domain is active.
+    func domain(_ uuid: String) throws(LibvirtError) -> LibvirtDomain? {
+        var found: LibvirtDomain?
+        try unsafe call(uuid, "ask for the state") { domain in
+            found = unsafe LibvirtConnection.describe(domain)
+            return unsafe found != nil || virDomainIsActive(domain) == 0 ? 0 : -1
+        }
+        return found
+    }
+
     /// The definitions that libvirt would start by itself.
     package func autostarted() throws(LibvirtError) -> [AutostartedDomain] {
         let flags = VIR_CONNECT_LIST_DOMAINS_PERSISTENT.rawValue | VIR_CONNECT_LIST_DOMAINS_AUTOSTART.rawValue

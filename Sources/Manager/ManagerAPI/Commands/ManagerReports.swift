@@ -37,6 +37,10 @@ package struct VMReport: Codable, Sendable, Equatable {
     package var note = ""
     /// What kind of thing `note` says.
     package var situation = VMSituation.plain
+    /// A disk that only its own host has, and that keeps it from being protected.
+    package var localDisk: String?
+    /// How much of its disks is copied, from 0 to 100; nil unless they are being moved.
+    package var diskMovePercent: Int?
     /// Why one host's failure would keep it down in spite of its priority; nil if nothing is known.
     package var risk: String?
     package var uuid = ""

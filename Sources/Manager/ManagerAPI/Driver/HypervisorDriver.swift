@@ -194,6 +194,14 @@ package protocol HypervisorDriver: AnyObject {
     /// Asks the guest's agent, and returns when it last answered; nil for never.
     func askGuestAgent(_ uuid: String) -> MonotonicInstant?
 
+    // MARK: Moving disks
+
+    /// Works on the stage of each of these moves, gives up all other stages, and says how far it has come.
+    ///
+    /// Does not block. A stage begins only after the work on the one before has stopped. `host` is this
+    /// host's name.
+    func advance(_ moves: [DiskMove], on host: String) -> [DiskMoveStep]
+
     // MARK: Trials
 
     // A trial proves a start with a *stand-in*: a paused copy without data. There is one at a time.

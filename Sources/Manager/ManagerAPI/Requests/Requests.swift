@@ -6,11 +6,13 @@ extension AnyRequest {
     ///
     /// The keys of a request to hosts begin with `task`, so that an older version knows who must refuse it.
     static let types: [String: any Request.Type] = [
+        "cancelDiskMove": CancelDiskMoveRequest.self,
         "cancelMigration": CancelMigrationRequest.self,
         "cancelSequence": CancelSequenceRequest.self,
         "confirmOff": ConfirmOffRequest.self,
         "maintenance": MaintenanceRequest.self,
         "move": MigrateRequest.self,
+        "moveDisks": MoveDisksRequest.self,
         "poolSettings": PoolSettingsChange.self,
         "poolShutdown": PoolShutdownRequest.self,
         "register": Registration.self,

@@ -156,6 +156,8 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     package var drifts: [Drift] = []
     /// Those that no master has taken yet; nil if there are none.
     package var stalls: [GuestStall]?
+    /// Nil unless this host takes part in a move of disks.
+    package var diskMoves: [DiskMoveStep]?
     /// The changed definitions of the VMs whose home is this host, and that have no order here.
     package var edits: [NewDefinition] = []
     /// `drifts` includes what this host has kept from its earlier boots.

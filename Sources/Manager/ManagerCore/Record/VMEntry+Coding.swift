@@ -7,7 +7,7 @@ extension VMEntry: Codable {
         case startOrders, release, failures, note, needs, moveTo
         case movedFrom, holds, diskTrail, overrides, search, checkedFrom, firmwareSerials
         case heartbeatRestarts, diskHistory, diskHomes, unreportedOrder, home, autostarts, failedMoves
-        case handovers, missingMedia, recordedSince, diskClients, situation, suspicion
+        case handovers, missingMedia, recordedSince, diskClients, situation, suspicion, diskMove
     }
 
     package init(from decoder: any Decoder) throws {
@@ -23,6 +23,7 @@ extension VMEntry: Codable {
         release = try fields.decodeIfPresent(OrderRelease.self, forKey: .release)
         failures = try fields.decode(Int.self, forKey: .failures)
         note = try fields.decode(String.self, forKey: .note)
+        diskMove = try fields.decodeIfPresent(DiskMove.self, forKey: .diskMove)
         situation = try fields.decodeIfPresent(VMSituation.self, forKey: .situation) ?? .plain
         suspicion = try fields.decodeIfPresent(Suspicion.self, forKey: .suspicion)
         needs = try fields.decodeIfPresent(GuestNeeds.self, forKey: .needs)
@@ -60,6 +61,7 @@ extension VMEntry: Codable {
         try fields.encodeIfPresent(release, forKey: .release)
         try fields.encode(failures, forKey: .failures)
         try fields.encode(note, forKey: .note)
+        try fields.encodeIfPresent(diskMove, forKey: .diskMove)
         if situation != .plain { try fields.encode(situation, forKey: .situation) }
         try fields.encodeIfPresent(suspicion, forKey: .suspicion)
         try fields.encodeIfPresent(needs, forKey: .needs)

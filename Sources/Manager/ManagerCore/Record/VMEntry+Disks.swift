@@ -28,6 +28,25 @@ extension VMEntry {
         holds = holds(booting: needs)
     }
 
+    var isMovingDisks: Bool { diskMove?.isOpen == true }
+
+    /// Continues a sentence about a VM that `isMovingDisks`.
+    var diskMoveObstacle: String? {
+        isMovingDisks
+            ? "its disks are being moved; wait, or run 'holdfast vm move-disk \(name) --cancel'" : nil
+    }
+
+    /// The copies of its last move that its recorded definition has.
+    var movedDisks: [DiskMove.Copy] { diskMove?.copies.filter { needs?.disks?[$0.to] != nil } ?? [] }
+
+    /// Whether a hold is about the pool's own copy, to which only a paused guest is switched ([OWN-6]).
+    func isOwnJob(_ hold: Hold) -> Bool {
+        guard case .blockJob(_, let target) = hold, let diskMove, diskMove.stage != .ended else {
+            return false
+        }
+        return diskMove.copies.contains { $0.to == target }
+    }
+
     /// Notes that the guest has run on the recorded disks at this time, or has passed the checks of a start.
     mutating func noteRunning(since wallSeconds: Int64) {
         diskHistory = diskHistory ?? DiskHistory()

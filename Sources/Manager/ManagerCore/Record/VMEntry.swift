@@ -69,6 +69,9 @@ package struct VMEntry: Hashable, Sendable {
     /// The media without which it runs, because its host cannot read them.
     package var missingMedia: String?
 
+    /// The last move of its disks.
+    @Boxed package var diskMove: DiskMove?
+
     /// The deaths of hosts in a row that it may have caused.
     package struct Suspicion: Codable, Hashable, Sendable {
         package var hosts: [String]

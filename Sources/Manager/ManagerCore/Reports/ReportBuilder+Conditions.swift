@@ -142,6 +142,10 @@ extension ReportBuilder {
             }
             found.append(
                 refuge.map { vm.condition(.vmAtRiskForWork, ["place": name($0)]) }
+                    ?? transaction.fitness.localDisk(
+                        of: vm,
+                        unknownTo: liveset.members.keys.filter { $0 != order.host }
+                    ).map { vm.condition(.vmLocalDisk, ["place": name(order.host), "disk": $0]) }
                     ?? vm.condition(.vmAtRisk, ["place": name(order.host), "reason": reason])
             )
         }

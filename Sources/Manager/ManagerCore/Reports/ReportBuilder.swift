@@ -52,6 +52,11 @@ package struct ReportBuilder {
         }
         report.settings = entry.spec.changedTexts
         if entry.isMoving { report.isMoving = true }
+        if let move = entry.diskMove, move.isOpen {
+            report.diskMovePercent = move.percent(reports)
+            report.note += "; its disks move to \(move.request.target): \(move.words(reports))"
+            report.situation = .remark
+        }
 
         guard let startOrder = entry.startOrders.first else {
             report.state = !view.hasReadAreas ? .unknown : entry.isWantedOn ? .waiting : .off
@@ -96,6 +101,8 @@ package struct ReportBuilder {
         let general = report.conditions.first { $0.code == .hostServesStatefile }
         for index in report.vms.indices {
             report.vms[index].risk = (risks[report.vms[index].name]?.first ?? general)?.message()
+            report.vms[index].localDisk =
+                risks[report.vms[index].name]?.first { $0.code == .vmLocalDisk }?.details["disk"]
         }
         report.outside = outside
         report.unlistedHosts = unlistedHosts

@@ -66,3 +66,51 @@ package struct ImageLayer: Hashable, Sendable {
         return info
     }
 }
+
+/// Copies with `qemu-img`, which have the data of all backing images too.
+extension ImageLayer {
+    private struct Measure: Decodable { let required: Int }
+
+    private struct Failure: Error, CustomStringConvertible {
+        let run: ProgramRun
+
+        var description: String {
+            run.output.split(whereSeparator: \.isNewline).first { $0.contains("qemu-img") }.map(String.init)
+                ?? "qemu-img has failed"
+        }
+    }
+
+    private var formats: [String] { ["-f", "-O"].flatMap { [$0, isQCOW2 ? "qcow2" : "raw"] } }
+
+    /// The room that a copy needs, in bytes.
+    package func bytesOfCopy() throws -> Int {
+        let run = try ProgramRun(
+            ImageLayer.program,
+            ["measure", "-U", "--output=json"] + formats + ["--", path],
+            deadline: BootClock().now() + .seconds(600)
+        )
+        guard run.ending == .exited(status: 0) else { throw Failure(run: run) }
+        return try JSONDecoder().decode(Measure.self, from: Data(run.output.drop { $0 != "{" }.utf8)).required
+    }
+
+    /// Overwrites `target`, and fails while a guest writes the image. `goesOn` takes the percentage.
+    package func copy(to target: String, bandwidthMiB: Int?, goesOn: (Int) -> Bool) throws {
+        _ = try Descriptor.open(target, [.write, .create])
+        // Cached writes could pile up in front of those to a statefile on the same server.
+        let options = ["-p", "-t", "writethrough"] + (bandwidthMiB.map { ["-r", "\($0)M"] } ?? []) + formats
+        var percent = 0
+        let run = try ProgramRun(
+            // A copy that outlived the manager would keep the disk locked.
+            "/usr/bin/setpriv",
+            ["--pdeathsig=KILL", ImageLayer.program, "convert"] + options + ["--", path, target],
+            deadline: .distantFuture,
+            isWanted: { goesOn(percent) },
+            // It prints lines like "(12.00/100%)".
+            tail: {
+                percent =
+                    $0.split(separator: "(").last.flatMap { Int($0.prefix(while: \.isNumber)) } ?? percent
+            }
+        )
+        guard run.ending == .exited(status: 0) else { throw Failure(run: run) }
+    }
+}

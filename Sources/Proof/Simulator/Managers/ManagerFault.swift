@@ -24,6 +24,9 @@ package enum ManagerFault: String, CaseIterable, Sendable {
     /// `virsh start` for every definition that the host has, as soon as its manager can be asked.
     case startByHand = "start vms by hand on"
     case migrateVMs = "migrate vms of"
+    /// `vm move-disk` for the VMs whose home is the host, whether they run or not.
+    case moveDisks = "let the pool move disks of vms on"
+    case cancelDiskMoves = "cancel disk moves on"
     /// Racks, a promise, and random rules and sizes for the host's VMs and some others.
     case addRules = "add rules for vms of"
     /// Takes all that back, for every host.
@@ -83,6 +86,18 @@ extension World {
             // Like `pool rebalance`.
             let sequence = SequenceRequest("moves", token: "\(time)", steps: Array(moves.prefix(2)))
             requests.requests += managerRandom.oneIn(3) ? [sequence] + moves.dropFirst(2) : moves
+        case .moveDisks:
+            for vm in newestRecord?.vms ?? [] where vm.home?.host == row {
+                requests.requestCount += 1
+                requests.requests.append(
+                    MoveDisksRequest(
+                        name: vm.name,
+                        id: UInt32(requests.requestCount),
+                        to: .folder(path: "/srv")
+                    )
+                )
+            }
+        case .cancelDiskMoves: requests.requests += names.map(CancelDiskMoveRequest.init)
         case .addRules: addRules(for: names)
         case .removeRules: requests.hasRules = false
         case .beginMaintenance: requests.maintenance.insert(host.index)

@@ -56,9 +56,9 @@ extension SimulatedHypervisor {
         guard let index = steadyIndex(of: name), running[index].unlistedDisk == nil else { return }
         if running[index].mirror == nil {
             world.truth[name].diskCount += 1
-            running[index].mirror = world.truth[name].diskCount
+            (running[index].mirror, running[index].hasPoolsJob) = (world.truth[name].diskCount, false)
         }
-        guard pivots, let target = running[index].mirror.take() else { return }
+        guard pivots, !running[index].hasPoolsJob, let target = running[index].mirror.take() else { return }
         if host.libvirt.definitions[name]?.disk == running[index].definition.disk, !host.localCopy.isFull {
             host.libvirt.definitions[name]?.disk = target
         }

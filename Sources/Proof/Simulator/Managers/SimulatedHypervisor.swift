@@ -19,6 +19,8 @@ final class SimulatedHypervisor: HypervisorDriver {
         var definition: SimulatedDefinition
         /// The generation of the disk that a block job copies to.
         var mirror: Int?
+        /// That job is part of `vm move-disk`, so the operator leaves it alone.
+        var hasPoolsJob = false
         /// The generation of the disk that the guest writes, if `definition` still names the one before.
         var unlistedDisk: Int?
         /// Nil unless its disk is an RBD image.
@@ -33,6 +35,7 @@ final class SimulatedHypervisor: HypervisorDriver {
     /// Caches; the manager asks for both in every turn.
     var list: (files: LibvirtFiles, domains: [String: KnownDomain])?
     var descriptions: [SimulatedDefinition: LiveDefinition] = [:]
+    var diskMoves: [SimulatedDiskMove] = []
     var hookCalls: [HookCall] = []
     /// By the VM's name: when the hook gives up waiting for the answer about its clone.
     var waitingClones: [String: Int64] = [:]

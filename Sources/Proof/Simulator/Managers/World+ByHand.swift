@@ -107,6 +107,7 @@ extension World {
         if place !== home { home.store(nil, as: name) }
         (truth[name].disk, truth[name].diskCount) = (definition.disk, definition.disk)
         truth[name].newestVersion = definition.version
+        truth[name].equalDisks = []
         truth[name].awaited = [home.host, place.host].map { ($0, $0.number) }
         if place.host !== master, managerRandom.oneIn(2) { place.host.manager?.isStopped = true }
     }

@@ -7,6 +7,10 @@ struct VMTruth {
     /// The generation of the disk with its newest data, and the highest one that was made.
     var disk = 0
     var diskCount = 0
+    /// The disks that `vm move-disk` has left, until the guest writes again.
+    var equalDisks: Set<Int> = []
+    /// Stands for the time at which its disk was last written.
+    var runCount: Int64 = 0
     var newestVersion = 0
     /// The version of the definition that it last booted with.
     var bootedVersion = 0
@@ -29,6 +33,8 @@ struct VMTruth {
     /// The disks that a report has shown while the guest had them open.
     var seenDisks: Set<Int> = [0]
     var reportedVersions: Set<Int> = [0]
+
+    func hasData(on other: Int) -> Bool { other == disk || equalDisks.contains(other) }
 }
 
 struct VMTruths {
@@ -58,7 +64,7 @@ extension World {
             mark(.unseen)
         }
         guard !definition.isClone else { return }
-        if definition.disk != known.disk {
+        if !known.hasData(on: definition.disk) {
             let isStored = witness?.libvirt.definitions[definition.name]?.disk == known.disk
             let isKept =
                 !known.awaited.isEmpty && !known.isReleased
@@ -77,6 +83,7 @@ extension World {
             broken("OUTDATED", "\(what) from an older definition than the one that it last ran with")
         }
         if isBoot, requests.override == nil { known.bootedVersion = definition.version }
+        (known.equalDisks, known.runCount) = ([], known.runCount + 1)
         (known.disk, known.witness, known.awaited) = (definition.disk, host.hypervisor, [])
     }
 

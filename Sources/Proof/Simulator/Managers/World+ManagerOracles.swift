@@ -136,6 +136,11 @@ extension World {
             guard let host = (hosts + clones).first(where: { $0.guests & (1 << UInt64(index)) != 0 }) else {
                 return "\(name) runs nowhere; the record says: \(vm.note)"
             }
+            if vm.diskMove?.isOpen == true
+                || host.hypervisor?.guests().contains(where: { $0.state == .paused }) == true
+            {
+                return "\(name) or another VM of its host is stuck in a move of its disks"
+            }
             guard vm.startOrders.map(\.host) == [host.index.row] else {
                 return "\(name) runs on \(hostNames[host.index.row]); the record says: \(vm.note)"
             }

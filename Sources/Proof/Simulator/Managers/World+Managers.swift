@@ -44,6 +44,7 @@ final class ManagerRun {
             migrationURI: "\(host.place)"
         )
         settings.mutation = host.settings.mutation
+        hypervisor.diskMoves = []
         store = SimulatedRecordStore(of: host, in: world)
         let log = LoopLog { [unowned world, unowned host] _, text, _ in world.noteManager(of: host, text) }
         services = world.hasServices ? ManagerRun.makeServices(of: host, in: world, log) : nil

@@ -14,6 +14,7 @@
                 .oldListCounts:
                 "OWN-4"
             case .leftDiskBoots, .anyDiskEndsHolds, .openFilesIgnored: "OWN-5"
+            case .diskSwitchNotRecorded: "OWN-6"
             case .unverifiedAgentBelieved, .livingHostVerifies, .selfFenceVerifies: "DEAD-6"
             case .restartForgetsCertificate, .restartIntoQuarantine: "CONF-6"
             case .unsettledPagesReused: "REC-1"

@@ -208,6 +208,19 @@ extension Template {
             world.strike(.continueManager, on: 1)
             world.run(for: .seconds(40))
         },
+        withVMs("death-in-disk-move", "a host dies as it switches a guest to the copy of its disk") { world in
+            world.strike(.moveDisks, on: 2)
+            _ = world.run(atMost: .seconds(30)) { $0.hasSwitchedDisk(isWritten: false) }
+            world.powerOff(2)
+            world.run(for: .seconds(60))
+        },
+        withVMs("death-after-disk-move", "a host dies as a guest first writes to the copy of its disk") {
+            world in
+            world.strike(.moveDisks, on: 2)
+            _ = world.run(atMost: .seconds(30)) { $0.hasSwitchedDisk(isWritten: true) }
+            world.powerOff(2)
+            world.run(for: .seconds(60))
+        },
         withVMs("old-disk-put-back", "disks are moved, and a tool defines the old text again") { world in
             for action in [HandAction.copyDisk, .defineOld, .destroy] {
                 world.work(action, on: 2)

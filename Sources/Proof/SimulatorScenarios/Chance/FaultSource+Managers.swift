@@ -113,6 +113,25 @@ extension FaultSource {
         disturb(anyHost(), within: .seconds(6))
     }
 
+    mutating func diskMove(_ host: HostSet) {
+        if chance.oneIn(3) { act(.manager(.cycleVMs, host)) }
+        let start = span(.zero, .seconds(3))
+        act(.manager(.moveDisks, host), after: start)
+        let delay = start + span(.zero, .seconds(6))
+        switch chance.below(6) {
+        case 0: act(.manager(.cancelDiskMoves, host), after: delay)
+        case 1: act(.manager(.crashVM, host), after: delay)
+        case 2:
+            act(.ask(host, .disable), after: delay)
+            act(.enableDisabled, after: delay + length())
+        case 3:
+            fault(.powerOff, host, after: delay)
+            fault(.powerOn, host, after: delay + length())
+        default: disturb(host, within: start + .seconds(6))
+        }
+        pause(delay)
+    }
+
     mutating func agentFault(_ host: HostSet) {
         guard settings.hosts.hasFenceAgents else { return }
         let faults: [ManagerFault] = [.hangAgent, .slowAgent, .breakAgent, .repairAgent]

@@ -100,6 +100,8 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case gate
     /// `statefile move` runs among other faults; some of its runs are cut off, and repeated.
     case move
+    /// `vm move-disk` runs, and a fault strikes meanwhile.
+    case diskMove
 
     package static let ofManagers: [SwarmFault] = [
         .manager, .hypervisor, .vm, .migration, .maintenance, .recordArea,
@@ -110,5 +112,6 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     /// A run that leaves them all out draws what it always drew, so the seeds that catch mutants stay valid.
     package static let ofMixedWorlds: [SwarmFault] = [
         .wholeArray, .fenceAgent, .nfsLocks, .change, .portal, .recovery, .rules, .hungWrite, .byHand, .move,
+        .diskMove,
     ]
 }

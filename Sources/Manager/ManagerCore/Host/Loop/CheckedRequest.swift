@@ -88,3 +88,9 @@ extension SequenceRequest: CheckedRequest {
         }
     }
 }
+
+extension MoveDisksRequest: CheckedRequest {
+    mutating func check(at intake: RequestIntake) throws(HypervisorError) {
+        try intake.checkLength(target.description, devices.joined(separator: " "))
+    }
+}

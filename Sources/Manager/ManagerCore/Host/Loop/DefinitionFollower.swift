@@ -311,6 +311,10 @@ extension LivesetSnapshot {
 extension HypervisorReport.Drift {
     init(_ live: LiveDefinition, of vm: VMEntry, _ order: StartOrder, recorded: String, former: Self? = nil) {
         let definition = NewDefinition(live, of: vm, recorded: recorded, former: former?.definition)
-        self.init(orderID: order.orderID, definition: definition, holds: live.holds)
+        self.init(
+            orderID: order.orderID,
+            definition: definition,
+            holds: live.holds.filter { !vm.isOwnJob($0) }
+        )
     }
 }

@@ -62,6 +62,8 @@ struct RecordDigest {
     private(set) var unreported: [(vm: VMEntry, order: StartOrder)] = []
     /// The UUIDs of the VMs whose disks a hook provides.
     private(set) var hooked: Set<String> = []
+    /// The VMs with a move of disks that has not ended.
+    private(set) var diskMoves: [VMEntry] = []
     private(set) var checkedFrom = RecordVersion.zero
     /// The hosts that have an order.
     private(set) var busyHosts: Set<Int> = []
@@ -83,6 +85,7 @@ struct RecordDigest {
         unreported = record.vms.compactMap { vm in
             vm.unreportedOrder.flatMap { $0.host == host ? (vm, $0) : nil }
         }
+        diskMoves = record.vms.filter { $0.diskMove?.stage ?? .ended != .ended }
         hooked = Set(record.vms.filter(\.hookProvidesDisks).map(\.uuid))
         checkedFrom = record.vms.compactMap(\.checkedFrom).max() ?? .zero
         busyHosts = Set(record.vms.compactMap(\.startOrders.first?.host))

@@ -35,6 +35,7 @@ package final class ManagerLoop: LoopPart {
     private let stalls: StallMonitor
     private let controller: GuestController
     private let trials: TrialDirector
+    private let mover: DiskMover
     private let intake: RequestIntake
     /// The generation of the statefile whose areas are open; nil before.
     private var generation: PoolGeneration?
@@ -92,6 +93,7 @@ package final class ManagerLoop: LoopPart {
             stalls: stalls
         )
         trials = TrialDirector(shared, startGuard: startGuard, follower: follower, reporter: reporter)
+        mover = DiskMover(shared, reporter: reporter)
         intake = RequestIntake(shared, startGuard: startGuard)
         shared.errors[.recordOpening] =
             "the daemon has not begun to join the pool; 'holdfast status' says why"
@@ -132,6 +134,7 @@ package final class ManagerLoop: LoopPart {
         let missing = missingStorages()
         let guests = driver.guests()
         reporter.watchGate(now)
+        mover.work()
         stalls.watch(guests, missing)
         controller.supervise(guests, missing, now)
         controller.watchWrites(guests, now)
@@ -149,7 +152,7 @@ package final class ManagerLoop: LoopPart {
         )
         let isSettled =
             digest.isSettled && !controller.hadActions && startGuard.handStarts.isEmpty && homes.isIdle
-            && protector.isIdle && trials.isIdle
+            && protector.isIdle && trials.isIdle && mover.isIdle
             && core?.hasDecided == true
             && core?.requests.isEmpty == true
         view.isIdle = rest.isIdle(

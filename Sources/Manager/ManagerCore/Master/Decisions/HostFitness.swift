@@ -66,6 +66,16 @@ struct HostFitness {
         servers.isEmpty ? [] : vm.disksInUse.compactMap { servers[$0] }.uniqued
     }
 
+    /// A file of the VM on a local file system that none of `others` reaches; nil if it has none.
+    func localDisk(of vm: VMEntry, unknownTo others: [Int]) -> String? {
+        vm.diskHomes?.files.filter { name, file in
+            file.localDevice != nil && vm.needs?.disks?[name] != nil && !others.isEmpty
+                && others.allSatisfy {
+                    gaps[$0].storages.contains(name) || inspections[$0]?.localDisks?[name] ?? file != file
+                }
+        }.keys.min()
+    }
+
     /// Takes the rules and settings of a changed record.
     mutating func follow(_ record: PoolRecord) {
         settings = record.settings

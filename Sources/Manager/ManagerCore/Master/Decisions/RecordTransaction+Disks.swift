@@ -141,5 +141,11 @@ extension PoolDisks {
         foreign = Set(guests.filter { record.vm(uuid: $0.uuid) == nil }.flatMap(\.disks.keys))
         // The target of one VM's block job is no copy of another VM's disk.
         for case .blockJob(_, let target) in record.vms.flatMap(\.holds) { foreign.insert(target) }
+        // No guest writes to the pool's own copy alone before the record has it ([OWN-6]).
+        for vm in record.vms {
+            for copy in vm.diskMove?.copies ?? [] where !vm.movedDisks.contains(copy) {
+                foreign.insert(copy.to)
+            }
+        }
     }
 }

@@ -7,7 +7,7 @@ extension Ownership {
     init(_ vm: VMEntry, mutation: Mutation) {
         self.init(owner: vm.home?.host ?? vm.startOrders.first?.host, mutation: mutation)
         hasLeft = vm.hasLeft
-        isHeld = !vm.holds.isEmpty
+        isHeld = !vm.holds.isEmpty || vm.isMovingDisks
         hasOutdatedDisk = vm.outdatedDisk != nil
         isWantedOn = vm.isWantedOn
         arrivalNumber = vm.handovers?.number ?? 0
@@ -118,6 +118,9 @@ extension Ownership.Refusal {
             return "the home of '\(vm.name)' is \(name(home)), and this host's definition may be out of date;"
                 + " start it on \(name(home)), or with 'holdfast vm start --host \(own)'"
         case .mayRunAnywhere, .held:
+            if vm.holds.isEmpty, let reason = vm.diskMoveObstacle {
+                return "'\(vm.name)' is not started: \(reason)"
+            }
             return "'\(vm.name)' \(vm.holdSentence(name))"
         case .inUse(let use):
             return "'\(vm.name)' \(use.words(name)); see 'holdfast why \(vm.name)'"

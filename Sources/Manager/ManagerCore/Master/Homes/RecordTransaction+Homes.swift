@@ -185,6 +185,7 @@ extension RecordTransaction {
 
     /// Why the home of a VM that is off cannot move to `host`; nil if it can.
     func refusal(toMove vm: VMEntry, to host: Int?) -> String? {
+        if let reason = vm.diskMoveObstacle { return "'\(vm.name)' keeps its home: \(reason)" }
         guard let host else { return "'\(vm.name)' does not run; name its new home with --host" }
         guard host != vm.home?.host else { return "\(name(host)) is the home of '\(vm.name)' already" }
         if let use = evidence.ownership(of: vm, in: record).uses.first {

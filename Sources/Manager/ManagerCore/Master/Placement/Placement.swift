@@ -86,6 +86,6 @@ extension RecordTransaction {
 
     /// Why a running VM cannot leave its host, according to the operator or the driver; nil if it can.
     func migrationBlocker(of vm: VMEntry) -> String? {
-        vm.agileObstacle ?? evidence.guest(of: vm)?.migrationBlocker
+        vm.agileObstacle ?? vm.diskMoveObstacle ?? evidence.guest(of: vm)?.migrationBlocker
     }
 }

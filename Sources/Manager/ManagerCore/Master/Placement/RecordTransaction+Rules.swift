@@ -70,6 +70,9 @@ extension RecordTransaction {
 extension RecordTransaction {
     /// Why the operator cannot start the VM, or not on this host; nil if that is fine.
     func refusal(toStart vm: VMEntry, on host: Int?, _ overrides: StartOverrides?) -> String? {
+        if vm.startOrders.isEmpty, let reason = vm.diskMoveObstacle {
+            return "'\(vm.name)' is not started: \(reason)"
+        }
         // A template that waited for its clones would take their disk at the next failover.
         if !vm.isWantedOn, overrides?.trustsRecord != true,
             let clash = DefinitionRules.clash(

@@ -1,0 +1,62 @@
+import ArgumentParser
+import ManagerAPI
+import PoolModel
+
+struct VMMoveDisk: RequestCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "move-disk",
+        abstract: "Move a VM's disks to shared storage.",
+        discussion: """
+            The VM may run or be off. The pool first checks the room and every host's access. A running VM is \
+            paused for a moment when it switches to the copy. The old disk stays until you remove it.
+
+            The move goes on if you close the terminal, and 'holdfast vm list' shows how far it is. After a \
+            failure the VM keeps the disks that it had.
+
+            EXAMPLE: holdfast vm move-disk web --to /srv/vms
+            EXAMPLE: holdfast vm move-disk database --to-pool images --disk vdb --bandwidth 50
+            """
+    )
+
+    @Argument(help: "The VM.") var name: String
+    @Option(help: ArgumentHelp("A folder that all hosts share.", valueName: "folder"), completion: .directory)
+    var to: String?
+    @Option(
+        help: ArgumentHelp("A storage pool of libvirt instead, of the type dir or netfs.", valueName: "name")
+    ) var toPool: String?
+    @Option(help: "Only this disk, such as vda; repeat it.") var disk: [String] = []
+    @Option(help: ArgumentHelp("Copy at most so many MiB a second of each disk.", valueName: "mib"))
+    var bandwidth: Int?
+    @Flag(help: "Abort the move, and delete the copies.") var cancel = false
+    @Flag(help: "Return once the checks have passed, instead of waiting until the disks have moved.")
+    var noWait = false
+    @OptionGroup var asker: Operator
+    @OptionGroup var waiting: Waiting
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func validate() throws {
+        guard [to != nil, toPool != nil, cancel].count(where: \.self) == 1 else {
+            throw ValidationError("give one of --to, --to-pool and --cancel")
+        }
+        if let to, !to.hasPrefix("/") { throw ValidationError("--to '\(to)' is no absolute path") }
+        if let bandwidth, !(1...1_000_000).contains(bandwidth) {
+            throw ValidationError("--bandwidth \(bandwidth) is not between 1 and 1000000")
+        }
+    }
+
+    func run() throws {
+        guard let target = to.map(MoveDisksRequest.Target.folder) ?? toPool.map(MoveDisksRequest.Target.pool)
+        else {
+            return try request(CancelDiskMoveRequest(name: name))
+        }
+        var move = MoveDisksRequest(name: name, id: .random(in: 1 << 28 ... .max), to: target)
+        (move.devices, move.bandwidthMiB) = (disk, bandwidth)
+        try request(move)
+        guard waiting.wait > 0 else { return }
+        let advice = "the move goes on until you pass --cancel, and 'holdfast vm list' shows it"
+        try connection.follow(move, for: .seconds(7 * 86_400), output, advice: advice) {
+            noWait && $0.partCount > 0
+        }
+    }
+}

@@ -1,0 +1,188 @@
+import LinuxPlatform
+import ManagerAPI
+import PoolModel
+import StorageAccess
+
+/// The stages of a `DiskMove` on the VM's host. Every call may block.
+///
+/// QEMU copies the disks of a running VM, and `qemu-img` those of one that is off.
+struct DiskCopier {
+    let move: DiskMove
+    let connection: LibvirtConnection
+
+    private var isLive: Bool { move.order != nil }
+
+    /// The domain as it is now.
+    private func domain() throws -> DomainXML {
+        guard try (connection.domain(move.uuid) != nil) == isLive else {
+            throw DiskMoveError(isLive ? "the VM has stopped" : "the VM has started")
+        }
+        return try DomainXML(connection.text(of: move.uuid, isLive ? .state : .stored))
+    }
+
+    /// Nil for a network disk.
+    private func image(of disk: DomainDisk) throws -> ImageLayer? {
+        let place = try disk.path ?? disk.volume.map { try connection.path(ofVolume: $0.name, in: $0.pool) }
+        guard let place, place.hasPrefix("/") else { return nil }
+        return ImageLayer(path: place, isQCOW2: disk.format == "qcow2")
+    }
+
+    /// The disk that a copy is made of.
+    private func source(of copy: DiskMove.Copy, in domain: DomainXML) throws -> DomainDisk {
+        guard let disk = domain.disks.first(where: { $0.target == copy.device && $0.name == copy.from }),
+            try modified(disk) == copy.modified
+        else { throw DiskMoveError("somebody has changed the disk \(copy.device) meanwhile") }
+        return disk
+    }
+
+    private func modified(_ disk: DomainDisk) throws -> Int64? {
+        isLive ? nil : try image(of: disk).flatMap { DiskImages.freshStatus(of: $0.path)?.modified }
+    }
+
+    /// Snapshots, checkpoints and saved memory name the old disks, and would bring them back.
+    private func requireNoHistory() throws {
+        guard try connection.history(of: move.uuid) == DomainHistory() else {
+            throw DiskMoveError(
+                "the VM has snapshots or checkpoints, which a copy would lose; delete them first"
+            )
+        }
+        guard try !connection.savedUUIDs().contains(move.uuid) else {
+            throw DiskMoveError("the VM's memory is saved to a file; resume it first with 'virsh start'")
+        }
+    }
+
+    // MARK: Planning
+
+    func plan() throws -> [DiskMove.Copy] {
+        let (folder, domain) = (try TargetFolder(move.request, connection), try domain())
+        try folder.requireShared(with: move.witnesses)
+        try requireNoHistory()
+        let disks = try domain.disksToMove(move.request.devices).filter { disk in
+            try image(of: disk)?.chain().allSatisfy { DiskImages.folder(of: $0.path) == folder.path } != true
+        }
+        guard !disks.isEmpty else {
+            throw DiskMoveError("the VM has no disk to move that is not in \(folder.path) already")
+        }
+        try folder.requireRoom(bytes: disks.map(neededBytes).reduce(0, +))
+        return try disks.map { disk in
+            var copy = DiskMove.Copy(
+                device: disk.target,
+                from: disk.name ?? "",
+                to: folder.file(for: disk, of: domain.name)
+            )
+            guard !SmallFile.exists(copy.to) else { throw DiskMoveError("\(copy.to) exists already") }
+            copy.modified = try modified(disk)
+            return copy
+        }
+    }
+
+    private func neededBytes(for disk: DomainDisk) throws -> Int {
+        let image = try image(of: disk)
+        if isLive {
+            return try (try? image?.bytesOfCopy()) ?? connection.capacity(of: disk.target, in: move.uuid)
+        }
+        if let image { try DiskPlace.path(image.path).backend(listAge: .zero).activate() }
+        // qemu-img follows the images' headers, and has none of libvirt's secrets. Only a start judges an overlay.
+        guard let image, disk.hasChain(image.chain()), DiskImages.overlays(of: image.path).isEmpty else {
+            throw DiskMoveError("the disk \(disk.target) can be moved only while the VM runs; start it first")
+        }
+        return try image.bytesOfCopy()
+    }
+
+    // MARK: Copying
+
+    /// Returns when the copies are complete. `goesOn` takes the percentage.
+    func copy(goesOn: (Int) -> Bool) throws {
+        let domain = try domain()
+        for (index, copy) in move.copies.enumerated() {
+            let (disk, limit) = (try source(of: copy, in: domain), move.request.bandwidthMiB)
+            if !isLive {
+                try image(of: disk)?.copy(to: copy.to, bandwidthMiB: limit) {
+                    goesOn((index * 100 + $0) / move.copies.count)
+                }
+            } else if !disk.isCopied(to: copy.to) {
+                let target = DomainDisk(file: copy.to, format: disk.format)
+                try connection.beginCopy(of: copy.device, to: target.tree, bandwidthMiB: limit, in: move.uuid)
+            }
+        }
+        while isLive, try !areJobsReady(move.copies) {
+            let jobs = try move.copies.map { try connection.progress(ofJob: $0.device, in: move.uuid) }
+            guard goesOn(jobs.map(\.done).reduce(0, +) * 100 / max(1, jobs.map(\.total).reduce(0, +))) else {
+                return
+            }
+            BootClock().sleep(until: BootClock().now() + .milliseconds(500))
+        }
+        // This also keeps the pause short.
+        try sync()
+    }
+
+    private func areJobsReady(_ copies: [DiskMove.Copy]) throws -> Bool {
+        let domain = try domain()
+        return try copies.map { copy in
+            let disk = try source(of: copy, in: domain)
+            guard disk.isCopied(to: copy.to) else {
+                throw DiskMoveError(
+                    "the copy to \(copy.to) has broken off; check that storage and its free room"
+                )
+            }
+            return disk.tree["mirror"]?.attributes["ready"]
+        }.allSatisfy { $0 == "yes" }
+    }
+
+    private func sync() throws {
+        for copy in move.copies {
+            try WholeFile.sync(copy.to)
+            try WholeFile.sync(DiskImages.folder(of: copy.to))
+        }
+    }
+
+    // MARK: Switching and finishing
+
+    /// Leaves the guest paused, so that each old disk has the same data as its copy.
+    func switchOver() throws {
+        let domain = try domain()
+        let copies = move.copies.filter { copy in !domain.disks.contains { $0.name == copy.to } }
+        guard !copies.isEmpty else { return }
+        try requireNoHistory()
+        guard isLive else {
+            try sync()
+            for copy in copies { _ = try source(of: copy, in: domain) }
+            return try connection.define(domain.withDisks(copies).document)
+        }
+        guard try areJobsReady(copies) else { throw DiskMoveError("the copies are not complete") }
+        if move.resumesGuest { try connection.suspend(move.uuid) }
+        try sync()
+        for copy in copies {
+            guard try connection.domain(move.uuid)?.pause == .person else {
+                throw DiskMoveError("the guest could not be kept paused for the switch")
+            }
+            try connection.endJob(of: copy.device, in: move.uuid, pivots: true)
+        }
+    }
+
+    /// Aborts the jobs of this move, and returns the copies that the domain has as its disks.
+    func endJobs() throws -> [DiskMove.Copy] {
+        guard try connection.allUUIDs().contains(move.uuid) else { return [] }
+        func disks() throws -> [DomainDisk] { try DomainXML(connection.text(of: move.uuid, .state)).disks }
+        for disk in try disks() where move.copies.contains(where: { disk.isCopied(to: $0.to) }) {
+            try connection.endJob(of: disk.target, in: move.uuid, pivots: false)
+        }
+        let paths = try disks().flatMap(\.chain)
+        return move.copies.filter { paths.contains($0.to) }
+    }
+
+    func finish() throws {
+        guard !move.copies.isEmpty else { return }
+        let used = try endJobs()
+        if move.resumesGuest, try connection.domain(move.uuid)?.pause == .person {
+            try connection.resume(move.uuid)
+        }
+        for copy in move.copies where !move.keepsCopies && !used.contains(copy) {
+            try SmallFile.remove(copy.to)
+        }
+        // The lookup makes libvirt list the new files.
+        if case .pool(let pool) = move.request.target, let name = used.first?.to.split(separator: "/").last {
+            _ = try? connection.path(ofVolume: String(name), in: pool)
+        }
+    }
+}

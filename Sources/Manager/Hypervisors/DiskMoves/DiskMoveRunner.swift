@@ -1,0 +1,100 @@
+import LinuxPlatform
+package import ManagerAPI
+import PoolModel
+import Synchronization
+
+/// Runs the stages of one move of disks, one after the other, on a thread of its own.
+final class DiskMoveRunner: Sendable {
+    private let queue: CallQueue
+    private let monitor: LibvirtMonitor
+    /// Of the stage that is wanted; nil if none is.
+    private let step = Mutex<DiskMoveStep?>(nil)
+    private let first: DiskMove
+    private let host: String
+
+    init(_ move: DiskMove, on host: String, monitor: LibvirtMonitor) throws(SystemError) {
+        queue = try CallQueue(threadCount: 1)
+        (first, self.host, self.monitor) = (move, host, monitor)
+    }
+
+    func advance(_ move: DiskMove) -> DiskMoveStep {
+        step.withLock { step in
+            if let step, step.stage == move.stage { return step }
+            step = DiskMoveStep(of: move)
+            queue.add { [self] in run(move) }
+            return DiskMoveStep(of: move)
+        }
+    }
+
+    func close() {
+        step.withLock { $0 = nil }
+        queue.add { [self] in
+            guard let connection = monitor.connection else { return }
+            (try? TargetFolder(first.request, connection))?.removeTestFile(of: host)
+        }
+        queue.close()
+    }
+
+    /// Returns whether the stage is still wanted.
+    private func report(_ stage: DiskMove.Stage, _ change: (inout DiskMoveStep) -> Void = { _ in }) -> Bool {
+        step.withLock { step in
+            guard var changed = step, changed.stage == stage else { return false }
+            change(&changed)
+            step = changed
+            return true
+        }
+    }
+
+    /// Repeats the stage for as long as libvirt is away, because the jobs outlive libvirtd.
+    private func run(_ move: DiskMove) {
+        while report(move.stage) {
+            if let connection = monitor.connection, var result = attempt(move, connection) {
+                result.isOver = true
+                _ = report(move.stage) { $0 = result }
+                return monitor.refresh()
+            }
+            BootClock().sleep(until: BootClock().now() + .seconds(1))
+        }
+    }
+
+    /// Nil if the outcome is not known.
+    private func attempt(_ move: DiskMove, _ connection: LibvirtConnection) -> DiskMoveStep? {
+        var result = DiskMoveStep(of: move)
+        let copier = DiskCopier(move: move, connection: connection)
+        do {
+            switch move.stage {
+            case .checking: try TargetFolder(move.request, connection).writeTestFile(of: host)
+            case .planning: result.copies = try copier.plan()
+            case .copying:
+                try copier.copy { percent in report(.copying) { $0.percent = max($0.percent, percent) } }
+                result.percent = 100
+                result.isGuestRunning = try connection.domain(move.uuid)?.state == .running
+            case .switching: try copier.switchOver()
+            case .finishing: try copier.finish()
+            case .ended: break
+            }
+        } catch {
+            // The kind of an error does not tell a broken connection from a refusal of QEMU.
+            guard (try? connection.allUUIDs()) != nil else { return nil }
+            result.failure = String("\(error)".prefix(600))
+        }
+        guard move.stage == .switching || move.stage == .finishing else { return result }
+        // Only a disk without a job stays what it is.
+        guard let copies = try? copier.endJobs() else { return nil }
+        result.copies = copies
+        return result
+    }
+}
+
+extension LibvirtDriver {
+    package func advance(_ moves: [DiskMove], on host: String) -> [DiskMoveStep] {
+        for id in diskMoves.keys where !moves.contains(where: { $0.request.id == id }) {
+            diskMoves.removeValue(forKey: id)?.close()
+        }
+        return moves.compactMap { move in
+            let id = move.request.id
+            if diskMoves[id] == nil { diskMoves[id] = try? DiskMoveRunner(move, on: host, monitor: monitor) }
+            return diskMoves[id]?.advance(move)
+        }
+    }
+}

@@ -1,0 +1,78 @@
+import FoundationEssentials
+import LinuxPlatform
+import ManagerAPI
+import StorageAccess
+
+/// Why a move of disks cannot go on.
+struct DiskMoveError: Error, CustomStringConvertible {
+    let description: String
+
+    init(_ reason: String) { description = reason }
+}
+
+/// The folder that gets the copies of one move. Every call may block.
+struct TargetFolder {
+    let path: String
+    private let tag: String
+
+    init(_ request: MoveDisksRequest, _ connection: LibvirtConnection) throws {
+        let named: String
+        switch request.target {
+        case .folder(let folder): named = folder
+        case .pool(let name):
+            guard connection.hasActivePool(name), let text = connection.text(ofPool: name) else {
+                throw DiskMoveError(
+                    "libvirt has no active storage pool '\(name)'; see 'virsh pool-list --all'"
+                )
+            }
+            let pool = try XMLTree(parsing: text)
+            guard ["dir", "netfs"].contains(pool.attributes["type"]),
+                let folder = pool["target"]?["path"]?.text
+            else {
+                throw DiskMoveError(
+                    "the storage pool '\(name)' is not of the type dir or netfs; use 'virsh blockcopy' for it"
+                )
+            }
+            named = folder.trimmed
+        }
+        path = DomainDisk(file: named, format: nil).identity ?? named
+        tag = String(request.id, radix: 16)
+    }
+
+    /// A name that no other file has.
+    func file(for disk: DomainDisk, of vm: String) -> String {
+        "\(path)/\(vm.prefix(100))-\(disk.target)-\(tag).\(disk.format == "qcow2" ? "qcow2" : "img")"
+    }
+
+    private func testFile(of host: String) -> String { ".holdfast-move-\(tag)-\(host)" }
+
+    func writeTestFile(of host: String) throws {
+        guard (try? FileStatus.of(path))?.kind == .directory else {
+            throw DiskMoveError("there is no folder \(path); mount the shared storage there on every host")
+        }
+        do { try WholeFile.write([Array(path.utf8)], as: testFile(of: host), in: path) } catch {
+            throw DiskMoveError(
+                "root cannot write to \(path) (\(error)); an NFS export needs rw and no_root_squash"
+            )
+        }
+    }
+
+    func removeTestFile(of host: String) { try? SmallFile.remove(path + "/" + testFile(of: host)) }
+
+    /// Throws unless all `hosts` have this very folder under this path.
+    func requireShared(with hosts: [String]) throws {
+        let others = hosts.filter { (try? SmallFile.read(path + "/" + testFile(of: $0))) != Array(path.utf8) }
+        guard !others.isEmpty else { return }
+        throw DiskMoveError(
+            "\(path) is another folder than on \(others.joined(separator: ", ")); mount the same shared storage"
+                + " there on every host"
+        )
+    }
+
+    func requireRoom(bytes: Int) throws {
+        let size = try FileManager.default.attributesOfFileSystem(forPath: path)[.systemFreeSize]
+        let free = (size as? any BinaryInteger).map { Int(clamping: $0) } ?? 0
+        guard free < bytes else { return }
+        throw DiskMoveError("\(path) has \(free >> 20) MiB free, and the disks need \(bytes >> 20 + 1) MiB")
+    }
+}

@@ -1,0 +1,106 @@
+/// Moves the disks of a VM to shared storage.
+package struct MoveDisksRequest: Request {
+    package enum Target: Codable, Hashable, Sendable, CustomStringConvertible {
+        case folder(path: String)
+        /// A storage pool of libvirt that keeps files in a folder.
+        case pool(name: String)
+
+        package var description: String {
+            switch self {
+            case .folder(let path): path
+            case .pool(let name): "the storage pool '\(name)'"
+            }
+        }
+    }
+
+    package var name: String
+    /// Tells this move from all others, and stands in the names of its files.
+    package var id: UInt32
+    package var target: Target
+    /// Such as `vda`; empty for all disks that the VM writes.
+    package var devices: [String] = []
+    /// The most that is copied of each disk, in MiB a second; nil for no limit.
+    package var bandwidthMiB: Int?
+
+    package init(name: String, id: UInt32, to target: Target) {
+        (self.name, self.id, self.target) = (name, id, target)
+    }
+}
+
+package struct CancelDiskMoveRequest: Request {
+    package var name: String
+
+    package init(name: String) { self.name = name }
+}
+
+/// An accepted `MoveDisksRequest`, as the pool record holds it and as a driver gets it ([OWN-6]).
+package struct DiskMove: Codable, Hashable, Sendable {
+    /// What the driver does. Each stage may be repeated, because a manager can restart at any time.
+    package enum Stage: String, Codable, Sendable {
+        /// Every host puts a test file into the target. All later stages are for the VM's host alone.
+        case checking
+        /// The host looks for those files, checks disks and room, and names the copies.
+        case planning
+        /// The host makes the copies, and keeps them equal to the disks.
+        case copying
+        /// The host pauses the guest, and gives it the copies.
+        case switching
+        /// The host ends what is left of the move, and lets the guest go on.
+        case finishing
+        case ended
+    }
+
+    package struct Copy: Codable, Hashable, Sendable {
+        /// Such as `vda`.
+        package var device: String
+        /// The names of the disk and of its copy, as in `GuestNeeds.disks`.
+        package var from: String
+        package var to: String
+        /// When the disk of a stopped VM was last written, in nanoseconds since 1970.
+        package var modified: Int64?
+
+        package init(device: String, from: String, to: String) {
+            (self.device, self.from, self.to) = (device, from, to)
+        }
+    }
+
+    package var request: MoveDisksRequest
+    package var uuid: String
+    /// The row of the VM's host.
+    package var host: Int
+    /// The number of the start order by which the VM runs; nil if it is off.
+    package var order: UInt64?
+    /// The names of the hosts that have put a test file into the target.
+    package var witnesses: [String] = []
+    package var stage = Stage.checking
+    package var copies: [Copy] = []
+    /// The VM may have had a copy as its disk, so none is deleted.
+    package var keepsCopies = false
+    /// The move has paused the guest, or is about to.
+    package var resumesGuest = false
+    /// Why the move has ended early.
+    package var failure: String?
+
+    package init(_ request: MoveDisksRequest, uuid: String, host: Int, order: UInt64?) {
+        (self.request, self.uuid, self.host, self.order) = (request, uuid, host, order)
+    }
+
+    /// The VM may still get other disks, so it neither starts nor migrates.
+    package var isOpen: Bool { stage != .finishing && stage != .ended }
+}
+
+/// How far one host has come with a stage of a `DiskMove`.
+package struct DiskMoveStep: Codable, Hashable, Sendable {
+    package var id: UInt32
+    package var stage: DiskMove.Stage
+    package var isOver = false
+    /// How much is copied, from 0 to 100.
+    package var percent = 0
+    /// After planning, the copies to make. After switching, those that the VM has got, also if that failed.
+    package var copies: [DiskMove.Copy] = []
+    /// After copying: the guest runs, and is not paused.
+    package var isGuestRunning = false
+    package var failure: String?
+
+    package init(of move: DiskMove) { (id, stage) = (move.request.id, move.stage) }
+}

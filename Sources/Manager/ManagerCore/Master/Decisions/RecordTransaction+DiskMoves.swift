@@ -1,0 +1,108 @@
+import ManagerAPI
+import PoolModel
+
+/// The master takes a move of disks from stage to stage ([OWN-6]).
+extension RecordTransaction {
+    mutating func advanceDiskMoves() {
+        for vm in record.vms {
+            guard var move = vm.diskMove, move.stage != .ended else { continue }
+            let hadFailed = move.failure != nil
+            advance(&move, of: vm)
+            let hasOutcome = move.stage == .ended || !hadFailed && move.failure != nil && isAway(move.host)
+            amend(vm.name, hasOutcome ? vm.outcome(of: move) : nil) { $0.diskMove = move }
+        }
+    }
+
+    /// Whether no report of the host can be expected now.
+    func isAway(_ host: Int) -> Bool { input.liveset.members[host] == nil || input.silent.contains(host) }
+
+    private func advance(_ move: inout DiskMove, of vm: VMEntry) {
+        if vm.startOrders.first?.orderID.number != move.order { move.resumesGuest = false }
+        if move.isOpen, let reason = interruption(of: move, vm) { return move.fail(reason) }
+        guard move.stage != .checking else { return takeChecks(&move) }
+        guard let step = move.step(input.reports), step.isOver else { return }
+        // A definition that cannot be recorded holds the VM, so no host starts it from the old disk.
+        if step.stage == .switching, !step.copies.allSatisfy(vm.movedDisks.contains),
+            !vm.holds.contains(where: { $0.ends(with: .definitionFits) })
+        {
+            return
+        }
+        if let failure = step.failure, step.stage != .finishing {
+            return move.fail("on \(name(move.host)), \(failure)")
+        }
+        switch step.stage {
+        case .planning: (move.stage, move.copies) = (.copying, step.copies)
+        case .copying:
+            (move.stage, move.keepsCopies, move.resumesGuest) = (.switching, true, step.isGuestRunning)
+        case .switching: move.stage = .finishing
+        case .finishing:
+            if move.isOpen { move.fail(DiskMove.switchedOff) }
+            (move.stage, move.failure) = (.ended, move.failure ?? step.failure)
+        case .checking, .ended: break
+        }
+    }
+
+    private func takeChecks(_ move: inout DiskMove) {
+        let rows = input.liveset.members.keys.sorted()
+        for row in rows {
+            let step = move.step(input.reports, on: row)
+            guard step?.stage != .finishing else { return move.fail(DiskMove.switchedOff) }
+            if let failure = isAway(row) ? "the manager is silent" : step?.failure {
+                return move.fail("on \(name(row)), \(failure)")
+            }
+        }
+        guard rows.allSatisfy({ move.step(input.reports, on: $0)?.isOver == true }) else { return }
+        (move.stage, move.witnesses) = (.planning, rows.map(name))
+    }
+
+    /// Why the VM is no longer as the move has found it; nil if it is.
+    private func interruption(of move: DiskMove, _ vm: VMEntry) -> String? {
+        if let order = move.order {
+            return vm.startOrders.first?.orderID.number == order
+                ? nil : "its run on \(name(move.host)) has ended"
+        }
+        if vm.isWantedOn || !vm.startOrders.isEmpty { return "the VM was started" }
+        if vm.home?.host != move.host { return "the VM has got another home" }
+        return input.liveset.liveset.contains(move.host) ? nil : "\(name(move.host)) has failed or left"
+    }
+}
+
+extension DiskMove {
+    fileprivate static let switchedOff = "high availability was switched off"
+
+    mutating func fail(_ reason: String) { (stage, failure) = (.finishing, reason) }
+
+    /// What a host reports of the present stage, or of an end that it has made by itself.
+    func step(_ reports: [Int: ManagerReport], on row: Int? = nil) -> DiskMoveStep? {
+        reports[row ?? host]?.hypervisor?.diskMoves?.first {
+            $0.id == request.id && ($0.stage == stage || $0.stage == .finishing)
+        }
+    }
+
+    func percent(_ reports: [Int: ManagerReport]) -> Int { keepsCopies ? 100 : step(reports)?.percent ?? 0 }
+
+    func words(_ reports: [Int: ManagerReport]) -> String {
+        switch stage {
+        case .checking, .planning: "checking room and every host's access"
+        case .copying: "\(percent(reports)) % copied"
+        case .switching: "switching to the copy"
+        case .finishing, .ended: "finishing"
+        }
+    }
+}
+
+extension VMEntry {
+    /// Says which disks the VM has after a move.
+    func outcome(of move: DiskMove) -> String {
+        let moved = movedDisks.map {
+            "\($0.device) is \($0.to) now; the old disk \($0.from) stays until you remove it"
+        }
+        guard let failure = move.failure else { return moved.joined(separator: "; ") }
+        let unused = move.copies.filter { !movedDisks.contains($0) }.map(\.to).joined(separator: ", ")
+        let rest =
+            move.keepsCopies && !unused.isEmpty ? ["remove \(unused) once the VM has run without it"] : []
+        return
+            (["the move of its disks has ended early: \(failure)"]
+            + (moved.isEmpty ? ["'\(name)' keeps its disks"] : moved) + rest).joined(separator: "; ")
+    }
+}

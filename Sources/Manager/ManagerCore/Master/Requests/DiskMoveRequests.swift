@@ -1,0 +1,89 @@
+import ManagerAPI
+
+extension MoveDisksRequest: MasterRequest {
+    var subject: String? { name }
+    var words: String { "move its disks to \(target)" }
+
+    func refusal(_ transaction: RecordTransaction) -> String? {
+        transaction.record.vm(name).flatMap { obstacle($0, transaction) }.map {
+            "the disks of '\(name)' stay where they are: \($0)"
+        }
+    }
+
+    private func obstacle(_ vm: VMEntry, _ transaction: RecordTransaction) -> String? {
+        let liveset = transaction.input.liveset
+        if let reason = vm.diskMoveObstacle { return reason }
+        if let last = vm.diskMove, last.stage != .ended, !last.copies.isEmpty,
+            liveset.members[last.host] != nil
+        {
+            return "\(transaction.name(last.host)) has not finished their last move; try again"
+        }
+        guard vm.holds.isEmpty else { return "it \(vm.holdSentence(transaction.name))" }
+        guard !vm.hookProvidesDisks else { return "a hook provides them" }
+        let isSteady =
+            vm.isWantedOn
+            ? vm.startOrders.map(\.isRunning) == [true] && !vm.isMoving
+            : vm.startOrders.isEmpty
+                && transaction.evidence.ownership(of: vm, in: transaction.record).uses.isEmpty
+        guard isSteady else { return "it must run or be off, and it \(vm.note)" }
+        guard let host = vm.startOrders.first?.host ?? vm.home?.host, liveset.members[host] != nil,
+            transaction.isActive
+        else { return "its host does not take part in the pool now; see 'holdfast status'" }
+        // Only a start looks for what a failed host has done to the disks.
+        return vm.isWantedOn || vm.diskHistory?.unwatched == nil
+            ? nil : "its last host has failed; start it first"
+    }
+
+    func acceptance(_ transaction: RecordTransaction) -> String { "its disks are being moved to \(target)" }
+
+    func apply(to record: inout PoolRecord, by _: String, wallSeconds: Int64) {
+        record.update(name) { vm in
+            let order = vm.startOrders.first
+            guard let host = order?.host ?? vm.home?.host else { return }
+            vm.diskMove = DiskMove(self, uuid: vm.uuid, host: host, order: order?.orderID.number)
+        }
+    }
+
+    func progress(_ transaction: RecordTransaction) -> RequestProgress {
+        guard let vm = transaction.record.vms.first(where: { $0.diskMove?.request.id == id }),
+            let move = vm.diskMove
+        else {
+            return RequestProgress(
+                .failed,
+                "the pool no longer has this move; see 'holdfast history \(name) --steps'"
+            )
+        }
+        let (reports, isAway) = (transaction.input.reports, transaction.isAway(move.host))
+        guard move.stage == .ended || move.failure != nil && isAway else {
+            let text = isAway ? "\(transaction.name(move.host)) does not report" : move.words(reports)
+            return RequestProgress(
+                isAway ? .stalled : .working,
+                text,
+                done: move.percent(reports),
+                of: move.copies.isEmpty ? 0 : 100
+            )
+        }
+        return RequestProgress(move.failure == nil ? .done : .failed, vm.outcome(of: move))
+    }
+}
+
+extension CancelDiskMoveRequest: MasterRequest {
+    var subject: String? { name }
+    var words: String { "cancel the move of its disks" }
+
+    func refusal(_ transaction: RecordTransaction) -> String? {
+        guard let move = transaction.record.vm(name)?.diskMove, move.isOpen else {
+            return "no disk of '\(name)' is being moved"
+        }
+        let isSafe =
+            move.stage != .switching
+            || move.order == nil && move.step(transaction.input.reports)?.isOver == true
+        return isSafe ? nil : "it is too late: '\(name)' is being switched to its new disks"
+    }
+
+    func acceptance(_ transaction: RecordTransaction) -> String { "the move of its disks is cancelled" }
+
+    func apply(to record: inout PoolRecord, by asker: String, wallSeconds: Int64) {
+        record.update(name) { $0.diskMove?.fail("\(asker) has cancelled it") }
+    }
+}

@@ -1,0 +1,133 @@
+"""`vm move-disk` leaves a VM with exactly one current disk, which the pool knows [OWN-6]."""
+
+import os
+import time
+
+import pytest
+
+from lab import run, within
+from lab.guest import FileGuest, LocalGuest, disk_xml
+from lab.pool import EmptyPool
+
+pytestmark = pytest.mark.pool(kind=EmptyPool)
+
+
+def copies(guest):
+    return sorted(guest.pool.shared.glob(f"{guest.name}-vd*"))
+
+
+def move(guest, *words):
+    return guest.ask("move-disk", "--to", guest.pool.shared, *words)
+
+
+def begin_slow_move(guest):
+    move(guest, "--bandwidth", 1, "--no-wait")
+    within(30, "the copy has begun", lambda: copies(guest))
+
+
+def large_disk(pool, mebibytes=40):
+    """Returns a file with data, and its XML."""
+    (pool.shared / "old").mkdir(exist_ok=True)
+    path = pool.shared / "old" / os.urandom(4).hex()
+    path.write_bytes(os.urandom(mebibytes << 20))
+    return path, disk_xml(path, "vdc")
+
+
+def has_no_leftovers(guest):
+    within(30, "copies and test files are gone", lambda: not copies(guest) and not list(guest.pool.shared.glob(".holdfast*")))
+
+
+def test_from_a_local_disk_to_a_failover(pool):
+    web, off = LocalGuest(pool, "web", "lab3"), LocalGuest(pool, "off", "lab3")
+    for guest in web, off:
+        pool.virsh("lab3", "start", guest.define("lab3").uuid)
+    assert "holdfast vm move-disk web --to" in pool.protect(web)
+    pool.protect(off)
+    off.counts_on()
+    off.stop()
+    pool.refuses("is another folder than on lab1, lab2", "vm", "move-disk", "web", "--to", "/var/lib/libvirt")
+    pool.refuses("there is no folder /nowhere", "vm", "move-disk", "web", "--to", "/nowhere", "--no-wait")
+    pool.refuses("writes no disk 'vdx'; it has vdb", "vm", "move-disk", "web", "--to", pool.shared, "--disk", "vdx")
+    pool.refuses("no active storage pool 'images'", "vm", "move-disk", "off", "--to-pool", "images")
+    for host in pool.hosts:
+        pool.virsh(host, "pool-create-as", "images", "dir", "--target", pool.shared)
+    emulator = web.emulators()
+    web.counts_on()
+    print(move(web), off.ask("move-disk", "--to-pool", "images"))
+    assert web.emulators() == emulator and copies(off)[0].name in pool.virsh("lab3", "vol-list", "images")
+    old = {guest.disk: guest.disk.read_bytes() for guest in (web, off)}
+    for guest in web, off:
+        guest.count()
+        guest.disk, = copies(guest)
+    pool.refuses("already", "vm", "move-disk", "web", "--to", pool.shared)
+    web.counts_on()
+    within(20, "web is protected", lambda: "risk" not in web.entry)
+    web.fail_over()
+    off.ask("start")
+    for guest in web, off:
+        guest.counts_on()
+    assert all(path.read_bytes() == content for path, content in old.items())
+
+
+def test_a_power_loss_during_the_copy(pool):
+    """The copy looks like a newer disk, and the VM restarts from the old one all the same."""
+    guest = FileGuest(pool, "db", large_disk(pool)[1]).at_work("lab3")
+    begin_slow_move(guest)
+    pool.refuses("its disks are being moved", "vm", "migrate", "db")
+    guest.fail_over()
+    guest.counts_on()
+    assert "'db' keeps its disks" in guest.history() and "db-vdc" not in guest.recorded()
+    pool.power_on("lab3")
+    pool.wait_until_whole()
+    has_no_leftovers(guest)
+
+
+def test_a_power_loss_right_after_the_switch(pool):
+    guest = LocalGuest(pool, "db", "lab3")
+    pool.virsh("lab3", "start", guest.define("lab3").uuid)
+    pool.protect(guest)
+    guest.counts_on()
+    pool.spawn(*pool.command("lab1", "vm", "move-disk", "db", "--to", pool.shared))
+    stored = pool.root / "lab3/state/libvirt/etc/qemu/db.xml"
+    within(60, "libvirt has switched", lambda: "db-vdb" in stored.read_text(), every=0.002)
+    run("kill", "-STOP", pool.pid("lab3", "holdfast-manager"))
+    pool.power_off("lab3")
+    guest.count()
+    old, guest.disk = guest.content(), copies(guest)[0]
+    assert guest.content().startswith(old.rstrip(b"\0")), "the copy has all that the guest has written"
+    pool.power_on("lab3")
+    guest.counts_on(seconds=150)
+
+
+def test_services_restart_during_the_copy(pool):
+    (first, one), (second, two) = large_disk(pool, 24), large_disk(pool, 16)
+    live, off = FileGuest(pool, "live", one).at_work("lab3"), FileGuest(pool, "off", two)
+    off.enter("lab3")
+    for guest in off, live:
+        begin_slow_move(guest)
+    pool.refuses("its disks are being moved", "vm", "start", "off")
+    assert "its disks are being moved" in pool.virsh("lab3", "start", "off", check=False)
+    pool.fault("kill-manager", "lab3")
+    time.sleep(4)
+    run("kill", "-KILL", pool.pid("lab3", "libvirtd"))
+    for guest, source in (live, first), (off, second):
+        within(120, "the move has ended", lambda: "stays until you remove it" in guest.history())
+        assert copies(guest)[0].read_bytes() == source.read_bytes() and guest.is_recorded(copies(guest)[0])
+    live.counts_on()
+
+
+def test_a_move_that_cannot_end(pool):
+    huge = large_disk(pool, 0)[0]
+    os.truncate(huge, 8 << 40)
+    guest = FileGuest(pool, "db", large_disk(pool)[1] + disk_xml(huge, "vdd")).at_work("lab3")
+    pool.refuses("MiB free, and the disks need", "vm", "move-disk", "db", "--to", pool.shared)
+    for end, words in ((lambda: guest.ask("move-disk", "--cancel"), "has cancelled it"),
+                       (lambda: guest.virsh("blockjob", "vdc", "--abort"), "has broken off"),
+                       (lambda: (pool.disable(), has_no_leftovers(guest), pool.enable()), "was switched off")):
+        move(guest, "--disk", "vdc", "--bandwidth", 1, "--no-wait")
+        within(30, "the copy has begun", lambda: "<mirror" in guest.virsh("dumpxml"))
+        end()
+        within(30, "the history says why", lambda: words in guest.history())
+        has_no_leftovers(guest)
+        guest.counts_on()
+        assert "<mirror" not in guest.virsh("dumpxml") and "doubt" not in guest.entry
