@@ -73,7 +73,8 @@ def test_a_power_loss_during_the_copy(pool):
     """The copy looks like a newer disk, and the VM restarts from the old one all the same."""
     guest = FileGuest(pool, "db", large_disk(pool)[1]).at_work("lab3")
     begin_slow_move(guest)
-    pool.refuses("its disks are being moved", "vm", "migrate", "db")
+    for verb in "migrate", "release":
+        pool.refuses("its disks are being moved", "vm", verb, "db")
     guest.fail_over()
     guest.counts_on()
     assert "'db' keeps its disks" in guest.history() and "db-vdc" not in guest.recorded()
@@ -88,7 +89,7 @@ def test_a_power_loss_right_after_the_switch(pool):
     pool.protect(guest)
     guest.counts_on()
     pool.spawn(*pool.command("lab1", "vm", "move-disk", "db", "--to", pool.shared))
-    stored = pool.root / "lab3/state/libvirt/etc/qemu/db.xml"
+    stored = pool.root / "lab3/libvirt/etc/qemu/db.xml"
     within(60, "libvirt has switched", lambda: "db-vdb" in stored.read_text(), every=0.002)
     run("kill", "-STOP", pool.pid("lab3", "holdfast-manager"))
     pool.power_off("lab3")
@@ -131,3 +132,76 @@ def test_a_move_that_cannot_end(pool):
         has_no_leftovers(guest)
         guest.counts_on()
         assert "<mirror" not in guest.virsh("dumpxml") and "doubt" not in guest.entry
+
+
+def test_a_copy_that_was_reported_complete_stays_complete(pool):
+    """A master may act on the old manager's report at any time."""
+    master = pool.master()
+    host = next(host for host in pool.hosts if host != master)
+    source, xml = large_disk(pool, 6)
+    guest, data = FileGuest(pool, "off", xml), source.read_bytes()
+    guest.enter(host)
+    manager = pool.pid(master, "holdfast-manager")
+    begin_slow_move(guest)
+    run("kill", "-STOP", manager)
+    try:
+        within(30, "qemu-img is done", lambda: copies(guest)[0].suffix == ".img")
+        time.sleep(1)
+        pool.fault("kill-manager", host)
+        for _ in range(80):
+            is_whole = copies(guest)[0].read_bytes() == data
+            assert is_whole, "the new manager has truncated the copy"
+            time.sleep(0.1)
+    finally:
+        run("kill", "-CONT", manager)
+
+
+def test_a_namesake_of_the_disk_is_not_moved(pool):
+    """As after a lost mount, the path leads to an old local file."""
+    guest = FileGuest(pool, "db", disk="/var/lib/libvirt/own.img")
+    guest.xml = guest.xml.replace("directsync", "writethrough")
+    guest.disk, link = large_disk(pool, 0)[0], pool.root / "lab3/libvirt/lib/own.img"
+    guest.disk.write_bytes(bytes(512 * 1024))
+    link.symlink_to(guest.disk)
+    pool.virsh("lab3", "start", guest.define("lab3").uuid)
+    pool.protect(guest)
+    time.sleep(8)
+    guest.stop()
+    link.unlink()
+    link.write_bytes(bytes(512 * 1024))
+    pool.refuses("has another file", "vm", "move-disk", "db", "--to", pool.shared)
+
+
+def test_a_stopped_vm_starts_once_ha_off_has_ended_its_move(pool):
+    guest = FileGuest(pool, "off", large_disk(pool, 60)[1])
+    guest.enter("lab3")
+    begin_slow_move(guest)
+    pool.disable()
+    has_no_leftovers(guest)
+    pool.virsh("lab3", "start", "off")
+
+
+def test_libvirtd_dies_while_it_pauses_the_guest(pool):
+    """A race: libvirtd must die after QMP's stop, and before it saves the reason."""
+    guest = FileGuest(pool, "db", large_disk(pool, 8)[1]).at_work("lab3")
+    begin_slow_move(guest)
+    emulator = guest.emulators()[0]
+    within(60, "the job is ready", lambda: "ready='yes'" in pool.virsh("lab3", "dumpxml", "db"), every=0.02)
+    run("kill", "-STOP", emulator)
+    try:
+        time.sleep(5)
+        run("kill", "-KILL", pool.pid("lab3", "libvirtd"))
+    finally:
+        run("kill", "-CONT", emulator)
+    within(90, "the move has ended", lambda: any(words in guest.history() for words in ("ended early", "stays until")))
+    guest.counts_on(seconds=30)
+
+
+def test_a_disk_with_a_pending_edit(pool):
+    """libvirt does not store the pivot of a disk whose target was edited."""
+    guest = LocalGuest(pool, "db", "lab3")
+    pool.virsh("lab3", "start", guest.define("lab3").uuid)
+    pool.protect(guest)
+    guest.xml = guest.xml.replace("dev='vdb'", "dev='vdc'")
+    guest.define("lab3").wait_until_recorded("vdc")
+    pool.refuses("was edited for the next boot", "vm", "move-disk", "db", "--to", pool.shared)

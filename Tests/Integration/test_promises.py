@@ -151,3 +151,13 @@ def test_a_host_whose_system_disk_has_died(pool):
     assert "system disk" in stays_down(pool, "lab2", on="lab2")["crm"]
     pool.holdfast("host", "maintenance", "on", "lab1", "--no-wait", on="lab2")
     within(90, "wiki runs on lab2", lambda: [pool.vm("wiki", "lab2").get(key) for key in ("host", "state")] == ["lab2", "running"])
+
+
+def test_a_vm_leaves_a_host_that_keeps_killing_it(pool):
+    guest = Guest(pool, "ledger").at_work("lab1")
+    for host in "lab1", "lab1", "lab2":
+        killed = guest.emulators()
+        run("kill", "-KILL", *killed)
+        within(150, "it runs again", lambda: guest.emulators() not in ([], killed) and guest.entry["state"] == "running")
+        guest.counts_on()
+        assert guest.host == host

@@ -1,3 +1,4 @@
+import DaemonAPI
 import Glibc
 import HypervisorContract
 import Hypervisors

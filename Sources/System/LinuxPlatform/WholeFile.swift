@@ -17,8 +17,7 @@ package enum WholeFile {
         let temporary = directory + "/." + name + ".new"
         do throws(SystemError) {
             try writeSynced(pieces, to: temporary, permissions)
-            let renamed = unsafe hf_rename(temporary, path)
-            guard renamed == 0 else { throw SystemError("rename", path, result: renamed) }
+            try rename(temporary, to: path)
         } catch {
             // The old file remains even if this fails.
             _ = unsafe hf_unlink(temporary)
@@ -35,8 +34,7 @@ package enum WholeFile {
         try overwrite(spare, with: bytes)
         guard unsafe hf_exchange(spare, path) != 0 else { return try sync(directory) }
         // The file is new, or the file system cannot swap.
-        let renamed = unsafe hf_rename(spare, path)
-        guard renamed == 0 else { throw SystemError("rename", path, result: renamed) }
+        try rename(spare, to: path)
         try sync(directory)
         try? overwrite(spare, with: bytes)
     }
@@ -48,6 +46,11 @@ package enum WholeFile {
         guard cut == 0 else { throw SystemError("ftruncate", path, result: cut) }
         let synced = hf_fsync(file.number)
         guard synced == 0 else { throw SystemError("fsync", path, result: synced) }
+    }
+
+    package static func rename(_ old: String, to path: String) throws(SystemError) {
+        let renamed = unsafe hf_rename(old, path)
+        guard renamed == 0 else { throw SystemError("rename", path, result: renamed) }
     }
 
     /// Brings a file or a folder to the medium.

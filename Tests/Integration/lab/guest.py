@@ -314,8 +314,8 @@ class LocalGuest(FileGuest):
     """Its disk is a qcow2 overlay in a folder that each host has for itself."""
 
     def __init__(self, pool, name, host):
-        super().__init__(pool, name, disk=f"/var/lib/libvirt/images/{name}.qcow2", kind="qcow2")
-        self.disk = pool.root / host / f"state/libvirt/lib/images/{name}.qcow2"
+        super().__init__(pool, name, disk=f"/var/lib/libvirt/own/{name}.qcow2", kind="qcow2")
+        self.disk = pool.root / host / f"libvirt/lib/own/{name}.qcow2"
         self.disk.parent.mkdir(exist_ok=True)
         self.disk.with_suffix(".base").write_bytes(bytes(512 * 1024))
         run("qemu-img", "create", "-f", "qcow2", "-F", "raw", "-b", f"{name}.base", self.disk)

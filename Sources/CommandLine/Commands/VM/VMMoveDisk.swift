@@ -11,7 +11,7 @@ struct VMMoveDisk: RequestCommand {
             paused for a moment when it switches to the copy. The old disk stays until you remove it.
 
             The move goes on if you close the terminal, and 'holdfast vm list' shows how far it is. After a \
-            failure the VM keeps the disks that it had.
+            failure the VM has all of its data, and the message says on which disks.
 
             EXAMPLE: holdfast vm move-disk web --to /srv/vms
             EXAMPLE: holdfast vm move-disk database --to-pool images --disk vdb --bandwidth 50

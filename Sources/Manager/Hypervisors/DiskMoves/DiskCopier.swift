@@ -53,16 +53,18 @@ struct DiskCopier {
 
     // MARK: Planning
 
-    func plan() throws -> [DiskMove.Copy] {
+    func plan(_ knowledge: () -> DiskKnowledge) throws -> [DiskMove.Copy] {
         let (folder, domain) = (try TargetFolder(move.request, connection), try domain())
         try folder.requireShared(with: move.witnesses)
         try requireNoHistory()
+        if !isLive { try requireCurrentDisks(of: domain, knowledge()) }
         let disks = try domain.disksToMove(move.request.devices).filter { disk in
             try image(of: disk)?.chain().allSatisfy { DiskImages.folder(of: $0.path) == folder.path } != true
         }
         guard !disks.isEmpty else {
             throw DiskMoveError("the VM has no disk to move that is not in \(folder.path) already")
         }
+        try requireStored(disks)
         try folder.requireRoom(bytes: disks.map(neededBytes).reduce(0, +))
         return try disks.map { disk in
             var copy = DiskMove.Copy(
@@ -76,14 +78,34 @@ struct DiskCopier {
         }
     }
 
+    /// Makes the checks of a start, because the copy of a wrong disk would pass them all.
+    private func requireCurrentDisks(of domain: DomainXML, _ knowledge: DiskKnowledge) throws {
+        let checks = StartChecks(domain: domain, connection: connection)
+        try checks.activateDisks(of: domain.name)
+        if let wrong = checks.wrongDisk(knowledge) { throw DiskMoveError("the host \(wrong)") }
+        if let hold = checks.placed.leftDisk(knowledge) ?? checks.hold(knowledge) {
+            throw DiskMoveError("the VM's disks are in doubt: \(hold)")
+        }
+    }
+
+    /// libvirt stores the switch of a disk only if the next boot has the same source under the same target.
+    private func requireStored(_ disks: [DomainDisk]) throws {
+        let stored = try DomainXML(connection.text(of: move.uuid, .stored)).disks
+        for disk in disks
+        where stored.contains(where: { ($0.target == disk.target) != ($0.name == disk.name) }) {
+            throw DiskMoveError(
+                "the disk \(disk.target) was edited for the next boot; stop and start the VM first"
+            )
+        }
+    }
+
     private func neededBytes(for disk: DomainDisk) throws -> Int {
         let image = try image(of: disk)
         if isLive {
             return try (try? image?.bytesOfCopy()) ?? connection.capacity(of: disk.target, in: move.uuid)
         }
-        if let image { try DiskPlace.path(image.path).backend(listAge: .zero).activate() }
-        // qemu-img follows the images' headers, and has none of libvirt's secrets. Only a start judges an overlay.
-        guard let image, disk.hasChain(image.chain()), DiskImages.overlays(of: image.path).isEmpty else {
+        // qemu-img follows the images' headers, and has none of libvirt's secrets.
+        guard let image, disk.hasChain(image.chain()) else {
             throw DiskMoveError("the disk \(disk.target) can be moved only while the VM runs; start it first")
         }
         return try image.bytesOfCopy()
@@ -97,9 +119,13 @@ struct DiskCopier {
         for (index, copy) in move.copies.enumerated() {
             let (disk, limit) = (try source(of: copy, in: domain), move.request.bandwidthMiB)
             if !isLive {
-                try image(of: disk)?.copy(to: copy.to, bandwidthMiB: limit) {
+                // The master may already act on the word of a former manager that this copy is complete.
+                guard !SmallFile.exists(copy.to) else { continue }
+                try image(of: disk)?.copy(to: copy.draft, bandwidthMiB: limit) {
                     goesOn((index * 100 + $0) / move.copies.count)
                 }
+                try WholeFile.sync(copy.draft)
+                try WholeFile.rename(copy.draft, to: copy.to)
             } else if !disk.isCopied(to: copy.to) {
                 let target = DomainDisk(file: copy.to, format: disk.format)
                 try connection.beginCopy(of: copy.device, to: target.tree, bandwidthMiB: limit, in: move.uuid)
@@ -144,16 +170,16 @@ struct DiskCopier {
         let copies = move.copies.filter { copy in !domain.disks.contains { $0.name == copy.to } }
         guard !copies.isEmpty else { return }
         try requireNoHistory()
+        try requireStored(copies.map { try source(of: $0, in: domain) })
         guard isLive else {
             try sync()
-            for copy in copies { _ = try source(of: copy, in: domain) }
             return try connection.define(domain.withDisks(copies).document)
         }
         guard try areJobsReady(copies) else { throw DiskMoveError("the copies are not complete") }
         if move.resumesGuest { try connection.suspend(move.uuid) }
         try sync()
         for copy in copies {
-            guard try connection.domain(move.uuid)?.pause == .person else {
+            guard try connection.isSuspended(move.uuid) else {
                 throw DiskMoveError("the guest could not be kept paused for the switch")
             }
             try connection.endJob(of: copy.device, in: move.uuid, pivots: true)
@@ -171,18 +197,31 @@ struct DiskCopier {
         return move.copies.filter { paths.contains($0.to) }
     }
 
+    func owesResume() throws -> Bool {
+        try move.resumesGuest && connection.allUUIDs().contains(move.uuid)
+            && connection.isSuspended(move.uuid)
+    }
+
     func finish() throws {
         guard !move.copies.isEmpty else { return }
         let used = try endJobs()
-        if move.resumesGuest, try connection.domain(move.uuid)?.pause == .person {
+        if try owesResume() {
             try connection.resume(move.uuid)
         }
         for copy in move.copies where !move.keepsCopies && !used.contains(copy) {
-            try SmallFile.remove(copy.to)
+            try [copy.draft, copy.to].forEach(SmallFile.remove)
+        }
+        if let folder = try? TargetFolder(move.request, connection) {
+            move.witnesses.forEach(folder.removeTestFile)
         }
         // The lookup makes libvirt list the new files.
         if case .pool(let pool) = move.request.target, let name = used.first?.to.split(separator: "/").last {
             _ = try? connection.path(ofVolume: String(name), in: pool)
         }
     }
+}
+
+extension DiskMove.Copy {
+    /// The name of the file until `qemu-img` has completed it.
+    fileprivate var draft: String { to + ".part" }
 }

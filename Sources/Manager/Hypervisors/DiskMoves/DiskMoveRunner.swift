@@ -9,12 +9,14 @@ final class DiskMoveRunner: Sendable {
     private let monitor: LibvirtMonitor
     /// Of the stage that is wanted; nil if none is.
     private let step = Mutex<DiskMoveStep?>(nil)
+    private let inspector: Inspector
     private let first: DiskMove
     private let host: String
 
-    init(_ move: DiskMove, on host: String, monitor: LibvirtMonitor) throws(SystemError) {
+    init(_ move: DiskMove, on host: String, monitor: LibvirtMonitor, inspector: Inspector) throws(SystemError)
+    {
         queue = try CallQueue(threadCount: 1)
-        (first, self.host, self.monitor) = (move, host, monitor)
+        (first, self.host, self.monitor, self.inspector) = (move, host, monitor, inspector)
     }
 
     func advance(_ move: DiskMove) -> DiskMoveStep {
@@ -64,7 +66,7 @@ final class DiskMoveRunner: Sendable {
         do {
             switch move.stage {
             case .checking: try TargetFolder(move.request, connection).writeTestFile(of: host)
-            case .planning: result.copies = try copier.plan()
+            case .planning: result.copies = try copier.plan { inspector.knowledge(connection) }
             case .copying:
                 try copier.copy { percent in report(.copying) { $0.percent = max($0.percent, percent) } }
                 result.percent = 100
@@ -76,6 +78,7 @@ final class DiskMoveRunner: Sendable {
         } catch {
             // The kind of an error does not tell a broken connection from a refusal of QEMU.
             guard (try? connection.allUUIDs()) != nil else { return nil }
+            if move.stage == .finishing, (try? copier.owesResume()) != false { return nil }
             result.failure = String("\(error)".prefix(600))
         }
         guard move.stage == .switching || move.stage == .finishing else { return result }
@@ -93,7 +96,9 @@ extension LibvirtDriver {
         }
         return moves.compactMap { move in
             let id = move.request.id
-            if diskMoves[id] == nil { diskMoves[id] = try? DiskMoveRunner(move, on: host, monitor: monitor) }
+            if diskMoves[id] == nil {
+                diskMoves[id] = try? DiskMoveRunner(move, on: host, monitor: monitor, inspector: inspector)
+            }
             return diskMoves[id]?.advance(move)
         }
     }

@@ -50,6 +50,16 @@ extension LibvirtConnection {
         return Int(clamping: info.capacity)
     }
 
+    /// Whether the guest is paused until somebody resumes it.
+    ///
+    /// A libvirtd that has ended during `suspend` has not saved the reason.
+    func isSuspended(_ uuid: String) throws(LibvirtError) -> Bool {
+        var (state, reason): (Int32, Int32) = (0, 0)
+        try unsafe call(uuid, "ask for the state") { unsafe virDomainGetState($0, &state, &reason, 0) }
+        return state == VIR_DOMAIN_PAUSED.rawValue
+            && [VIR_DOMAIN_PAUSED_USER, VIR_DOMAIN_PAUSED_UNKNOWN].contains { $0.rawValue == reason }
+    }
+
     /// Pauses the guest, whereupon QEMU completes all writes and flushes all images.
     ///
     /// The corresponding C function is `virDomainSuspend`.

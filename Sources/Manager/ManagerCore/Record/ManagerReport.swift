@@ -166,6 +166,11 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     package var homes: HomeReport?
 
     package init() {}
+
+    /// Whether the host has ended its part of a move, which no master may have recorded yet.
+    func hasFinished(_ move: DiskMove?) -> Bool {
+        diskMoves?.contains { $0.id == move?.request.id && $0.stage == .finishing && $0.isOver } == true
+    }
 }
 
 /// A time in which a guest existed and could not work; its host keeps it until a master has taken it.

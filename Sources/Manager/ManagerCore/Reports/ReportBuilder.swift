@@ -52,7 +52,7 @@ package struct ReportBuilder {
         }
         report.settings = entry.spec.changedTexts
         if entry.isMoving { report.isMoving = true }
-        if let move = entry.diskMove, move.isOpen {
+        if let move = entry.diskMove, move.isOpen, move.step(reports)?.stage != .finishing {
             report.diskMovePercent = move.percent(reports)
             report.note += "; its disks move to \(move.request.target): \(move.words(reports))"
             report.situation = .remark

@@ -26,9 +26,7 @@ final class DiskMover: LoopPart {
         // A VM that has left the pool must not keep its job, or stay paused.
         let orphans = moves.filter { move in
             move.host == own && !digest.diskMoves.contains { $0.diskMove?.request.id == move.request.id }
-                && hypervisor.diskMoves?.contains {
-                    $0.id == move.request.id && $0.stage == .finishing && $0.isOver
-                } != true
+                && !hypervisor.hasFinished(move)
         }
         moves = recorded + orphans.map { $0.at(.finishing) }
         let steps = driver.advance(moves, on: settings.host)

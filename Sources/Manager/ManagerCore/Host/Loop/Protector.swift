@@ -175,10 +175,12 @@ final class Protector: LoopPart {
         for vm in uuids.compactMap({ homes.followed?.vms[$0] }) {
             guard homes.isSettled(vm), vm.home?.host == core?.orders.host,
                 isOff || vm.startOrders.allSatisfy(\.isRunning),
+                vm.diskMove?.host != vm.home?.host || vm.diskMove?.stage == .ended
+                    || hypervisor.hasFinished(vm.diskMove),
                 vm.home.flatMap({ homes.ownership(of: vm)?.isUnused(besides: $0.host) }) == true
             else {
                 refusals.append(
-                    "'\(vm.name)' is not released, because it is being started or moved; try again"
+                    "'\(vm.name)' is not released, because it is being started, or it or its disks are being moved; try again"
                 )
                 continue
             }

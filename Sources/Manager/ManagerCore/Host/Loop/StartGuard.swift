@@ -201,6 +201,7 @@ final class StartGuard: LoopPart {
             if entry == .arrival || entry == .start && followed.ownVMs.contains(vm.uuid) {
                 vm.holds = vm.holds(booting: start.needs)
             }
+            if hypervisor.hasFinished(vm.diskMove) { vm.diskMove = nil }
             guard var ownership = homes.ownership(of: vm) else { return .wait("the daemon does not answer") }
             // A forced start needs no claim, so this host's last report may lack it.
             if entry.isOtherDomain, driver.guests().contains(where: { $0.uuid == vm.uuid }) {
@@ -218,7 +219,7 @@ final class StartGuard: LoopPart {
                 vm.holds.removeAll { $0.ends(with: .found) || $0.hostOfCopy != nil }
                 ownership.hasOutdatedDisk = false
                 ownership.hasLeft = false
-                ownership.isHeld = !vm.holds.isEmpty
+                ownership.isHeld = !vm.holds.isEmpty || vm.isMovingDisks
                 ownership.owner = entry == .start ? core.orders.host : ownership.owner
                 ownership.uses.removeAll { core.silentHosts.contains($0.host) }
             }

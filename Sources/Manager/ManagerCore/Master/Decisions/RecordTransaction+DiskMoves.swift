@@ -99,10 +99,17 @@ extension VMEntry {
         }
         guard let failure = move.failure else { return moved.joined(separator: "; ") }
         let unused = move.copies.filter { !movedDisks.contains($0) }.map(\.to).joined(separator: ", ")
-        let rest =
-            move.keepsCopies && !unused.isEmpty ? ["remove \(unused) once the VM has run without it"] : []
-        return
-            (["the move of its disks has ended early: \(failure)"]
-            + (moved.isEmpty ? ["'\(name)' keeps its disks"] : moved) + rest).joined(separator: "; ")
+        var parts = ["the move of its disks has ended early: \(failure)"] + moved
+        if move.keepsCopies, !unused.isEmpty {
+            parts.append(
+                "keep \(unused) until the VM has run, and 'virsh domblklist' shows which disks it has"
+            )
+        } else if moved.isEmpty {
+            parts.append(
+                "'\(name)' keeps its disks"
+                    + (unused.isEmpty || move.stage == .ended ? "" : ", and does not need \(unused)")
+            )
+        }
+        return parts.joined(separator: "; ")
     }
 }
