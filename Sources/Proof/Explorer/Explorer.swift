@@ -9,6 +9,7 @@ package enum SearchPlan: Hashable, Sendable {
     case pool(PoolPlan)
     /// The owner of one VM, with at most so many actions and faults.
     case ownership(actions: Int)
+    case mirror(MirrorRule)
 }
 
 /// One search, and what is expected of it.
@@ -30,6 +31,16 @@ package struct ExplorerCase: Hashable, Sendable {
         (self.plan, expected) = (.pool(plan), .exhausted)
     }
 
+    /// The rule for mirrors as it is, and without each of its clauses.
+    package static var mirrors: [ExplorerCase] {
+        ([nil] + MirrorRule.Clause.allCases).map { ExplorerCase(MirrorRule(without: $0)) }
+    }
+
+    private init(_ rule: MirrorRule) {
+        name = "mirror of 2 hosts" + (rule.without.map { ", without \($0)" } ?? "")
+        (plan, expected) = (.mirror(rule), rule.without == nil ? .exhausted : .violated)
+    }
+
     /// A search of the ownership decider.
     package init(ownershipActions actions: Int) {
         name = "ownership of a VM, 3 hosts and 1 outside"
@@ -43,6 +54,7 @@ package struct ExplorerCase: Hashable, Sendable {
             "G \(plan.grace)  W \(plan.watchdog)  D \(plan.bound)"
                 + (plan.majorityLease > 0 ? "  Tm \(plan.majorityLease)" : "")
         case .ownership(let actions): "\(actions) actions"
+        case .mirror: "none"
         case .pool(let plan): plan.deviations == 1 ? "1 deviation" : "\(plan.deviations) deviations"
         }
     }
@@ -110,7 +122,11 @@ package enum Explorer {
         case .core(let plan):
             return CoreSearch.run(plan, memoryLimit: memoryLimit, isOver: isOver)
         case .ownership(let actions):
-            return OwnershipSearch.run(actions: actions, mutation, memoryLimit: memoryLimit, isOver: isOver)
+            return OwnershipState.search(actions: actions, mutation).run(
+                memoryLimit: memoryLimit,
+                isOver: isOver
+            )
+        case .mirror(let rule): return MirrorState.search(rule).run(memoryLimit: memoryLimit, isOver: isOver)
         case .pool(let plan):
             var search = PoolSearch(plan, mutation: mutation)
             return search.run(memoryLimit: memoryLimit, isOver: isOver)

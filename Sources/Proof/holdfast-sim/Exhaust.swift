@@ -91,7 +91,8 @@ struct Exhaust: ParsableCommand {
     #endif
 
     private var cases: [ExplorerCase] {
-        let small = CoreCases.quick + PoolCases.quick + [ExplorerCase(ownershipActions: 3)]
+        let small =
+            CoreCases.quick + PoolCases.quick + [ExplorerCase(ownershipActions: 3)] + ExplorerCase.mirrors
         let all =
             quick
             ? small
