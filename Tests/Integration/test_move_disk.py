@@ -62,6 +62,7 @@ def test_from_a_local_disk_to_a_failover(pool):
     pool.refuses("already", "vm", "move-disk", "web", "--to", pool.shared)
     web.counts_on()
     within(20, "web is protected", lambda: "risk" not in web.entry)
+    assert not pool.events("machine-down"), "planned work raises no alarm"
     web.fail_over()
     off.ask("start")
     for guest in web, off:

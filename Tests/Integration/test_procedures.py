@@ -49,6 +49,11 @@ def run_web(pool):
     pool.virsh("lab1", "start", Guest(pool, "web").define("lab1").uuid)
 
 
+def protect_web(pool):
+    Guest(pool, "web").at_work("lab1")
+    return {"/srv/vms": str(pool.shared)}
+
+
 def name_receiver(pool):
     pytest.importorskip("aiosmtpd")
     pool.spawn(*pool.on_network("lab1"), sys.executable, "-m", "aiosmtpd", "-n", "-l", "127.0.0.1:2525")
@@ -114,7 +119,7 @@ def wire_board(pool):
 # with the words that replace them, and the host on which the operator types.
 PLAYED = {
     "protect-vms: Reserve room for failures": (None, {}),
-    "move-disks: Move the disks": (lambda pool: {" web": " vm-db", "/srv/vms": str(pool.shared)}, {}),
+    "move-disks: Move the disks": (protect_web, {}),
     "networks: The gate": (None, {}),
     "ups: Shut down on a UPS": (None, {}),
     "placement: Rules": (define_examples, {}),

@@ -9,6 +9,8 @@ final class DiskMoveRunner: Sendable {
     private let monitor: LibvirtMonitor
     /// Of the stage that is wanted; nil if none is.
     private let step = Mutex<DiskMoveStep?>(nil)
+    /// When the last stage was over.
+    let overAt = Mutex(MonotonicInstant.distantPast)
     private let inspector: Inspector
     private let first: DiskMove
     private let host: String
@@ -52,6 +54,7 @@ final class DiskMoveRunner: Sendable {
         while report(move.stage) {
             if let connection = monitor.connection, var result = attempt(move, connection) {
                 result.isOver = true
+                overAt.withLock { $0 = BootClock().now() }
                 _ = report(move.stage) { $0 = result }
                 return monitor.refresh()
             }
@@ -99,7 +102,13 @@ extension LibvirtDriver {
             if diskMoves[id] == nil {
                 diskMoves[id] = try? DiskMoveRunner(move, on: host, monitor: monitor, inspector: inspector)
             }
-            return diskMoves[id]?.advance(move)
+            guard let runner = diskMoves[id] else { return nil }
+            var step = runner.advance(move)
+            // The report that ends a move must not list its guest as paused.
+            if step.stage == .finishing, step.isOver {
+                step.isOver = listedAt >= runner.overAt.withLock { $0 }
+            }
+            return step
         }
     }
 }

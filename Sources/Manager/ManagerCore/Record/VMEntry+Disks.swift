@@ -30,6 +30,8 @@ extension VMEntry {
 
     var isMovingDisks: Bool { diskMove?.isOpen == true }
 
+    var isPausedForDiskMove: Bool { diskMove.map { $0.resumesGuest && $0.stage != .ended } == true }
+
     /// Continues a sentence about a VM that `isMovingDisks`.
     var diskMoveObstacle: String? {
         isMovingDisks

@@ -168,7 +168,8 @@ extension ReportBuilder {
         }
         if vm.spec.priority == .restart {
             if let error = transaction.evidence.guest(of: vm)?.error {
-                return vm.condition(.vmHalted, ["state": error])
+                // The pause of a move raises an alarm only if it lasts.
+                return vm.condition(vm.isPausedForDiskMove ? .vmDown : .vmHalted, ["state": error])
             }
             if !vm.startOrders.contains(where: \.isRunning) {
                 guard vm.holds.isEmpty else {

@@ -134,7 +134,7 @@
             case .silentHomePassedOver: .byHand(seed: 50)
             case .oldListCounts: .template("new-disk-beside-old-copy", seed: 6)
             case .departureUnwatched: .template("migrated-out-unheard", seed: 1)
-            case .diskSwitchNotRecorded: .template("death-after-disk-move", seed: 1)
+            case .diskSwitchNotRecorded: .template("death-after-disk-move", seed: 2)
             case .openFilesIgnored: .byHand(seed: 11)
             case .outageNotShown: .template("vm-stays-down", seed: 1)
             case .anyDiskEndsHolds: .byHand(seed: 10)

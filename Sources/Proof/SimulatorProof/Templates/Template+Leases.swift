@@ -167,7 +167,9 @@ extension Template {
         },
         Template("array-gone", "the array is gone, and comes back to each host at another time (H19)") {
             stage in
-            guard let world = stage.pool(hosts: 2 + stage.chance.below(2)) else { return }
+            // In a pool of two, it is the shipped limit that keeps the later host ([FAULT-4]).
+            let shipped: (inout EngineSettings) -> Void = { $0.channelLimit = Timing.standardChannelLimit }
+            guard let world = stage.pool(hosts: 2 + stage.chance.below(2), configure: shipped) else { return }
             world.cutAllStorage()
             world.run(for: stage.chance.span(.seconds(8), .seconds(40)))
             for host in 0..<world.settings.hostCount {
@@ -175,6 +177,22 @@ extension Template {
             }
             world.run(for: .seconds(50))
             stage.expect(world.fenceCount == 0, "nobody fences", in: world)
+            stage.mend(world)
+        },
+        Template(
+            "grant-of-old-view",
+            "grants reach a host without storage after it has adopted the next view"
+        ) { stage in
+            guard let world = stage.pool(hosts: 3) else { return }
+            world.cutStorage(of: 1)
+            for master in [2, 0, 2, 0] {
+                world.run(for: .seconds(8))
+                world.clogLink(from: 2, to: 1)
+                world.run(for: world.settings.timing.heartbeatInterval * 2)
+                world.request(.moveMaster(HostIndex(master)), of: 0)
+                world.run(for: world.settings.timing.heartbeatInterval * 3)
+                world.unclogLink(from: 2, to: 1)
+            }
             stage.mend(world)
         },
         Template("late-proof", "a host stops until its lease is over; then the delayed proofs arrive") {

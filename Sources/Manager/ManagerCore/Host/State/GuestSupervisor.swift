@@ -234,6 +234,8 @@ extension GuestSupervisor.Observation {
             return "is paused by a disk error (I/O error or no space)"
                 + (acts ? ", and resumes when the storage is back" : "")
         case .asleep: return "has gone to sleep" + (acts ? ", and is woken" : "")
+        case .person where vm.isPausedForDiskMove:
+            return "is paused until the pool has recorded its new disks"
         case .person: return "is paused by somebody else, and left alone"
         case nil: break
         }
