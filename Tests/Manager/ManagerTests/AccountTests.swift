@@ -179,9 +179,9 @@ struct AccountTests {
 
     @Test("a host has not checked the VMs until it knows who serves their disks")
     mutating func serversUnknown() {
-        #expect(!ReportBuilder(pool.view).check(nil).unanswered.contains("lab3"))
-        changeFacts(of: 2) { $0.awaitsServers = true }
-        #expect(ReportBuilder(pool.view).check(nil).unanswered.contains("lab3"))
+        #expect(!ReportBuilder(pool.view).check(nil).unanswered.contains("lab2"))
+        changeFacts(of: 1) { $0.awaitsServers = true }
+        #expect(ReportBuilder(pool.view).check(nil).unanswered.contains("lab2"))
     }
 
     @Test("storage with a second server, or with an address that moves, does not die with a host")

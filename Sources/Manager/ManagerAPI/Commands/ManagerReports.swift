@@ -88,8 +88,8 @@ package struct VMListReport: Codable, Sendable, Equatable {
     /// The VMs that one host's failure would keep down, sorted; every view takes them from here.
     package var unprotectedNames: [String] {
         let others = Dictionary((outside ?? []).map { ($0.uuid, $0.name) }) { first, _ in first }
-        return
-            (vms.filter { $0.haRestartPriority == .unprotected || $0.risk != nil }.map(\.name) + others.values)
+        let own = vms.filter { $0.haRestartPriority == .unprotected || $0.risk != nil }
+        return (own.map(\.name) + others.values)
             .sorted()
     }
 

@@ -180,7 +180,8 @@ final class Protector: LoopPart {
                 vm.home.flatMap({ homes.ownership(of: vm)?.isUnused(besides: $0.host) }) == true
             else {
                 refusals.append(
-                    "'\(vm.name)' is not released, because it is being started, or it or its disks are being moved; try again"
+                    "'\(vm.name)' is not released, because it is being started,"
+                        + " or it or its disks are being moved; try again"
                 )
                 continue
             }

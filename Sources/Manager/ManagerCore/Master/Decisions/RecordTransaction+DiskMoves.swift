@@ -47,7 +47,8 @@ extension RecordTransaction {
         for row in rows {
             let step = move.step(input.reports, on: row)
             guard step?.stage != .finishing else { return move.fail(DiskMove.switchedOff) }
-            if let failure = isAway(row) ? "the manager is silent" : step?.failure {
+            let isMute = isAway(row) || input.reports[row]?.hypervisor?.isDown == true
+            if let failure = isMute ? "the manager or libvirt does not answer" : step?.failure {
                 return move.fail("on \(name(row)), \(failure)")
             }
         }
