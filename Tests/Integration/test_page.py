@@ -375,7 +375,7 @@ def test_host_loss(page, pool):
     page.look("why-host")
     page.click("Close")
     page.find("//nav/a[.='History']", "xpath").click()
-    page.sees("#outages", f"{host} failed; restarted on {foretold[names[0]][0]}")
+    page.sees("#outages", f"{host} stopped answering; restarted on {foretold[names[0]][0]}")
     page.find(f"#history tr[data-name='{names[0]}'] rect.bad")
     page.look("outage")
     pool.fault("power-on", host)
