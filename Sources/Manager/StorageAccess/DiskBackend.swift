@@ -53,7 +53,9 @@ package struct DiskError: Error, CustomStringConvertible {
 }
 
 extension DiskPlace {
-    /// Its backend, also while the disk is not active here. The list of logical volumes may be `listAge` old.
+    /// Its backend, also while the disk is not active here.
+    ///
+    /// The list of logical volumes may be `listAge` old.
     package func backend(listAge: TimeSpan = .seconds(10)) throws(DiskError) -> any DiskBackend {
         if case .path(let path) = self, let volume = try LVMBackend(path: path, listAge: listAge) {
             return volume

@@ -5,7 +5,9 @@ package import ManagerAPI
 import PoolModel
 import Statefile
 
-/// What the pool asks of storage servers about a whole host. Every call may block.
+/// What the pool asks of storage servers about a whole host.
+///
+/// Every call may block.
 package struct StorageRequests: Sendable {
     /// Finds the key of a Ceph account.
     package typealias Login = @Sendable (CephAccount) throws(CephError) -> CephLogin

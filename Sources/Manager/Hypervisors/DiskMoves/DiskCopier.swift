@@ -3,8 +3,9 @@ import ManagerAPI
 import PoolModel
 import StorageAccess
 
-/// The stages of a `DiskMove` on the VM's host. Every call may block.
+/// The stages of a `DiskMove` on the VM's host.
 ///
+/// Every call may block.
 /// QEMU copies the disks of a running VM, and `qemu-img` those of one that is off.
 struct DiskCopier {
     let move: DiskMove
@@ -113,7 +114,9 @@ struct DiskCopier {
 
     // MARK: Copying
 
-    /// Returns when the copies are complete. `goesOn` takes the percentage.
+    /// Returns when the copies are complete.
+    ///
+    /// `goesOn` takes the percentage.
     func copy(goesOn: (Int) -> Bool) throws {
         let domain = try domain()
         for (index, copy) in move.copies.enumerated() {

@@ -10,7 +10,9 @@ struct DiskMoveError: Error, CustomStringConvertible {
     init(_ reason: String) { description = reason }
 }
 
-/// The folder that gets the copies of one move. Every call may block.
+/// The folder that gets the copies of one move.
+///
+/// Every call may block.
 struct TargetFolder {
     let path: String
     private let tag: String

@@ -35,7 +35,9 @@ package struct CancelDiskMoveRequest: Request {
 
 /// An accepted `MoveDisksRequest`, as the pool record holds it and as a driver gets it ([OWN-6]).
 package struct DiskMove: Codable, Hashable, Sendable {
-    /// What the driver does. Each stage may be repeated, because a manager can restart at any time.
+    /// What the driver does.
+    ///
+    /// Each stage may be repeated, because a manager can restart at any time.
     package enum Stage: String, Codable, Sendable {
         /// Every host puts a test file into the target. All later stages are for the VM's host alone.
         case checking
@@ -96,7 +98,9 @@ package struct DiskMoveStep: Codable, Hashable, Sendable {
     package var isOver = false
     /// How much is copied, from 0 to 100.
     package var percent = 0
-    /// After planning, the copies to make. After switching, those that the VM has got, also if that failed.
+    /// After planning, the copies to make.
+    ///
+    /// After switching, those that the VM has got, also if that failed.
     package var copies: [DiskMove.Copy] = []
     /// After copying: the guest runs, and is not paused.
     package var isGuestRunning = false

@@ -1,4 +1,6 @@
-/// Where a host finds a disk. An entry of `GuestNeeds.storages` is its text.
+/// Where a host finds a disk.
+///
+/// An entry of `GuestNeeds.storages` is its text.
 package enum DiskPlace: Hashable, Sendable, CustomStringConvertible {
     /// A file or a device.
     case path(String)

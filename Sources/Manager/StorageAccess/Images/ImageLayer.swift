@@ -93,7 +93,9 @@ extension ImageLayer {
         return try JSONDecoder().decode(Measure.self, from: Data(run.output.drop { $0 != "{" }.utf8)).required
     }
 
-    /// Overwrites `target`, and fails while a guest writes the image. `goesOn` takes the percentage.
+    /// Overwrites `target`, and fails while a guest writes the image.
+    ///
+    /// `goesOn` takes the percentage.
     package func copy(to target: String, bandwidthMiB: Int?, goesOn: (Int) -> Bool) throws {
         _ = try Descriptor.open(target, [.write, .create])
         // Cached writes could pile up in front of those to a statefile on the same server.

@@ -1,4 +1,6 @@
-/// Decides which of two DRBD copies may be used (exhaustive.md). No shipped program has mirrors yet.
+/// Decides which of two DRBD copies may be used (exhaustive.md).
+///
+/// No shipped program has mirrors yet.
 package struct MirrorRule: Hashable, Sendable {
     /// The search must find a violation without any one of these.
     enum Clause: CaseIterable, Sendable {

@@ -181,7 +181,9 @@ struct MirrorState: Hashable {
         return true
     }
 
-    /// The handler succeeds. After its exit status 5, DRBD checks the disk once more.
+    /// The handler succeeds.
+    ///
+    /// After its exit status 5, DRBD checks the disk once more.
     private mutating func goAlone(_ own: Int, _ rule: MirrorRule) -> Bool {
         guard rule.asksToGoAlone(disk: hosts[own].disk, isMigrating: false) else { return false }
         (hosts[own].disk, hosts[own].isAhead) = (.upToDate, true)
