@@ -200,7 +200,7 @@ struct DiskCopier {
         return move.copies.filter { paths.contains($0.to) }
     }
 
-    func owesResume() throws -> Bool {
+    private func owesResume() throws -> Bool {
         try move.resumesGuest && connection.allUUIDs().contains(move.uuid)
             && connection.isSuspended(move.uuid)
     }

@@ -81,7 +81,8 @@ final class DiskMoveRunner: Sendable {
         } catch {
             // The kind of an error does not tell a broken connection from a refusal of QEMU.
             guard (try? connection.allUUIDs()) != nil else { return nil }
-            if move.stage == .finishing, (try? copier.owesResume()) != false { return nil }
+            // Otherwise the guest would stay paused, or a useless copy would stay.
+            if move.stage == .finishing, error is LibvirtError { return nil }
             result.failure = String("\(error)".prefix(600))
         }
         guard move.stage == .switching || move.stage == .finishing else { return result }
