@@ -38,7 +38,7 @@ let engine: Set = [
 /// Targets that scripts/quick.sh optimises as well; simulations and searches are too slow otherwise.
 let alwaysOptimised = engine.union(
     ["FailoverPlanner", "RuntimeFakes", "Simulator", "ClusterStack", "TidyTests", "RecordStorage"]
-        + (scope == .test ? [] : ["Explorer"])
+        + (scope == .test ? [] : ["Explorer", "DRBDModel"])
 )
 
 /// The rest of what the real-time threads run. It must not allocate, so it is optimised for speed.
@@ -281,9 +281,10 @@ let package = Package(
         ),
 
         cLibrary("Proof/CAllocationCount"),
+        library("Proof/DRBDModel", ["ManagerAPI"]),
         library(
             "Proof/Explorer",
-            ["LivesetEngine", "ManagerAPI", "ManagerCore", "NodeRuntime", "PoolModel"]
+            ["DRBDModel", "LivesetEngine", "ManagerAPI", "ManagerCore", "NodeRuntime", "PoolModel"]
         ),
         library(
             "Proof/FlightReplay",
@@ -298,7 +299,7 @@ let package = Package(
             [
                 "ByteFormat", "DaemonAPI", "DaemonRules", "FailoverPlanner", "Health", "HeartbeatWire",
                 "LivesetEngine", "ManagerAPI", "ManagerCore", "NodeRuntime", "PoolChange", "PoolModel",
-                "RecordStorage", "RuntimeFakes", "StatefileLayout",
+                "DRBDModel", "RecordStorage", "RuntimeFakes", "StatefileLayout",
             ]
         ),
         library("Proof/SimulatorProof", ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios"]),

@@ -74,6 +74,7 @@ install_files() {
     install -D -m 644 integrations/sos/holdfast.py "$root/share/holdfast/sos/holdfast.py"
     install -D -m 755 integrations/libvirt/holdfast "$hook"
     install -D -m 644 integrations/ssh/holdfast.conf "$ssh_settings"
+    install -D -m 755 -t "$root/libexec/holdfast" integrations/drbd/drbd-handler
     install -D -m 755 packaging/package-step "$root/libexec/holdfast/package-step"
     install -D -m 644 systemd/sysusers.d/holdfast.conf "$root/lib/sysusers.d/holdfast.conf"
     # Every alert links to its section of alerts.md, wherever a distribution puts the other documents.
@@ -113,7 +114,7 @@ remove_files() {
     for file in systemd/tmpfiles.d/*.conf; do rm -f "$root/lib/tmpfiles.d/$(basename "$file")"; done
     rm -rf "$root/share/cockpit/holdfast" "$root/share/holdfast/sos"
     rmdir "$root/share/holdfast" 2>/dev/null || true
-    rm -f "$root"/libexec/holdfast/{package-step,holdfast-ceph}
+    rm -f "$root"/libexec/holdfast/{package-step,holdfast-ceph,drbd-handler}
     rmdir "$root/libexec/holdfast" 2>/dev/null || true
     rm -f "$root/lib/sysusers.d/holdfast.conf" "$root/lib/systemd/catalog/holdfast.catalog"
     for file in docs/reference/man/*.[1-8]; do rm -f "$root/share/man/man${file##*.}/$(basename "$file")"; done

@@ -9,6 +9,7 @@ package enum CommandAnswers {
     struct Tokens: Codable { var tokens: [PoolTokens.List.Entry] }
     struct Receivers: Codable { var receivers: [ReceiverReport] }
     struct Differences: Codable { var differences: [SettingDifference] }
+    struct Mirrors: Codable { var mirrors: [MirrorReport] }
     struct Trials: Codable { var hosts: [String: TrialOutcome] }
 
     /// By the command's words: the types of its documents, which depend on its options.
@@ -33,6 +34,8 @@ package enum CommandAnswers {
         add(RequestStatus.self, "rule add, rule remove, host set, host maintenance")
         add(RequestStatus.self, "host confirm-off, pool set, pool shutdown, pool import")
         add(RuleListReport.self, "rule list")
+        add(Mirrors.self, "mirror list")
+        add(RequestStatus.self, "mirror grow, mirror choose, mirror remove")
         add(HostListReport.self, "host list")
         add(HostLossReport.self, "host what-if")
         add(EvacuationReport.self, "host maintenance")

@@ -38,7 +38,8 @@ package struct Holdfast: ParsableCommand {
             CommandGroup(
                 name: "Set-up",
                 subcommands: [
-                    RuleCommands.self, Alerts.self, PrintMetrics.self, FenceCommands.self, Watchdog.self,
+                    RuleCommands.self, MirrorCommands.self, Alerts.self, PrintMetrics.self,
+                    FenceCommands.self, Watchdog.self,
                     Gate.self,
                     Statefile.self, XAPI.self,
                 ]

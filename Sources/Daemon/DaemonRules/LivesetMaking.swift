@@ -37,6 +37,12 @@ extension LivesetReport {
         isStorageLive = engine.isStorageLive
         hold = engine.hold
         self.isFencing = isFencing
+        let peers = view.members.without(engine.own)
+        if !hold, peers.count > 1 || !engine.netOK, !peers.contains(where: { engine.peers[$0].isHeard }),
+            peers.contains(where: { engine.peers[$0].isStorageLive })
+        {
+            isApart = true
+        }
         isVouched = engine.leaseGround == .vouched && engine.isolatedSince == nil
         if let since = engine.isolatedSince {
             cutOff = CutOff(
@@ -94,5 +100,15 @@ extension LossReport {
             }
             return report
         }
+    }
+}
+
+extension GuestsCommand {
+    /// What an engine that spares `present` has to be told ([FAULT-12]).
+    package func requests(sparing present: HostSet) -> [OperatorRequest] {
+        var wanted = HostSet()
+        for row in spared ?? [] where (0..<HostIndex.limit).contains(row) { wanted.insert(HostIndex(row)) }
+        return wanted.subtracting(present).map { .spare($0, true) }
+            + present.subtracting(wanted).map { .spare($0, false) }
     }
 }

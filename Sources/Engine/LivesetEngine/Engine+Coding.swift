@@ -54,6 +54,7 @@ extension Engine {
         coder.code(&change, blank: .blank)
         coder.code(&health)
         coder.code(&hasNoLinks)
+        coder.code(&spared)
         coder.code(&watchdog)
         coder.code(&nextArmingAt)
         coder.code(&lastFence)

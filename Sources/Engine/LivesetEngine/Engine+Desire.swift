@@ -72,7 +72,7 @@ extension Engine {
             case .keep(let kept) where !kept.contains(own):
                 mark(.fault2OtherSide)
             case .keep(let kept):
-                for host in members.subtracting(kept).subtracting(change.out)
+                for host in members.subtracting(kept).subtracting(change.out).subtracting(spared)
                 where !isAwayForRestart(host, at: now) && !isAwaitedBack(host, at: now) {
                     change.remove(host, .partitioned)
                 }
@@ -141,7 +141,7 @@ extension Engine {
             change.remove(host, .storageLost)
         } else if isInTheWayOfRestarts(host, at: now) {
             change.remove(host, .storageLost)
-        } else if !isFresh && stillness(of: host, at: now) >= storageLossLimit {
+        } else if !isFresh && stillness(of: host, at: now) >= storageLossLimit && !spared.contains(host) {
             // The holder of a lock can be the host without storage, so there any member proposes this.
             if mastership.isActing || settings.hasMasterLock { change.remove(host, .storageLost) }
         }

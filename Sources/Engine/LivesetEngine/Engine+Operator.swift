@@ -83,6 +83,8 @@ extension Engine {
             return stop(hasLostDisk ? .guestDiskLost : .guestWriteHung, now: now, into: &orders)
         case .shutDown: return stop(.operatorRequest, isShutdown: true, now: now, into: &orders)
         case .linksLost(let areLost): hasNoLinks = areLost
+        case .spare(let host, true): spared.insert(host)
+        case .spare(let host, false): spared = spared.without(host)
         case .restart(let isWanted): wantsRestart = isWanted
         case .gate(let isProved): gate.proof = isProved ? .holds : .lacking
         }

@@ -178,6 +178,7 @@ extension Engine {
             cutOffAt: gate.cutOffAt,
             returnedAt: gate.returnedAt,
             storageLossLimit: storageLossLimit,
+            spared: spared,
             joinObstacle: obstacle?.obstacle,
             joinObstacleHosts: obstacle?.hosts ?? HostSet(),
             otherLife: livingTwin(at: now),

@@ -58,6 +58,8 @@ public struct Engine: ~Copyable {
     var health: NetworkHealth
     /// No port below any heartbeat network has a carrier ([FAULT-11]).
     var hasNoLinks = false
+    /// The hosts that are not removed for the loss of one channel ([FAULT-12]).
+    var spared = HostSet()
     var watchdog = WatchdogState.closed
     var nextArmingAt = MonotonicInstant.distantPast
     var lastFence: SelfFenceReason?

@@ -182,6 +182,8 @@ public enum OperatorRequest: BitwiseCopyable, Sendable, Equatable {
     case shutDown
     /// [FAULT-11]: whether every heartbeat port of this host has lost its carrier.
     case linksLost(Bool)
+    /// From the manager: whether a host has the only current copy of a disk ([FAULT-12]).
+    case spare(HostIndex, Bool)
     /// [RESTART-1]: whether the daemon is to be restarted; `EngineStatus.mayRestart` says when it may exit.
     case restart(Bool)
     /// [GATE-1]: whether a gate is in force here that all writes and traffic of the pool's VMs pass.

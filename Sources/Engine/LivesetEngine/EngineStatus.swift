@@ -137,6 +137,8 @@ public struct EngineStatus: BitwiseCopyable, Sendable {
     public var returnedAt = MonotonicInstant.distantPast
     /// How long a member may lack the storage that others have ([FAULT-4]).
     public var storageLossLimit = TimeSpan.forever
+    /// The hosts that are not removed for the loss of one channel ([FAULT-12]).
+    public var spared = HostSet()
     /// What keeps this host from joining, if anything.
     public var joinObstacle: JoinObstacle?
     /// The hosts that the obstacle concerns.

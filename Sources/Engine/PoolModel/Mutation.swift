@@ -379,6 +379,26 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case openFilesIgnored
         /// [OWN-6] A guest goes on with the copy of its disk before the pool record has it.
         case diskSwitchNotRecorded
+        /// [MIRROR-1] A host writes alone before the statefile has its claim.
+        case mirrorClaimUnrecorded
+        /// [MIRROR-1] A host writes alone although its peer has claimed that.
+        case mirrorIgnoresPeer
+        /// [MIRROR-1] A lost record area counts as one without a claim.
+        case mirrorTrustsLostArea
+        /// [MIRROR-2] A copy counts as current after it was detached.
+        case mirrorTrustsConsistent
+        /// [MIRROR-3] A host takes its claim back while its fence handler can still succeed.
+        case mirrorSharedWithPermit
+        /// [MIRROR-4] A host that has lost lets its waiting writes reach its disk.
+        case mirrorLoserWrites
+        /// [MIRROR-5] A guest boots on a device that has been a primary since an earlier run.
+        case mirrorKeepsOldPrimary
+        /// [MIRROR-5] A migrated guest resumes although its source has written alone.
+        case mirrorResumesOldCopy
+        /// [MIRROR-6] A blank volume is attached whatever the peer has.
+        case mirrorBlankAtOnce
+        /// [MIRROR-6] A host without a disk connects.
+        case mirrorLinkWithoutDisk
         /// [REC-2] The first master of a recovered pool does not wait for the other hosts' copies.
         case copiesNotAwaited
         /// [REC-1] A manager writes to a place of its area that a late write may still reach.

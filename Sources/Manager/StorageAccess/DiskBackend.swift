@@ -66,7 +66,7 @@ extension DiskPlace {
     /// Takes a logical volume for an ordinary device, and so runs no program.
     var plainBackend: any DiskBackend {
         switch self {
-        case .path(let path): FileBackend(path: path)
+        case .path(let path): MirrorBackend(path: path) ?? FileBackend(path: path)
         case .network(let servers): NetworkBackend(addresses: servers)
         case .ceph(let monitors): RBDBackend(monitors: monitors)
         }

@@ -9,6 +9,7 @@ import LinuxPlatform
 import ManagerAPI
 import PoolModel
 import Statefile
+import StorageAccess
 import Synchronization
 
 /// The measurements of an audit; they change nothing.
@@ -39,6 +40,7 @@ final class HostProbes: Sendable {
         let daemon = AdminClient(path: settings.paths.daemonSocket, timeout: .seconds(2))
         if let figures = try? daemon.call(FiguresCommand()) { audit.take(figures, timing: status.timing) }
         audit.warnings += status.warnings
+        audit.mirrorObstacle = BoundedCall.within(.seconds(5)) { DRBD.obstacle } ?? "LVM does not answer"
         examineCeph(status, own, into: &audit)
         audit.libvirt = libvirt(migrationURIs.filter { status.members.contains($0.key) })
         return audit

@@ -11,6 +11,7 @@ import ManagerRuntime
 import PoolChange
 import PoolModel
 import Statefile
+import StorageAccess
 import Synchronization
 
 /// Assembles and runs the manager.
@@ -156,7 +157,7 @@ final class ManagerService {
 
             copies = try LocalCopyFile(directory: settings.paths.stateDirectory, hostKey: settings.publicKey)
             { log.logger.warning("\($0)") }
-            let loop = makeLoop(store, shared, try makeDriver(waker))
+            let loop = makeLoop(store, shared, try makeDriver(waker), makeDRBD(waker))
             try loop.begin()
             // The socket must not answer from a view that lacks the local copy.
             loop.publish()
@@ -215,10 +216,36 @@ final class ManagerService {
         return try LibvirtDriver(address, common) { waker.wake() }
     }
 
+    private func makeDRBD(_ waker: Waker) -> DRBDDriver {
+        let prefix = URL(fileURLWithPath: ManagerService.commandLine).standardized.deletingLastPathComponent()
+            .deletingLastPathComponent()
+        return DRBDDriver(
+            handler: prefix.path + "/libexec/holdfast/drbd-handler",
+            libvirtURI: settings.manager.libvirtURI,
+            ends: { [keys, settings] mirror in
+                let networks = try DaemonClient(path: settings.paths.daemonSocket).status().networks
+                let (network, peer) = (
+                    networks.first { $0.name == mirror.layout.network } ?? networks.last,
+                    mirror.peer(of: settings.host.name)
+                )
+                let ends = [network?.bind, network?.peers?[peer]].compactMap {
+                    SocketAddress($0 ?? "", defaultPort: 1)
+                }
+                guard ends.count == 2 else { throw ToolFailure("the pool has no address of \(peer)") }
+                let halves = [1, 2].map {
+                    keys.digest(of: Array("mirror \(mirror.path) \($0)".utf8)).suffix(16)
+                }
+                return DRBDResource.Ends(own: ends[0], peer: ends[1], secret: halves.joined())
+            },
+            changed: { waker.wake() }
+        )
+    }
+
     private func makeLoop(
         _ store: RecordStore,
         _ shared: ManagerSharedState,
-        _ driver: any HypervisorDriver
+        _ driver: any HypervisorDriver,
+        _ drbd: DRBDDriver
     ) -> ManagerLoop {
         let interval = settings.timing.derived.recordReadInterval
         return ManagerLoop(
@@ -234,6 +261,7 @@ final class ManagerService {
             host: LinuxHost(),
             operators: shared,
             copies: copies,
+            drbd: drbd,
             log: LoopLog(log.logger)
         )
     }

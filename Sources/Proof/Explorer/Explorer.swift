@@ -9,7 +9,7 @@ package enum SearchPlan: Hashable, Sendable {
     case pool(PoolPlan)
     /// The owner of one VM, with at most so many actions and faults.
     case ownership(actions: Int)
-    case mirror(MirrorRule)
+    case mirror(MirrorFaults)
 }
 
 /// One search, and what is expected of it.
@@ -31,14 +31,13 @@ package struct ExplorerCase: Hashable, Sendable {
         (self.plan, expected) = (.pool(plan), .exhausted)
     }
 
-    /// The rule for mirrors as it is, and without each of its clauses.
+    /// The quick searches of the rule for mirrors.
     package static var mirrors: [ExplorerCase] {
-        ([nil] + MirrorRule.Clause.allCases).map { ExplorerCase(MirrorRule(without: $0)) }
+        [.migrations, .disks, .areas].map(ExplorerCase.init(mirror:))
     }
 
-    private init(_ rule: MirrorRule) {
-        name = "mirror of 2 hosts" + (rule.without.map { ", without \($0)" } ?? "")
-        (plan, expected) = (.mirror(rule), rule.without == nil ? .exhausted : .violated)
+    package init(mirror faults: MirrorFaults) {
+        (name, plan, expected) = ("mirror of 2 hosts, \(faults.rawValue)", .mirror(faults), .exhausted)
     }
 
     /// A search of the ownership decider.
@@ -126,7 +125,8 @@ package enum Explorer {
                 memoryLimit: memoryLimit,
                 isOver: isOver
             )
-        case .mirror(let rule): return MirrorState.search(rule).run(memoryLimit: memoryLimit, isOver: isOver)
+        case .mirror(let faults):
+            return MirrorState.search(faults, mutation).run(memoryLimit: memoryLimit, isOver: isOver)
         case .pool(let plan):
             var search = PoolSearch(plan, mutation: mutation)
             return search.run(memoryLimit: memoryLimit, isOver: isOver)

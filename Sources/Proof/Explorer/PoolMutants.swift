@@ -9,7 +9,10 @@
             [
                 .slotChangeNoNews, .tombstoneOfAnotherLife, .grantOutsideView, .ballotsUnread,
                 .higherBallotIgnored, .adoptedUnpublished, .majorityIgnored,
-            ] + ownership
+            ] + ownership + mirror
+
+        /// Only the search is known to find these.
+        package static let mirror = Mutant.allCases.filter { $0.rawValue.hasPrefix("mirror") }
 
         private static let ownership: [Mutant] = [
             .claimNotWritten, .rivalAdmitted, .departureForgotten, .unknownCopyRemoved, .arrivalTakesRecorded,
@@ -18,7 +21,8 @@
 
         /// The first of the quick searches in which a promise breaks; nil when none does.
         package static func find(_ mutant: Mutant) -> ExplorerRow? {
-            for tried in ownership.contains(mutant) ? [ExplorerCase(ownershipActions: 3)] : PoolCases.quick {
+            let others = mirror.contains(mutant) ? ExplorerCase.mirrors : PoolCases.quick
+            for tried in ownership.contains(mutant) ? [ExplorerCase(ownershipActions: 3)] : others {
                 let row = Explorer.run([tried], mutation: Mutation(mutant)).rows.first
                 if let row, row.report.end == .violated { return row }
             }

@@ -116,6 +116,8 @@ struct StepSentence {
         case .shutDown: "stop the guests: the system is shut down by force [LEAVE-3]"
         case .restart(let isWanted):
             "\(isWanted ? "prepare" : "call off") a restart of the daemon [RESTART-1]"
+        case .spare(let host, let isSpared):
+            "\(isSpared ? "spare" : "no longer spare") \(host) for its mirrors [FAULT-12]"
         case .linksLost(let areLost):
             "note that \(areLost ? "no" : "a") heartbeat port has a carrier [FAULT-11]"
         case .configure(let change): "put the pool configuration \(change.id) in force"

@@ -14,6 +14,7 @@ package enum Feature: String, CaseIterable, Sendable {
     case portal
     case change
     case recovery
+    case mirror
     /// An operator works with libvirt.
     case byHand = "hand"
     /// A change was lost with its only witness, which the product does not promise to survive.
@@ -62,7 +63,7 @@ extension World {
         case .disabled: hosts.contains { $0.phase == .disabled }
         case .fenceAgent: !fencing.switchedOff.isEmpty && isAtWork(.failover)
         // Each take-over is marked.
-        case .lockRelease, .byHand, .unseen: false
+        case .lockRelease, .byHand, .mirror, .unseen: false
         case .array: hosts.allSatisfy { $0.path != .healthy }
         case .portal: hosts.contains { $0.isUp && $0.portals.dead != 0 }
         case .change: isChanging

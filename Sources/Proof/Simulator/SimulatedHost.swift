@@ -110,6 +110,9 @@ final class SimulatedHost {
     /// Guests that run here, as bits.
     var guests: UInt64 = 0
     var hypervisor: SimulatedHypervisor?
+    /// The disk below its mirrors fails, or only their link does.
+    var hasBadVolumes = false
+    var hasCutMirrors = false
     var manager: ManagerRun?
     /// What its managers' services have saved, by name.
     var serviceFiles: [String: ServiceFile] = [:]

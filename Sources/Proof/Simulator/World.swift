@@ -51,6 +51,8 @@ package final class World {
     /// How often each VM has begun to run.
     var vmRuns: [Int]
     var truth = VMTruths()
+    /// By path.
+    var mirrors: [String: SimulatedMirror] = [:]
     var explainedOrders: Set<LedgerKey> = []
     var finishedOrders: Set<StartOrderID> = []
     var account = TrueAccount()

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Explorer
 import LivesetEngine
 import PoolModel
 import SimulatorProof
@@ -73,7 +74,9 @@ struct Mutants: ParsableCommand {
                     "holdfast-sim: --only \(stranger): no such mutant; see docs/internals/mutants.md"
                 )
             }
-            let chosen = Mutant.allCases.filter { only.isEmpty || only.contains($0.rawValue) }
+            let chosen = Mutant.allCases.filter {
+                only.isEmpty && !PoolMutants.mirror.contains($0) || only.contains($0.rawValue)
+            }
             if let with { return try watch(chosen, with) }
             var survivors = 0
             for mutant in chosen {

@@ -215,6 +215,8 @@ package struct GuestsCommand: AdminCommand {
     package var running: Bool
     /// Guests run, but none is a VM of the pool or uses a disk of one ([LEAVE-5]).
     package var hasOnlyOthers = false
+    /// The rows of the hosts whose reset would only cost a VM its last current disk ([FAULT-12]).
+    package var spared: [Int]?
     /// What this host's slot is to say of the manager; nil leaves it as it is.
     package var beat: ManagerBeat?
     /// The manager has written its record area since it last reported, so the other hosts are told.

@@ -61,6 +61,8 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     package var isFencing = false
     /// Peers that reach the statefile keep this host alive without it ([LEASE-M]).
     package var isVouched = false
+    /// The pool may be about to remove this host, because it has lost its heartbeats; nil for no.
+    package var isApart: Bool?
     /// The newest loss of each host that this run of the daemon saw; nil for none.
     package var losses: [LossReport]?
     /// The lives that a view removed as failed, and that are not certified dead yet; nil for none.

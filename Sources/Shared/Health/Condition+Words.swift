@@ -43,7 +43,10 @@ extension Condition {
 
     /// Whether it says that one host's failure would keep its VM down.
     package var leavesVMUnprotected: Bool {
-        [.vmAtRisk, .vmLocalDisk, .vmSuspect, .vmAtRiskForWork, .hostServesDisk, .untriedStorage].contains(
+        [
+            .vmAtRisk, .vmLocalDisk, .mirrorDegraded, .mirrorResync, .mirrorSplit, .vmSuspect,
+            .vmAtRiskForWork, .hostServesDisk, .untriedStorage,
+        ].contains(
             code
         )
     }

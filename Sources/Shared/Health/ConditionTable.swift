@@ -1082,8 +1082,56 @@ extension Condition.Kind {
             .critical,
             "no other host would restart {vm} if {place} failed: {disk} is a local disk",
             consequence: "The VM is not protected.",
-            remedy: "Move it to shared storage with 'holdfast vm move-disk {vm} --to FOLDER'.",
+            remedy:
+                "Move it to shared storage with 'holdfast vm move-disk {vm} --to FOLDER'. Without such storage,"
+                + " use '--mirror HOST --volume-group GROUP' instead.",
             alert: Alert(.vmAtRisk)
+        ),
+        Self(
+            .mirrorDegraded,
+            .critical,
+            "the disk {disk} of {vm} does not have two current copies: {reason}",
+            consequence: "The VM is not protected, and starts only from a current copy.",
+            remedy:
+                "Repair the host, its disk or the link; the copy then catches up by itself. If the current copy is"
+                + " gone for good, see 'holdfast mirror choose --help'."
+        ),
+        Self(
+            .mirrorResync,
+            .pending,
+            "the disk {disk} of {vm} is being resynced: {reason}",
+            consequence: "Until that ends, the VM is not protected and does not migrate.",
+            remedy: "Wait; 'holdfast mirror list' shows how far it is."
+        ),
+        Self(
+            .mirrorSplit,
+            .critical,
+            "the disk {disk} of {vm} has a split brain: {reason}",
+            consequence:
+                "Each copy has writes that the other lacks. Both are kept, and the VM is not protected.",
+            remedy: "Keep one with 'holdfast mirror choose {vm} --host HOST', which overwrites the other."
+        ),
+        Self(
+            .mirrorUnused,
+            .note,
+            "no VM of the pool uses the mirror {disk}",
+            consequence: "It takes room on two hosts.",
+            remedy: "Delete it with 'holdfast mirror remove {disk}'."
+        ),
+        Self(
+            .mirrorImpossible,
+            .note,
+            "{host} cannot take a new mirror: {reason}",
+            consequence: "No local disk can be mirrored to or from this host.",
+            remedy:
+                "A mirror needs the kernel's DRBD 8.4, drbd-utils, lvm2 and a volume group with free room."
+        ),
+        Self(
+            .mirrorSharedLink,
+            .warning,
+            "the mirrors of {host} have no link of their own",
+            consequence: "Other traffic slows the guests' writes, and they wait while the switch is down.",
+            remedy: "Connect the two hosts directly, and add that link with 'holdfast pool network add'."
         ),
         Self(
             .vmAtRisk,
@@ -1253,11 +1301,11 @@ extension Condition.Kind {
         Self(
             .diskOnDRBD,
             .critical,
-            "{vm} has its disk {disk} on DRBD",
+            "{vm} has its disk {disk} on DRBD that the pool has not set up",
             consequence:
                 "With DRBD's defaults, a secondary that was cut off calls itself up to date. A restart there"
                 + " boots from old data.",
-            remedy: "Move the disk to storage that all hosts share, or run 'holdfast vm release {vm}'."
+            remedy: "Move the disk with 'holdfast vm move-disk {vm}', or run 'holdfast vm release {vm}'."
         ),
         Self(
             .untriedStorage,

@@ -14,7 +14,7 @@ package struct LogicalVolume: Hashable, Sendable {
     private let isShared: Bool
 
     private static let program = "/sbin/lvm"
-    private static let timeout = TimeSpan.seconds(30)
+
     /// The last list, and when it was begun.
     private static let listed = Mutex<(volumes: [LogicalVolume], at: MonotonicInstant)>(([], .distantPast))
 
@@ -44,7 +44,8 @@ package struct LogicalVolume: Hashable, Sendable {
     }
 
     /// The volume that `path` names or links to, by a list that is at most `age` old; nil for any other file.
-    package static func at(_ path: String, age: TimeSpan = .seconds(10)) throws(Failure) -> LogicalVolume? {
+    package static func at(_ path: String, age: TimeSpan = .seconds(10)) throws(ToolFailure) -> LogicalVolume?
+    {
         let links = sequence(first: path, next: Folder.target(ofLink:)).prefix(8).map(plain)
         // A device of multipath or Ceph must not depend on `lvs`, which any disk of the host can hang.
         if links.count > 1, let device = links.last?.split(separator: "/").last,
@@ -72,7 +73,7 @@ package struct LogicalVolume: Hashable, Sendable {
         return "/" + parts.joined(separator: "/")
     }
 
-    private static func all(age: TimeSpan) throws(Failure) -> [LogicalVolume] {
+    private static func all(age: TimeSpan) throws(ToolFailure) -> [LogicalVolume] {
         let (known, now) = (listed.withLock { $0 }, BootClock().now())
         guard now >= known.at + age else { return known.volumes }
         // Without locks it also lists a shared group whose lockspace is not started.
@@ -86,7 +87,7 @@ package struct LogicalVolume: Hashable, Sendable {
     }
 
     /// Activates it, and loads its present extents and size; neither step does the other's work.
-    package func makeCurrent() throws(Failure) {
+    package func makeCurrent() throws(ToolFailure) {
         // A migration needs the volume on two hosts. lvmlockd allows that only for some types of volumes.
         let isActive = isShared && (try? LogicalVolume.run(["lvchange", "-K", "-asy", name])) != nil
         if !isActive { try LogicalVolume.run(["lvchange", "-K", "-ay", name]) }
@@ -94,33 +95,10 @@ package struct LogicalVolume: Hashable, Sendable {
     }
 
     /// Removes its device from this host, and with it a lock of lvmlockd; it fails while the device is open.
-    package func deactivate() throws(Failure) { try LogicalVolume.run(["lvchange", "-an", name]) }
-
-    /// A command of LVM has failed.
-    package struct Failure: Error, CustomStringConvertible {
-        /// The command, and its last lines.
-        package let description: String
-    }
+    package func deactivate() throws(ToolFailure) { try LogicalVolume.run(["lvchange", "-an", name]) }
 
     @discardableResult
-    private static func run(_ arguments: [String]) throws(Failure) -> String {
-        let command = "'\(arguments.prefix(4).joined(separator: " "))'"
-        let result: ProgramRun
-        do throws(SystemError) {
-            let environment = ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C"]
-            result = try ProgramRun(
-                program,
-                arguments,
-                environment: environment,
-                deadline: BootClock().now() + timeout
-            )
-        } catch { throw Failure(description: "\(command) cannot be run: \(error)") }
-        guard result.ending != .exited(status: 0) else { return result.output }
-        let said = result.output.split(separator: "\n").suffix(2).map { $0.drop(while: \.isWhitespace) }
-            .joined(separator: " ")
-        throw Failure(
-            description: result.ending == nil
-                ? "\(command) did not end within \(timeout)" : "\(command) failed: \(said)"
-        )
+    static func run(_ arguments: [String]) throws(ToolFailure) -> String {
+        try ProgramRun.tool(program, arguments)
     }
 }

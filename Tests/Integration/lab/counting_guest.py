@@ -9,18 +9,22 @@ from lab.commands import Broken, run, within
 MARK = b"counters"
 
 
-def boot_sector(ticks):
-    """It writes both counters to the next sector, and then sleeps for so many ticks of 55 ms."""
+def boot_sector(ticks, reports=False):
+    """It writes both counters to the next sector, and then sleeps for so many ticks of 55 ms.
+
+    With `reports`, it repeats a write that fails, and then sends the lowest byte of its number to the serial port.
+    """
+    report, back = ("72f9 52 baf803 8a07 ee 5a", "d2") if reports else ("", "dc")
     return bytes.fromhex(
         "31c0 8ed8 8ec0"                    # ds = es = 0
         "b0ff e6a1 52 ba0206 b80001 ef 5a"  # show the power button in its register, without an interrupt
         "bb007e b90200 b600"                # the buffer, and the second sector
         "b80102 cd13 ff4704"                # read it, and count a boot
-        "66ff07 b80103 cd13"                # again: count a write, and write it
+        f"66ff07 b80103 cd13 {report}"      # again: count a write, and write it
         f"be{ticks:02x}00 fb f4 4e 75fb"    # sleep
         "52 ba0006 ed f6c401 7407"          # if the power button was pressed,
         "ba0406 b80020 ef"                  # power off
-        "5a ebdc").ljust(510, b"\0") + b"\x55\xaa"
+        f"5a eb{back}").ljust(510, b"\0") + b"\x55\xaa"
 
 
 def make_disk(file):
@@ -34,12 +38,12 @@ def counters(file):
     return struct.unpack_from("<II", file.read_bytes(), 512)
 
 
-def define(host, name, kind, source, emulator="/usr/bin/qemu-system-x86_64"):
+def define(host, name, kind, source, emulator="/usr/bin/qemu-system-x86_64", driver="raw", devices=""):
     """Defines and starts a VM, as an operator does before `vm protect`."""
     xml = f"""<domain type='qemu'><name>{name}</name><memory unit='MiB'>16</memory>
         <os><type arch='x86_64' machine='pc'>hvm</type></os><features><acpi/></features><devices><emulator>{emulator}</emulator>
-        <disk type='{kind}'><driver type='raw' cache='directsync'/>{source}<target dev='vda' bus='virtio'/></disk>
-        <controller type='usb' model='none'/><memballoon model='none'/></devices></domain>"""
+        <disk type='{kind}'><driver type='{driver}' cache='directsync'/>{source}<target dev='vda' bus='virtio'/></disk>
+        {devices}<controller type='usb' model='none'/><memballoon model='none'/></devices></domain>"""
     host.run("sh", "-c", f'echo "{xml}" | virsh "define /dev/stdin; start {name}"')
 
 

@@ -91,9 +91,10 @@ def base_system(root):
 
 @cached
 def host_system(root):
-    """The base system with libvirt and an SSH server."""
+    """The base system with libvirt, an SSH server, and the tools for mirrors."""
     run("cp", "-a", base_system(), root)
-    install(root, "libvirt-daemon-system libvirt-clients qemu-system-x86 qemu-utils openssh-server netbase nftables socat")
+    install(root, "libvirt-daemon-system libvirt-clients qemu-system-x86 qemu-utils openssh-server netbase nftables socat "
+                  "drbd-utils lvm2")
     # libvirt would probe the second emulator too.
     for file in *root.glob("etc/ssh/ssh_host_*"), root / "usr/bin/qemu-system-i386":
         file.unlink()

@@ -36,6 +36,7 @@ INIT = f"""#!/bin/bash
             busybox sleep $3
         done
     }}
+    [ ! -e /etc/lab-boot ] || . /etc/lab-boot
     while :; do libvirtd; busybox sleep 1; done &
     keep holdfastd -1000 0.2 &
     keep holdfast-manager -900 1 &
@@ -114,10 +115,10 @@ class PoolMachine(Machine):
 class UserModeHost(PoolMachine, UserModeMachine):
     """A host with softdog and without the gate."""
 
-    def __init__(self, pool, name, number, nowayout=False):
+    def __init__(self, pool, name, number, *options, nowayout=False, modules=""):
         self.arguments = f"DISK=/dev/ubd softdog=nowayout={nowayout:d}"
         super().__init__(pool, name, number, f"ubda={pool.work}/{name}.cow,{system_disk(pool)}", f"ubdb={pool.work}/{name}.state",
-                         kernel="uml", modules="softdog")
+                         *options, kernel="uml", modules=f"softdog {modules}")
 
     def events(self):
         """It ends with its last line on the console."""

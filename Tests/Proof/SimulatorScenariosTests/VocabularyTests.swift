@@ -98,7 +98,8 @@ struct VocabularyTests {
         let sentences = try ScenarioFolder.text(of: path)
         // Only fence agents, loops and XAPI's scripts send these, and `holdfast-sim` runs them.
         let sentByPrograms = [
-            "confirmRemovedOff", "configure", "configured", "linksLost", "viewShown", "restart", "gate",
+            "confirmRemovedOff", "configure", "configured", "linksLost", "spare", "viewShown", "restart",
+            "gate",
             "allAbandoned", "fenceForGuest",
         ]
         for request in requests where !sentByPrograms.contains(request) {

@@ -73,6 +73,28 @@ struct PoolAudit {
         return [Condition(.cephMinSize, .pool, details)]
     }
 
+    /// Nothing unless a disk is mirrored, or is local and could be.
+    func mirrorConditions(_ list: VMListReport) -> [Condition] {
+        let mirrors = list.mirrors ?? []
+        guard !mirrors.isEmpty || list.vms.contains(where: { $0.localDisk != nil }) else { return [] }
+        var found = mirrors.filter { !$0.isUsed }.map { Condition(.mirrorUnused, ["disk": $0.path]) }
+        for (host, audit) in results.sorted(by: { $0.key < $1.key }) {
+            if let reason = audit.mirrorObstacle {
+                found.append(Condition(.mirrorImpossible, .host(host), ["reason": reason]))
+            }
+            let links = mirrors.filter { $0.copies.map(\.host).contains(host) }.compactMap { mirror in
+                audit.networks.first { $0.name == mirror.network } ?? audit.networks.last
+            }
+            let isShared = links.contains { link in
+                let others = audit.networks.filter { $0.name != link.name }
+                return others.isEmpty
+                    || (others.flatMap(\.ports) + audit.storage.ports).contains(where: link.ports.contains)
+            }
+            if isShared { found.append(Condition(.mirrorSharedLink, .host(host))) }
+        }
+        return found
+    }
+
     private mutating func add(_ code: Condition.Code, _ host: String, _ details: [String: String] = [:]) {
         conditions.append(Condition(code, .host(host), details))
     }

@@ -65,7 +65,7 @@ struct PoolCheck: ParsableCommand {
                 hosts.survival($0, gated: status.hosts.filter { $0.isGated == true }.map(\.name))
             }
             found += status.conditions(with: managers.conditions).filter { $0.code != .softdogAllowed }
-            found += hosts.conditions
+            found += hosts.conditions + hosts.mirrorConditions(try connection.ask(.manager, VMListCommand()))
             for level in try connection.ask(.manager, FenceListCommand()).levels where !level.isVerified {
                 let details = ["agents": level.agents.joined(separator: " + "), "level": "\(level.level)"]
                 found.append(Condition(.agentNotVerified, .host(level.host), details))

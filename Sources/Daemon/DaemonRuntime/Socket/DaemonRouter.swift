@@ -100,6 +100,11 @@ enum DaemonRouter {
                 return guests.mayRun
             }
             if let beat = command.beat { shared.parts?.beat.publish(beat) }
+            if let parts = shared.parts, let engine = parts.engine.status.read() {
+                for request in command.requests(sparing: engine.spared) {
+                    _ = parts.engineClient.request(request)
+                }
+            }
             if command.hasWritten { shared.parts?.areaNews?.announce() }
             if let parts = shared.parts, !shared.showGuests(to: parts.engineClient) {
                 throw AdminFailure(.timedOut, "the engine's inbox is full; report again")

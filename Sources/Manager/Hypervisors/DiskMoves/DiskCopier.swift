@@ -56,25 +56,26 @@ struct DiskCopier {
 
     func plan(_ knowledge: () -> DiskKnowledge) throws -> [DiskMove.Copy] {
         let (folder, domain) = (try TargetFolder(move.request, connection), try domain())
-        try folder.requireShared(with: move.witnesses)
+        try folder?.requireShared(with: move.witnesses)
         try requireNoHistory()
         if !isLive { try requireCurrentDisks(of: domain, knowledge()) }
         let disks = try domain.disksToMove(move.request.devices).filter { disk in
-            try image(of: disk)?.chain().allSatisfy { DiskImages.folder(of: $0.path) == folder.path } != true
+            try !move.settledDisks.contains(disk.name ?? "")
+                && image(of: disk)?.chain().allSatisfy { DiskImages.folder(of: $0.path) == folder?.path }
+                    != true
         }
         guard !disks.isEmpty else {
-            throw DiskMoveError("the VM has no disk to move that is not in \(folder.path) already")
+            throw DiskMoveError("the VM's disks are in \(folder?.path ?? "such a mirror") already")
         }
         try requireStored(disks)
-        try folder.requireRoom(bytes: disks.map(neededBytes).reduce(0, +))
-        return try disks.map { disk in
-            var copy = DiskMove.Copy(
-                device: disk.target,
-                from: disk.name ?? "",
-                to: folder.file(for: disk, of: domain.name)
-            )
-            guard !SmallFile.exists(copy.to) else { throw DiskMoveError("\(copy.to) exists already") }
-            copy.modified = try modified(disk)
+        let sizes = try disks.map { try neededBytes(for: $0, isWhole: folder == nil) }
+        try folder?.requireRoom(bytes: sizes.reduce(0, +))
+        return try disks.enumerated().map { index, disk in
+            let path =
+                folder?.file(for: disk, of: domain.name) ?? DRBD.path(drawn: Int(move.request.id) + index)
+            guard !SmallFile.exists(path) else { throw DiskMoveError("\(path) exists already") }
+            var copy = DiskMove.Copy(device: disk.target, from: disk.name ?? "", to: path)
+            (copy.modified, copy.bytes) = (try modified(disk), folder == nil ? sizes[index] : nil)
             return copy
         }
     }
@@ -100,16 +101,17 @@ struct DiskCopier {
         }
     }
 
-    private func neededBytes(for disk: DomainDisk) throws -> Int {
+    private func neededBytes(for disk: DomainDisk, isWhole: Bool) throws -> Int {
         let image = try image(of: disk)
         if isLive {
-            return try (try? image?.bytesOfCopy()) ?? connection.capacity(of: disk.target, in: move.uuid)
+            return try (isWhole ? nil : try? image?.bytesOfCopy())
+                ?? connection.capacity(of: disk.target, in: move.uuid)
         }
         // qemu-img follows the images' headers, and has none of libvirt's secrets.
         guard let image, disk.hasChain(image.chain()) else {
             throw DiskMoveError("the disk \(disk.target) can be moved only while the VM runs; start it first")
         }
-        return try image.bytesOfCopy()
+        return try image.bytesOfCopy(isWhole: isWhole)
     }
 
     // MARK: Copying
@@ -121,7 +123,11 @@ struct DiskCopier {
         let domain = try domain()
         for (index, copy) in move.copies.enumerated() {
             let (disk, limit) = (try source(of: copy, in: domain), move.request.bandwidthMiB)
-            if !isLive {
+            if !isLive, copy.isMirror {
+                try image(of: disk)?.copy(to: copy.to, isDevice: true, bandwidthMiB: limit) {
+                    goesOn((index * 100 + $0) / move.copies.count)
+                }
+            } else if !isLive {
                 // The master may already act on the word of a former manager that this copy is complete.
                 guard !SmallFile.exists(copy.to) else { continue }
                 try image(of: disk)?.copy(to: copy.draft, bandwidthMiB: limit) {
@@ -130,7 +136,7 @@ struct DiskCopier {
                 try WholeFile.sync(copy.draft)
                 try WholeFile.rename(copy.draft, to: copy.to)
             } else if !disk.isCopied(to: copy.to) {
-                let target = DomainDisk(file: copy.to, format: disk.format)
+                let target = DomainDisk(copy, format: disk.format)
                 try connection.beginCopy(of: copy.device, to: target.tree, bandwidthMiB: limit, in: move.uuid)
             }
         }
@@ -205,13 +211,14 @@ struct DiskCopier {
             && connection.isSuspended(move.uuid)
     }
 
-    func finish() throws {
-        guard !move.copies.isEmpty else { return }
+    /// Returns the copies that the domain has as its disks.
+    func finish() throws -> [DiskMove.Copy] {
+        guard !move.copies.isEmpty else { return [] }
         let used = try endJobs()
         if try owesResume() {
             try connection.resume(move.uuid)
         }
-        for copy in move.copies where !move.keepsCopies && !used.contains(copy) {
+        for copy in move.copies where !move.keepsCopies && !used.contains(copy) && !copy.isMirror {
             try [copy.draft, copy.to].forEach(SmallFile.remove)
         }
         if let folder = try? TargetFolder(move.request, connection) {
@@ -221,6 +228,7 @@ struct DiskCopier {
         if case .pool(let pool) = move.request.target, let name = used.first?.to.split(separator: "/").last {
             _ = try? connection.path(ofVolume: String(name), in: pool)
         }
+        return used
     }
 }
 

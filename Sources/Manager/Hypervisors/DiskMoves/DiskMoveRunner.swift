@@ -68,14 +68,14 @@ final class DiskMoveRunner: Sendable {
         let copier = DiskCopier(move: move, connection: connection)
         do {
             switch move.stage {
-            case .checking: try TargetFolder(move.request, connection).writeTestFile(of: host)
+            case .checking: try TargetFolder(move.request, connection)?.writeTestFile(of: host)
             case .planning: result.copies = try copier.plan { inspector.knowledge(connection) }
             case .copying:
                 try copier.copy { percent in report(.copying) { $0.percent = max($0.percent, percent) } }
                 result.percent = 100
                 result.isGuestRunning = try connection.domain(move.uuid)?.state == .running
             case .switching: try copier.switchOver()
-            case .finishing: try copier.finish()
+            case .finishing: result.copies = try copier.finish()
             case .ended: break
             }
         } catch {
@@ -85,7 +85,7 @@ final class DiskMoveRunner: Sendable {
             if move.stage == .finishing, error is LibvirtError { return nil }
             result.failure = String("\(error)".prefix(600))
         }
-        guard move.stage == .switching || move.stage == .finishing else { return result }
+        guard move.stage == .switching else { return result }
         // Only a disk without a job stays what it is.
         guard let copies = try? copier.endJobs() else { return nil }
         result.copies = copies

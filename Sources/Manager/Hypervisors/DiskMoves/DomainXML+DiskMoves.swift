@@ -23,8 +23,9 @@ extension DomainXML {
         var tree = tree
         tree["devices"]?.changeAll("disk") { disk in
             guard let copy = copies.first(where: { $0.device == DomainDisk(disk).target }) else { return }
-            disk.attributes["type"] = "file"
-            disk["source"] = XMLTree("source", ["file": copy.to])
+            let new = DomainDisk(copy, format: nil).tree
+            (disk.attributes["type"], disk["source"]) = (new.attributes["type"], new["source"])
+            if copy.isMirror { disk["driver"]?.attributes["type"] = "raw" }
             disk["backingStore"] = nil
         }
         return tree
@@ -36,6 +37,15 @@ extension DomainDisk {
         var tree = XMLTree("disk", ["type": "file"])
         tree["source"] = XMLTree("source", ["file": file])
         tree["driver"] = XMLTree("driver", ["type": format ?? "raw"])
+        self.init(tree)
+    }
+
+    /// A mirror is raw, whatever `format` its source has.
+    init(_ copy: DiskMove.Copy, format: String?) {
+        var tree = DomainDisk(file: copy.to, format: copy.isMirror ? nil : format).tree
+        if copy.isMirror {
+            (tree.attributes["type"], tree["source"]) = ("block", XMLTree("source", ["dev": copy.to]))
+        }
         self.init(tree)
     }
 

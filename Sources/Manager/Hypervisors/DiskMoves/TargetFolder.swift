@@ -17,10 +17,12 @@ struct TargetFolder {
     let path: String
     private let tag: String
 
-    init(_ request: MoveDisksRequest, _ connection: LibvirtConnection) throws {
+    /// Nil for a mirror.
+    init?(_ request: MoveDisksRequest, _ connection: LibvirtConnection) throws {
         let named: String
         switch request.target {
-        case .folder(let folder): named = folder
+        case .mirror: return nil
+        case .folder(let folder), .localFolder(let folder): named = folder
         case .pool(let name):
             guard connection.hasActivePool(name), let text = connection.text(ofPool: name) else {
                 throw DiskMoveError(
@@ -72,9 +74,12 @@ struct TargetFolder {
     }
 
     func requireRoom(bytes: Int) throws {
+        guard SmallFile.exists(path) else { throw DiskMoveError("there is no folder \(path); make it first") }
         let size = try FileManager.default.attributesOfFileSystem(forPath: path)[.systemFreeSize]
         let free = (size as? any BinaryInteger).map { Int(clamping: $0) } ?? 0
         guard free < bytes else { return }
-        throw DiskMoveError("\(path) has \(free >> 20) MiB free, and the disks need \(bytes >> 20 + 1) MiB")
+        throw DiskMoveError(
+            "\(path) has \(free >> 20) MiB free, and the disks need \(bytes >> 20 + 1) MiB; make room there"
+        )
     }
 }

@@ -2,7 +2,7 @@ import CLibvirt
 
 /// Copies of a running domain's disks. A `device` is the target of a disk, such as `vda`.
 extension LibvirtConnection {
-    /// Begins to copy a disk with its backing images into a new file.
+    /// Begins to copy a disk with its backing images into a new file, or a device of its size.
     ///
     /// Once the job is ready, each write of the guest has reached both. The corresponding C function is
     /// `virDomainBlockCopy`.
@@ -17,6 +17,7 @@ extension LibvirtConnection {
         unsafe virTypedParamsAddULLong(&parameters, &count, &room, VIR_DOMAIN_BLOCK_COPY_BANDWIDTH, bytes)
         let flags =
             VIR_DOMAIN_BLOCK_COPY_TRANSIENT_JOB.rawValue | VIR_DOMAIN_BLOCK_COPY_SYNCHRONOUS_WRITES.rawValue
+            | (destination.attributes["type"] == "block" ? VIR_DOMAIN_BLOCK_COPY_REUSE_EXT.rawValue : 0)
         try unsafe call(uuid, "copy \(device)") {
             unsafe virDomainBlockCopy($0, device, destination.document, parameters, count, flags)
         }
@@ -48,6 +49,20 @@ extension LibvirtConnection {
         var info = virDomainBlockInfo()
         try unsafe call(uuid, "measure \(device)") { unsafe virDomainGetBlockInfo($0, device, &info, 0) }
         return Int(clamping: info.capacity)
+    }
+
+    /// Tells the guest that the device at `path` has grown.
+    ///
+    /// The corresponding C function is `virDomainBlockResize`.
+    func resize(_ path: String, in uuid: String, bytes: Int) throws(LibvirtError) {
+        try unsafe call(uuid, "resize \(path)") {
+            unsafe virDomainBlockResize(
+                $0,
+                path,
+                UInt64(clamping: bytes),
+                VIR_DOMAIN_BLOCK_RESIZE_BYTES.rawValue
+            )
+        }
     }
 
     /// Whether the guest is paused until somebody resumes it.

@@ -95,6 +95,8 @@ package struct HostAudit: Codable, Hashable, Sendable {
     package var warnings: [Condition] = []
     /// The processor models that VMs can have; nil if libvirt has not said.
     package var cpuModels: [String]?
+    /// What it lacks for a mirror; nil if nothing.
+    package var mirrorObstacle: String?
 
     package init() {}
 }

@@ -81,6 +81,8 @@ package struct VMListReport: Codable, Sendable, Equatable {
     package var outside: [VMReport]?
     /// The hosts whose VMs outside the pool are not known.
     package var unlistedHosts: [String]?
+    /// Nil if the pool has none.
+    package var mirrors: [MirrorReport]?
 
     /// The conditions of the VMs, as `holdfast status` has them.
     package var conditions: [Condition] = []

@@ -10,6 +10,8 @@ package struct PoolBackup: Codable, Hashable, Sendable {
     package var configuration: String?
     /// The VMs, by name.
     package var vms: [Registration]
+    /// Nil if the pool has none.
+    package var mirrors: [DiskMirror]?
     /// The host names for the rows in the VMs' host preferences.
     ///
     /// It is nil after the rows were matched to the importing pool.

@@ -110,8 +110,12 @@ package struct FirmwarePlan: Hashable, Sendable {
 /// Long work of the hypervisor on a running guest.
 package enum GuestJob: String, Codable, Sendable, CustomStringConvertible {
     case backup, dump, save, snapshot
+    /// One copy of a mirrored disk catches up with the other.
+    case resync
 
-    package var description: String { self == .dump ? "a memory dump" : "a \(rawValue) job" }
+    package var description: String {
+        self == .dump ? "a memory dump" : self == .resync ? "the resync of its mirror" : "a \(rawValue) job"
+    }
 }
 
 /// What a host's driver has found out about the pool's VMs.

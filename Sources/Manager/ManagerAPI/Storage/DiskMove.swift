@@ -1,13 +1,27 @@
-/// Moves the disks of a VM to shared storage.
+/// Moves the disks of a VM to other storage.
 package struct MoveDisksRequest: Request {
     package enum Target: Codable, Hashable, Sendable, CustomStringConvertible {
         case folder(path: String)
         /// A storage pool of libvirt that keeps files in a folder.
         case pool(name: String)
+        /// A folder that only the VM's host needs to have.
+        case localFolder(path: String)
+        case mirror(DiskMirror.Layout)
+
+        /// Whether every host must reach it.
+        package var isShared: Bool {
+            switch self {
+            case .folder, .pool: true
+            case .localFolder, .mirror: false
+            }
+        }
+
+        package var layout: DiskMirror.Layout? { if case .mirror(let layout) = self { layout } else { nil } }
 
         package var description: String {
             switch self {
-            case .folder(let path): path
+            case .folder(let path), .localFolder(let path): path
+            case .mirror(let layout): "a mirror with \(layout.partner)"
             case .pool(let name): "the storage pool '\(name)'"
             }
         }
@@ -60,6 +74,9 @@ package struct DiskMove: Codable, Hashable, Sendable {
         package var to: String
         /// When the disk of a stopped VM was last written, in nanoseconds since 1970.
         package var modified: Int64?
+        /// The size that the guest sees; nil unless the copy is a mirror.
+        package var bytes: Int?
+        package var isMirror: Bool { bytes != nil }
 
         package init(device: String, from: String, to: String) {
             (self.device, self.from, self.to) = (device, from, to)
@@ -74,7 +91,9 @@ package struct DiskMove: Codable, Hashable, Sendable {
     package var order: UInt64?
     /// The names of the hosts that have put a test file into the target.
     package var witnesses: [String] = []
-    package var stage = Stage.checking
+    /// The disks that are on such a mirror as the target already.
+    package var settledDisks: [String] = []
+    package var stage: Stage
     package var copies: [Copy] = []
     /// The VM may have had a copy as its disk, so none is deleted.
     package var keepsCopies = false
@@ -85,6 +104,7 @@ package struct DiskMove: Codable, Hashable, Sendable {
 
     package init(_ request: MoveDisksRequest, uuid: String, host: Int, order: UInt64?) {
         (self.request, self.uuid, self.host, self.order) = (request, uuid, host, order)
+        stage = request.target.isShared ? .checking : .planning
     }
 
     /// The VM may still get other disks, so it neither starts nor migrates.

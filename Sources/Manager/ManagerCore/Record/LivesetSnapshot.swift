@@ -58,6 +58,8 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var failed: [FailedLife] = []
     /// By row: what the slots say of the managers; the loop takes them out, because they are no news.
     package var beats: [ManagerBeat?] = []
+    /// As in `LivesetReport`; the loop takes it out too.
+    var isApart = false
 
     /// The snapshot of a host that knows of nobody yet.
     package init(hosts: [String], own: Int, boot: String) {
@@ -117,6 +119,7 @@ extension LivesetSnapshot {
         isActingMaster = report.isActingMaster
         isFencing = report.isFencing
         isVouched = report.isVouched
+        isApart = report.isApart == true
         mayRestart = !report.isPortalDown && report.liveset.count == report.members.count
         generation = report.generation
         statefile = report.statefilePath

@@ -158,6 +158,8 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     package var stalls: [GuestStall]?
     /// Nil unless this host takes part in a move of disks.
     package var diskMoves: [DiskMoveStep]?
+    /// By path; nil unless this host has a copy of a mirror.
+    package var mirrors: [String: MirrorSide]?
     /// The changed definitions of the VMs whose home is this host, and that have no order here.
     package var edits: [NewDefinition] = []
     /// `drifts` includes what this host has kept from its earlier boots.

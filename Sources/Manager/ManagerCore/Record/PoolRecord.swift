@@ -36,6 +36,8 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     package var released: [ReleasedVM]?
     /// The last sequence of requests; it stays after its end, with its outcome.
     package var sequence: RunningSequence?
+    /// They outlive their VMs, until the operator removes them; nil if there are none.
+    package var mirrors: [DiskMirror]?
 
     /// The record of a pool that has no VM yet.
     package init(version: RecordVersion, master: Int, masterNumber: UInt32) {

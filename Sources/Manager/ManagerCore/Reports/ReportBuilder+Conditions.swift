@@ -126,6 +126,8 @@ extension ReportBuilder {
         if vm.spec.policy?.heartbeatSeconds != nil, transaction.evidence.guest(of: vm)?.lacksAgent == true {
             found.append(vm.condition(.guestAgentMissing, [:]))
         }
+        let mirror = mirrorCondition(of: vm, transaction.record)
+        if let mirror { found.append(mirror) }
         guard vm.spec.priority == .restart else { return found }
         if vm.isSuspect, let hosts = vm.suspicion?.hosts {
             found.append(vm.condition(.vmSuspect, ["hosts": hosts.joined(separator: " and ")]))
@@ -133,7 +135,7 @@ extension ReportBuilder {
         found += transaction.fitness.diskServers(of: vm).map {
             vm.condition(.hostServesDisk, ["place": name($0)])
         }
-        if let order = vm.startOrders.first, order.isRunning,
+        if let order = vm.startOrders.first, order.isRunning, mirror == nil,
             let reason = users.rival(of: vm) ?? transaction.risk(of: vm, on: order.host)
         {
             let refuge = transaction.record.maintenance?.map(\.host).first {

@@ -105,6 +105,7 @@ package struct ReportBuilder {
                 risks[report.vms[index].name]?.first { $0.code == .vmLocalDisk }?.details["disk"]
         }
         report.outside = outside
+        report.mirrors = record?.mirrors?.map { self.report(of: $0, usedBy: record?.user(of: $0)) }
         report.unlistedHosts = unlistedHosts
         report.record = record?.version ?? .zero
         report.master = liveset.master.map(name)

@@ -80,13 +80,15 @@ extension ImageLayer {
         }
     }
 
-    private var formats: [String] { ["-f", "-O"].flatMap { [$0, isQCOW2 ? "qcow2" : "raw"] } }
+    private func formats(toRaw: Bool) -> [String] {
+        ["-f", isQCOW2 ? "qcow2" : "raw", "-O", isQCOW2 && !toRaw ? "qcow2" : "raw"]
+    }
 
-    /// The room that a copy needs, in bytes.
-    package func bytesOfCopy() throws -> Int {
+    /// The room that a copy needs in bytes, or with `isWhole` the size that the guest sees.
+    package func bytesOfCopy(isWhole: Bool = false) throws -> Int {
         let run = try ProgramRun(
             ImageLayer.program,
-            ["measure", "-U", "--output=json"] + formats + ["--", path],
+            ["measure", "-U", "--output=json"] + formats(toRaw: isWhole) + ["--", path],
             deadline: BootClock().now() + .seconds(600)
         )
         guard run.ending == .exited(status: 0) else { throw Failure(run: run) }
@@ -95,11 +97,15 @@ extension ImageLayer {
 
     /// Overwrites `target`, and fails while a guest writes the image.
     ///
-    /// `goesOn` takes the percentage.
-    package func copy(to target: String, bandwidthMiB: Int?, goesOn: (Int) -> Bool) throws {
-        _ = try Descriptor.open(target, [.write, .create])
+    /// A device gets raw data, so a second copy never spoils the first. `goesOn` takes the percentage.
+    package func copy(to target: String, isDevice: Bool = false, bandwidthMiB: Int?, goesOn: (Int) -> Bool)
+        throws
+    {
+        if !isDevice { _ = try Descriptor.open(target, [.write, .create]) }
         // Cached writes could pile up in front of those to a statefile on the same server.
-        let options = ["-p", "-t", "writethrough"] + (bandwidthMiB.map { ["-r", "\($0)M"] } ?? []) + formats
+        let options =
+            ["-p", "-t", "writethrough"] + (bandwidthMiB.map { ["-r", "\($0)M"] } ?? [])
+            + formats(toRaw: isDevice) + (isDevice ? ["-n"] : [])
         var percent = 0
         let run = try ProgramRun(
             // A copy that outlived the manager would keep the disk locked.

@@ -1,223 +1,185 @@
-/// A model of two hosts with one DRBD 8.4 resource, one VM, and the pool record.
+import DRBDModel
+import ManagerAPI
+import PoolModel
+
+/// What a search of mirrors has besides cuts, power losses and a statefile that is away.
+package enum MirrorFaults: String, Sendable {
+    case migrations
+    case areas = "lost record areas"
+    case disks = "lost disks"
+    case all = "all faults"
+
+    fileprivate var leftOut: [MirrorState.Step] {
+        switch self {
+        case .migrations: [.dropDisk, .replaceDisk, .disconnectByHand, .loseArea, .restartManager]
+        case .areas: [.dropDisk, .replaceDisk, .disconnectByHand, .orderMigration]
+        case .disks: [.orderMigration, .loseArea, .restartManager]
+        case .all: []
+        }
+    }
+}
+
+/// Two managers with the shipped `MirrorRule`, their record areas, one DRBD resource and one VM.
 struct MirrorState: Hashable {
     enum Step: CaseIterable {
-        case cutLink, reboot, dropDisk, replaceDisk
-        case attach, noticeCut, connect, endResync
-        case askToGoAlone, grant, grantLate, resume, giveUp, readSerial, seeBothCurrent, recordBoth
-        case start, write, stop, demote, beginMigration, cancelMigration, endMigration
+        case cutLink, reboot, restartManager, loseArea, dropDisk, replaceDisk, disconnectByHand
+        case noticeCut, runHandler, shakeHands, endResync
+        case decide, setPermit, writeArea, readAreas, actFirst, actLast
+        case order, orderMigration, open, endSource, resume, write, stop
     }
 
     private struct Host: Hashable {
-        enum Handler { case idle, asking, granted }
-        enum Proposal { case none, serialRead, bothSeen }
+        enum Progress { case unwritten, written, recorded }
 
-        var disk = MirrorRule.Disk.upToDate
-        /// What the disk becomes when it is attached again.
-        var stored = MirrorRule.Disk.consistent
-        /// The truth: its disk has every acknowledged write.
-        var hasAllWrites = true
-        /// DRBD has begun a generation of data that the peer lacks.
-        var isAhead = false
-        var hasCrashedAsPrimary = false
-        var isPrimary = false
-        /// DRBD says Connected, which can be out of date.
-        var seesPeer = true
-        var isFrozen = false
-        var handler = Handler.idle
-        /// The request of a handler that has ended is still on its way.
-        var hasLateRequest = false
-        var proposal = Proposal.none
-        var isSerialOld = false
+        var claim = MirrorClaim.shared
+        var progress = Progress.unwritten
+        /// What its area says, and what it has last read in the other.
+        var area = MirrorClaim.shared
+        var peerClaim = MirrorClaim.shared
+        /// The manager has decided on it, and the handler may not see that yet.
+        var isPermitted = false
+        var use = MirrorRule.Use.nothing
+        var isFresh = true
 
-        mutating func detach() {
-            if disk != .diskless { stored = disk == .inconsistent ? .inconsistent : .consistent }
-            disk = .diskless
-        }
-
-        mutating func endHandler() {
-            hasLateRequest = hasLateRequest || handler == .asking
-            (handler, isFrozen) = (.idle, false)
-        }
+        var isOpen: Bool { use == .run || use == .incoming }
     }
 
     private var hosts = [Host(), Host()]
-    private var isLinked = true
-    /// The host that the record names; nil while it calls both copies current.
-    private var holder: Int?
-    /// `Ownership` and fencing let the VM run on one host at most.
-    private var guest: Int?
-    private var isMigrating = false
+    private var drbd = DRBDPair()
+    /// The source of the migration has reported its end.
+    private var hasWord = false
 
-    static func search(_ rule: MirrorRule) -> StateSearch<Self, Step> {
-        StateSearch(
+    private init() {
+        for side in 0..<2 {
+            for action in [MirrorAction.attach(mayCreate: true), .connect] { drbd.perform(action, on: side) }
+        }
+        drbd.shakeHands()
+        drbd.perform(.skipFirstSync, on: 0)
+    }
+
+    static func search(_ faults: MirrorFaults, _ mutation: Mutation) -> StateSearch<Self, Step> {
+        let leftOut = faults.leftOut
+        return StateSearch(
             hostCount: 2,
             starts: [("both copies are current", Self())],
-            take: { $0.take($1, on: $2, rule) },
-            violation: \.violation
+            take: {
+                !leftOut.contains($1)
+                    && ($0.replicate($1, $2) || $0.manage($1, $2, mutation) || $0.run($1, $2, mutation))
+            },
+            violation: { $0.violation(mutation) }
         )
     }
 
-    private var violation: String? {
-        if let guest, let source = source(for: guest), !hosts[source].hasAllWrites {
-            return "the guest reads old data"
-        }
-        for (row, host) in hosts.enumerated()
-        where holder ?? row == row && host.disk == .upToDate && !host.hasAllWrites {
-            return "the pool may start from the copy of host \(row), which lacks an acknowledged write"
-        }
-        return hosts.allSatisfy(\.isAhead) ? "split brain" : nil
+    /// The two hosts are alike, so the search takes a state and its reflection for one.
+    func hash(into hasher: inout Hasher) {
+        let (one, other) = (key(0), key(1))
+        hasher.combine(min(one, other))
+        hasher.combine(max(one, other))
     }
 
-    /// The host whose disk answers the reads of `own`; nil if they wait or fail.
-    private func source(for own: Int) -> Int? {
-        hosts[own].isFrozen ? nil : reached(from: own).first { hosts[$0].disk == .upToDate }
-    }
-
-    private func reached(from own: Int) -> [Int] {
-        (isLinked ? [own, 1 - own] : [own]).filter { hosts[$0].disk != .diskless }
-    }
-
-    private var areBothCurrent: Bool { isLinked && hosts.allSatisfy { $0.disk == .upToDate } }
-
-    private mutating func take(_ step: Step, on own: Int, _ rule: MirrorRule) -> Bool {
-        fail(step, own, rule) || replicate(step, own, rule) || record(step, own, rule) || run(step, own, rule)
-    }
-
-    private mutating func fail(_ step: Step, _ own: Int, _ rule: MirrorRule) -> Bool {
-        switch step {
-        case .cutLink: isLinked = false
-        case .reboot:
-            if hosts[own].isPrimary, hosts[own].disk == .upToDate { hosts[own].hasCrashedAsPrimary = true }
-            takeDown(own)
-        case .dropDisk: hosts[own].detach()
-        case .replaceDisk
-        where hosts[own].disk == .diskless
-            && rule.attachesBlankDisk(peer: hosts[1 - own].disk, isPeerNamed: holder == 1 - own):
-            hosts[own].stored = .inconsistent
-            (hosts[own].hasAllWrites, hosts[own].isAhead, hosts[own].hasCrashedAsPrimary) = (
-                false, false, false
-            )
-        default: return false
-        }
-        return true
-    }
-
-    private mutating func takeDown(_ own: Int) {
-        hosts[own].detach()
-        hosts[own].endHandler()
-        (hosts[own].isPrimary, hosts[own].seesPeer, isLinked, isMigrating) = (false, false, false, false)
-        if guest == own { guest = nil }
-    }
-
-    /// What DRBD does.
-    private mutating func replicate(_ step: Step, _ own: Int, _ rule: MirrorRule) -> Bool {
-        let (host, peer) = (hosts[own], hosts[1 - own])
-        switch step {
-        case .attach where host.disk == .diskless && !host.seesPeer && !host.isPrimary:
-            hosts[own].disk = host.stored
-        case .noticeCut where host.seesPeer && !isLinked:
-            (hosts[own].seesPeer, hosts[own].isFrozen) = (false, host.isPrimary)
-        case .connect where hosts.allSatisfy({ !$0.seesPeer && rule.connects($0.disk) }): return connect()
-        case .endResync where isLinked && host.disk == .inconsistent && peer.disk == .upToDate:
-            (hosts[own].disk, hosts[own].hasAllWrites) = (.upToDate, peer.hasAllWrites)
-            for row in 0..<2 { (hosts[row].isAhead, hosts[row].hasCrashedAsPrimary) = (false, false) }
-        default: return false
-        }
-        return true
-    }
-
-    private mutating func connect() -> Bool {
-        if hosts.allSatisfy({ $0.disk != .diskless }) {
-            let source =
-                hosts.firstIndex(where: \.isAhead) ?? hosts.firstIndex { $0.disk == .inconsistent }.map {
-                    1 - $0
-                }
-                ?? hosts.firstIndex(where: \.hasCrashedAsPrimary)
-            if let source, hosts[1 - source].isPrimary || hosts[source].disk == .inconsistent { return false }
-            for row in 0..<2 { hosts[row].disk = source ?? row == row ? .upToDate : .inconsistent }
-        } else if hosts.contains(where: \.isPrimary) {
-            return false
-        }
-        for row in 0..<2 {
-            hosts[row].endHandler()
-            hosts[row].seesPeer = true
-        }
-        isLinked = true
-        return true
-    }
-
-    /// What the handler, the managers and the master do.
-    private mutating func record(_ step: Step, _ own: Int, _ rule: MirrorRule) -> Bool {
+    private func key(_ own: Int) -> UInt64 {
         let host = hosts[own]
-        switch step {
-        case .askToGoAlone
-        where !host.seesPeer && host.handler == .idle && guest ?? own == own
-            && rule.asksToGoAlone(disk: host.disk, isMigrating: isMigrating):
-            hosts[own].handler = rule.has(.recordFirst) ? .asking : .granted
-        case .grant where host.handler == .asking: hosts[own].handler = name(own, rule) ? .granted : .idle
-        case .grantLate where host.hasLateRequest:
-            hosts[own].hasLateRequest = false
-            _ = name(own, rule)
-        case .resume where host.isFrozen && host.handler == .granted: return goAlone(own, rule)
-        case .giveUp where host.isFrozen && holder == 1 - own:
-            if !rule.has(.loserDetaches) { hosts[own].isAhead = true }
-            takeDown(own)
-        case .readSerial where holder == own:
-            (hosts[own].proposal, hosts[own].isSerialOld) = (.serialRead, false)
-        case .seeBothCurrent where host.proposal == .serialRead && areBothCurrent:
-            hosts[own].proposal = .bothSeen
-        case .recordBoth where host.proposal == .bothSeen:
-            if holder == own, !(host.isSerialOld && rule.has(.serialNumber)) { holder = nil }
-            (hosts[own].proposal, hosts[own].isSerialOld) = (.none, false)
-        default: return false
+        var key = drbd.key(own)
+        for claim in [host.claim, host.area, host.peerClaim] {
+            key = key * 3 + (claim == .shared ? 0 : claim == .sole ? 1 : 2)
         }
-        return true
+        let flags = [
+            host.progress == .written, host.progress == .recorded, host.isPermitted, host.isFresh, hasWord,
+            host.isOpen, host.use == .nothing, host.use == .start || host.use == .run,
+        ]
+        return flags.reduce(key) { $0 * 2 + ($1 ? 1 : 0) }
     }
 
-    private mutating func name(_ own: Int, _ rule: MirrorRule) -> Bool {
-        guard rule.grants(own, holder: holder) else { return false }
-        holder = own
-        for row in 0..<2 where hosts[row].proposal != .none { hosts[row].isSerialOld = true }
-        return true
+    private func rule(_ own: Int, _ mutation: Mutation) -> MirrorRule {
+        let host = hosts[own]
+        var rule = MirrorRule(drbd[own], use: host.use, claim: host.claim, peerClaim: host.peerClaim)
+        (rule.isRecorded, rule.wasPermitted) = (host.progress == .recorded, host.isPermitted)
+        (rule.isFresh, rule.mutation) = (host.isFresh, mutation)
+        (rule.peerHasData, rule.peerLacksVolume) = (
+            drbd[1 - own].disk == .upToDate, drbd[1 - own].disk == .diskless
+        )
+        return rule
     }
 
-    /// The handler succeeds.
-    ///
-    /// After its exit status 5, DRBD checks the disk once more.
-    private mutating func goAlone(_ own: Int, _ rule: MirrorRule) -> Bool {
-        guard rule.asksToGoAlone(disk: hosts[own].disk, isMigrating: false) else { return false }
-        (hosts[own].disk, hosts[own].isAhead) = (.upToDate, true)
-        hosts[own].endHandler()
-        return true
-    }
-
-    private mutating func promote(_ own: Int, _ rule: MirrorRule) -> Bool {
-        guard !hosts[own].isPrimary else { return !rule.has(.freshPromotion) }
-        hosts[own].isPrimary = true
-        return isLinked ? source(for: own) != nil : hosts[own].handler == .granted && goAlone(own, rule)
-    }
-
-    /// What happens to the guest.
-    private mutating func run(_ step: Step, _ own: Int, _ rule: MirrorRule) -> Bool {
-        switch step {
-        case .start where guest == nil:
-            guest = own
-            return promote(own, rule)
-        case .write where guest == own && hosts[own].seesPeer == isLinked && source(for: own) != nil:
-            let disks = reached(from: own)
-            if disks.count == 1 {
-                (hosts[disks[0]].isAhead, hosts[1 - disks[0]].hasAllWrites) = (true, false)
+    private func violation(_ mutation: Mutation) -> String? {
+        for own in 0..<2 {
+            if hosts[own].use == .run, let source = drbd.source(for: own), !drbd.sides[source].hasAllWrites {
+                return "the guest reads old data"
             }
-        case .stop where guest == own: (guest, isMigrating) = (nil, false)
-        case .demote where guest != own && !isMigrating:
-            (hosts[own].isPrimary, hosts[own].isFrozen) = (false, false)
-        case .beginMigration where guest == own && areBothCurrent:
-            isMigrating = true
-            return promote(1 - own, rule)
-        case .cancelMigration: isMigrating = false
-        case .endMigration where guest == own && isMigrating: (guest, isMigrating) = (1 - own, false)
+            if rule(own, mutation).isPermitted, !drbd.sides[own].hasAllWrites {
+                return "host \(own) may start from a copy that lacks an acknowledged write"
+            }
+        }
+        return drbd.isSplit ? "split brain" : nil
+    }
+
+    private mutating func replicate(_ step: Step, _ own: Int) -> Bool {
+        switch step {
+        case .cutLink: drbd.cut()
+        case .reboot:
+            drbd.losePower(own)
+            hosts[own] = Host(claim: hosts[own].area, area: hosts[own].area, peerClaim: hosts[1 - own].area)
+            hasWord = hasWord && hosts[1 - own].use == .incoming
+        case .dropDisk: drbd.dropDisk(own)
+        case .replaceDisk: drbd.loseVolume(own)
+        case .disconnectByHand: drbd.leave(own)
+        case .noticeCut: drbd.noticeCut(own)
+        case .runHandler: drbd.runHandler(own)
+        case .shakeHands: drbd.shakeHands()
+        case .endResync: drbd.endResync(own)
         default: return false
         }
+        return true
+    }
+
+    private mutating func manage(_ step: Step, _ own: Int, _ mutation: Mutation) -> Bool {
+        guard hosts[own].isPermitted == drbd.sides[own].isPermitted else {
+            if step == .setPermit { drbd.sides[own].isPermitted = hosts[own].isPermitted }
+            return step == .setPermit
+        }
+        switch step {
+        case .restartManager:
+            (hosts[own].claim, hosts[own].progress) = (hosts[own].area, .unwritten)
+            hosts[own].peerClaim = hosts[1 - own].area
+        case .loseArea: hosts[own].area = .unknown
+        case .decide:
+            let next = rule(own, mutation).nextClaim
+            if next != hosts[own].claim { (hosts[own].claim, hosts[own].progress) = (next, .unwritten) }
+            hosts[own].isPermitted = rule(own, mutation).isPermitted
+        case .writeArea:
+            hosts[own].area = hosts[own].claim
+            if hosts[own].claim == .sole, hosts[own].progress == .unwritten { hosts[own].progress = .written }
+        case .readAreas:
+            hosts[own].peerClaim = hosts[1 - own].area
+            if hosts[own].progress == .written { hosts[own].progress = .recorded }
+        case .actFirst, .actLast:
+            let actions = rule(own, mutation).actions
+            guard let action = step == .actFirst ? actions.first : actions.last else { return false }
+            if action == .abandon, drbd[own].isFrozen, mutation.mirrorLoserWrites { drbd.goAlone(own) }
+            drbd.perform(action, on: own, isOpen: hosts[own].isOpen)
+            if !drbd[own].isPrimary { hosts[own].isFresh = true }
+        default: return false
+        }
+        return true
+    }
+
+    /// `Ownership` and fencing let the VM run on one host at most.
+    private mutating func run(_ step: Step, _ own: Int, _ mutation: Mutation) -> Bool {
+        let former = hosts[own].use
+        switch (step, former, hosts[1 - own].use) {
+        case (.order, .nothing, .nothing): hosts[own].use = .start
+        case (.orderMigration, .nothing, .run): hosts[own].use = .arrival
+        case (.open, .start, _), (.open, .arrival, _):
+            if rule(own, mutation).isReady { hosts[own].use = former == .start ? .run : .incoming }
+        case (.endSource, .run, .incoming) where hosts[own].area == hosts[own].claim:
+            (hosts[own].use, hosts[1 - own].peerClaim, hasWord) = (.nothing, hosts[own].area, true)
+        case (.resume, .incoming, .nothing) where hasWord && rule(own, mutation).isReady:
+            (hosts[own].use, hasWord) = (.run, false)
+        case (.write, .run, _): drbd.write(own)
+        case (.stop, _, _): (hosts[own].use, hasWord) = (.nothing, false)
+        default: return false
+        }
+        if hosts[own].use != former { hosts[own].isFresh = !drbd[own].isPrimary }
         return true
     }
 }

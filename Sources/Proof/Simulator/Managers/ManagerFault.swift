@@ -26,6 +26,11 @@ package enum ManagerFault: String, CaseIterable, Sendable {
     case migrateVMs = "migrate vms of"
     /// `vm move-disk` for the VMs whose home is the host, whether they run or not.
     case moveDisks = "let the pool move disks of vms on"
+    /// The same, to mirrors with the next host.
+    case mirrorDisks = "mirror disks of vms on"
+    case cutMirrors = "cut mirror links of"
+    case failVolumes = "fail mirror volumes of"
+    case repairMirrors = "repair mirrors of"
     case cancelDiskMoves = "cancel disk moves on"
     /// Racks, a promise, and random rules and sizes for the host's VMs and some others.
     case addRules = "add rules for vms of"
@@ -46,7 +51,7 @@ package enum ManagerFault: String, CaseIterable, Sendable {
 
     package static let repairs: [ManagerFault] = [
         .continueManager, .startHypervisor, .endMaintenance, .repairAgent, .removeRules, .completeWrites,
-        .freeDisk, .resumeDisks,
+        .freeDisk, .resumeDisks, .repairMirrors,
     ]
 }
 
@@ -86,17 +91,10 @@ extension World {
             // Like `pool rebalance`.
             let sequence = SequenceRequest("moves", token: "\(time)", steps: Array(moves.prefix(2)))
             requests.requests += managerRandom.oneIn(3) ? [sequence] + moves.dropFirst(2) : moves
-        case .moveDisks:
-            for vm in newestRecord?.vms ?? [] where vm.home?.host == row {
-                requests.requestCount += 1
-                requests.requests.append(
-                    MoveDisksRequest(
-                        name: vm.name,
-                        id: UInt32(requests.requestCount),
-                        to: .folder(path: "/srv")
-                    )
-                )
-            }
+        case .moveDisks, .mirrorDisks: moveDisks(on: row, toMirror: fault == .mirrorDisks)
+        case .cutMirrors: host.hasCutMirrors = true
+        case .failVolumes: host.hasBadVolumes = true
+        case .repairMirrors: (host.hasCutMirrors, host.hasBadVolumes) = (false, false)
         case .cancelDiskMoves: requests.requests += names.map(CancelDiskMoveRequest.init)
         case .addRules: addRules(for: names)
         case .removeRules: requests.hasRules = false
@@ -115,6 +113,21 @@ extension World {
             }
         }
         wakeManagers()
+    }
+
+    private func moveDisks(on row: Int, toMirror: Bool) {
+        let partner = poolHosts.map(\.row).first { $0 > row } ?? 0
+        let layout = DiskMirror.Layout(partner: hostNames[partner], volumeGroup: "vg", network: nil)
+        for vm in newestRecord?.vms ?? [] where vm.home?.host == row {
+            requests.requestCount += 1
+            requests.requests.append(
+                MoveDisksRequest(
+                    name: vm.name,
+                    id: UInt32(requests.requestCount),
+                    to: toMirror ? .mirror(layout) : .folder(path: "/srv")
+                )
+            )
+        }
     }
 
     /// In a disabled pool, stops the guests of a host by hand and starts them again after `pause`.

@@ -59,6 +59,11 @@ final class SimulatedDaemonSocket: DaemonPort {
             run.guestLedger.take(guests.passage)
             world.showGate(of: host)
         }
+        if !world.mirrors.isEmpty {
+            for request in guests.requests(sparing: run.engineLoop.status().spared) {
+                _ = world.request(request, of: host)
+            }
+        }
         if let beat = guests.beat { run.round.beat = beat }
         if guests.hasWritten {
             // One datagram in four is lost, so that the slots must carry the news.

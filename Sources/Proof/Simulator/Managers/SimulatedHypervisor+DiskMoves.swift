@@ -52,7 +52,7 @@ extension SimulatedHypervisor {
         switch move.stage {
         case .checking, .ended: return true
         case .planning:
-            guard let definition = source(of: move) else { return false }
+            guard let definition = source(of: move), move.settledDisks.isEmpty else { return false }
             world.truth[name].diskCount += 1
             step.copies = [
                 DiskMove.Copy(

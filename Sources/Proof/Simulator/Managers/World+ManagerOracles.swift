@@ -22,6 +22,9 @@ extension World {
         let (bit, what) = (UInt64(1) << UInt64(domain.vm), "\(domain.guest.name) starts on \(host.index)")
         checkCopies(of: domain, on: host)
         checkHungWrites(before: domain, on: host)
+        if domain.guest.orderID != nil, !canOpen(domain.definition, on: host) {
+            broken("MIRROR", "\(what) without its mirror")
+        }
         if domain.guest.orderID != nil || isBoot && requests.override == nil { checkPassage(on: host) }
         checkDisk(of: domain.definition, on: host, isBoot: isBoot, what)
         // Only a boot in an active pool needs a lease at that instant; `checkCopies` judges the rest.
@@ -145,7 +148,7 @@ extension World {
                 return "\(name) runs on \(hostNames[host.index.row]); the record says: \(vm.note)"
             }
         }
-        return nil
+        return usedMirrors.filter { !$1 }.keys.min().map { "the mirror \($0) has only one current copy" }
     }
 
     package var areGuestsPlaced: Bool { vmObjection == nil }

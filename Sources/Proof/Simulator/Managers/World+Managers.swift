@@ -56,6 +56,7 @@ final class ManagerRun {
             host: Clocks(clock: host.bootClock, time: world.course, probes: SimulatedProbes(of: host)),
             operators: SimulatedOperator(of: host, in: world, services: services?.ports),
             copies: host.localCopy,
+            drbd: SimulatedDRBD(of: host, in: world),
             log: log
         )
     }
@@ -134,6 +135,7 @@ extension World {
         manager.dueAt = .max
         guard !manager.isStopped else { return }
         guard host.asleepUntil <= time else { return scheduleManager(host, at: host.asleepUntil) }
+        advanceMirrors()
         let next = host.clock.worldTime(of: manager.loop.turn())
         checkHeadline(on: host)
         checkForecast()

@@ -134,6 +134,16 @@
             case .silentHomePassedOver: .byHand(seed: 50)
             case .oldListCounts: .template("new-disk-beside-old-copy", seed: 6)
             case .departureUnwatched: .template("migrated-out-unheard", seed: 1)
+            case .mirrorClaimUnrecorded: .search
+            case .mirrorIgnoresPeer: .search
+            case .mirrorTrustsLostArea: .search
+            case .mirrorTrustsConsistent: .search
+            case .mirrorSharedWithPermit: .search
+            case .mirrorLoserWrites: .search
+            case .mirrorKeepsOldPrimary: .search
+            case .mirrorResumesOldCopy: .search
+            case .mirrorBlankAtOnce: .search
+            case .mirrorLinkWithoutDisk: .search
             case .diskSwitchNotRecorded: .template("death-after-disk-move", seed: 2)
             case .openFilesIgnored: .byHand(seed: 11)
             case .outageNotShown: .template("vm-stays-down", seed: 1)

@@ -14,6 +14,12 @@
                 .oldListCounts:
                 "OWN-4"
             case .leftDiskBoots, .anyDiskEndsHolds, .openFilesIgnored: "OWN-5"
+            case .mirrorClaimUnrecorded, .mirrorIgnoresPeer, .mirrorTrustsLostArea: "MIRROR-1"
+            case .mirrorTrustsConsistent: "MIRROR-2"
+            case .mirrorSharedWithPermit: "MIRROR-3"
+            case .mirrorLoserWrites: "MIRROR-4"
+            case .mirrorKeepsOldPrimary, .mirrorResumesOldCopy: "MIRROR-5"
+            case .mirrorBlankAtOnce, .mirrorLinkWithoutDisk: "MIRROR-6"
             case .diskSwitchNotRecorded: "OWN-6"
             case .unverifiedAgentBelieved, .livingHostVerifies, .selfFenceVerifies: "DEAD-6"
             case .restartForgetsCertificate, .restartIntoQuarantine: "CONF-6"

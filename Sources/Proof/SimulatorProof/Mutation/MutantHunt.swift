@@ -58,7 +58,7 @@
             case .swarm(let hosts, _): (1...otherSeeds).map { .swarm(hosts: hosts, seed: $0) }
             case .managers: (1...otherSeeds * 5).map { .managers(seed: $0) }
             case .byHand: (1...otherSeeds * 5).map { .byHand(seed: $0) }
-            case .equivalent: []
+            case .equivalent, .search: []
             }
         }
 
@@ -98,7 +98,7 @@
             case .managers(let seed): SwarmRun(managersWithSeed: seed, mutation: mutation).failure
             case .byHand(let seed):
                 SwarmRun(managersWithSeed: seed, faults: [.byHand], mutation: mutation).failure
-            case .equivalent: nil
+            case .equivalent, .search: nil
             }
         }
     }

@@ -113,6 +113,22 @@ extension FaultSource {
         disturb(anyHost(), within: .seconds(6))
     }
 
+    mutating func mirror(_ host: HostSet) {
+        act(.manager(.mirrorDisks, host))
+        pause(span(.seconds(2), .seconds(25)))
+        if chance.oneIn(3) { act(.manager(.migrateVMs, host)) }
+        let victim = chance.oneIn(2) ? host : HostSet(bits: 1 << UInt64(chance.below(hosts)))
+        let delay = span(.zero, .seconds(6))
+        act(.manager(chance.oneIn(3) ? .failVolumes : .cutMirrors, victim), after: delay)
+        act(.manager(.repairMirrors, victim), after: delay + span(.seconds(1), .seconds(60)))
+        if chance.oneIn(2) {
+            let death = span(.zero, .seconds(20))
+            fault(.powerOff, host, after: death)
+            fault(.powerOn, host, after: death + length())
+        }
+        pause(delay)
+    }
+
     mutating func diskMove(_ host: HostSet) {
         if chance.oneIn(3) { act(.manager(.cycleVMs, host)) }
         let start = span(.zero, .seconds(3))

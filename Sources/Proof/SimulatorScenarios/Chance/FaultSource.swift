@@ -22,7 +22,9 @@ struct FaultSource {
         self.chance = chance
         // The features of a mixed world are drawn more often than the others, so that they meet.
         // But a lost statefile ends most of them.
-        let features = SwarmFault.ofMixedWorlds.filter { ![.recovery, .move, .diskMove].contains($0) }
+        let features = SwarmFault.ofMixedWorlds.filter {
+            ![.recovery, .move, .diskMove, .mirror].contains($0)
+        }
         let gates = Array(repeating: SwarmFault.gate, count: settings.hosts.gated.isEmpty ? 0 : 10)
         kinds = (SwarmFault.allCases.filter { $0 != .gate } + features + features + gates).filter {
             !without.contains($0)
@@ -140,6 +142,7 @@ struct FaultSource {
         case .maintenance: manager(host, .beginMaintenance, then: .endMaintenance)
         case .byHand: byHand(host)
         case .diskMove: diskMove(host)
+        case .mirror: mirror(host)
         case .gate: isolate(host)
         case .rules: rules(host)
         case .hungWrite: hungWrite(host)

@@ -102,6 +102,8 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case move
     /// `vm move-disk` runs, and a fault strikes meanwhile.
     case diskMove
+    /// Disks move to mirrors, which then lose a link, a volume or a host.
+    case mirror
 
     package static let ofManagers: [SwarmFault] = [
         .manager, .hypervisor, .vm, .migration, .maintenance, .recordArea,
@@ -112,6 +114,6 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     /// A run that leaves them all out draws what it always drew, so the seeds that catch mutants stay valid.
     package static let ofMixedWorlds: [SwarmFault] = [
         .wholeArray, .fenceAgent, .nfsLocks, .change, .portal, .recovery, .rules, .hungWrite, .byHand, .move,
-        .diskMove,
+        .diskMove, .mirror,
     ]
 }

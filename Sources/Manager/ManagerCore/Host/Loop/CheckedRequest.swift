@@ -91,6 +91,11 @@ extension SequenceRequest: CheckedRequest {
 
 extension MoveDisksRequest: CheckedRequest {
     mutating func check(at intake: RequestIntake) throws(HypervisorError) {
-        try intake.checkLength(target.description, devices.joined(separator: " "))
+        try intake.checkLength(
+            target.description,
+            devices.joined(separator: " "),
+            target.layout?.volumeGroup,
+            target.layout?.network
+        )
     }
 }

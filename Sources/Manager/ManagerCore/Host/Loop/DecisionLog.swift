@@ -45,6 +45,8 @@ extension LoopPart {
                 entry.poolShutdown?.isOverdue == true
                 ? "waits for the pool's VMs no longer" : "shuts down with the pool"
             log.notice("\(name(entry.host)) \(deed)")
+        case .mirror(let path, let mirror):
+            log.info("the mirror \(path) is \(mirror.map { "\($0.stage)" } ?? "deleted")")
         case .restored: log.notice("every host has said what it runs: VMs of the backup are started now")
         case .note(let vm, let text, _):
             log.info("'\(vm)' \(text)", metadata: ["vm": vm])

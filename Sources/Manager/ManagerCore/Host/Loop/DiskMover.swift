@@ -4,11 +4,13 @@ import PoolModel
 /// Has the driver do this host's part of each move of disks ([OWN-6]).
 final class DiskMover: LoopPart {
     let shared: LoopState
+    private let mirrors: MirrorKeeper
     private let reporter: GuestReporter
     /// What the driver was last given.
     private var moves: [DiskMove] = []
 
-    init(_ shared: LoopState, reporter: GuestReporter) {
+    init(_ shared: LoopState, mirrors: MirrorKeeper, reporter: GuestReporter) {
+        self.mirrors = mirrors
         self.shared = shared
         self.reporter = reporter
     }
@@ -48,6 +50,14 @@ final class DiskMover: LoopPart {
         // No master would end the move, and none restarts the VM before this host has reported ([REC-3]).
         if isOff { return move.at(.finishing) }
         if settings.mutation.diskSwitchNotRecorded, former?.stage == .switching { return move.at(.finishing) }
+        if move.isOpen, move.stage != .checking, former?.stage != move.stage,
+            digest.mirrors.contains(where: { mirror, user in
+                user?.uuid == vm.uuid && (move.order == nil || vm.isFilling(mirror))
+                    && !mirrors.isReady(mirror.path)
+            })
+        {
+            return former
+        }
         guard move.stage == .switching || move.resumesGuest else { return move }
         guard liveset.isMember, liveset.canReport(own) else { return former }
         guard move.stage == .finishing, let needs = vm.needs else { return move }

@@ -268,6 +268,9 @@ final class GuestController: LoopPart {
         carryOut(spec, order, "has migrated here and was resumed") { () throws(HypervisorError) in
             // A disabled pool gives no permit, and restarts nothing. The guest must not stay paused for that.
             let vm = homes.followed?.vms[spec.uuid]
+            if let reason = vm.flatMap({ startGuard.mirrors.obstacle(to: $0) }) {
+                throw .preparing(name: spec.name, reason: reason)
+            }
             let needsNoPermit =
                 isOff && vm?.hasLeft != true
                 && vm.flatMap { homes.ownership(of: $0) }?.isUnused(besides: order.host) != false

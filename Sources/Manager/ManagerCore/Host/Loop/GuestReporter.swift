@@ -20,6 +20,8 @@ final class GuestReporter: LoopPart {
     /// The daemon needs them for a tombstone, so it is told of a change in the same turn ([WRITE-3]).
     var routes = WriteRoutes() { didSet { if routes != oldValue { reported = nil } } }
 
+    /// As in `GuestsCommand`.
+    var spared: [Int] = [] { didSet { if spared != oldValue { reported = nil } } }
     /// Whether the pool's VMs that run or start here pass the gate; nil while the record is unknown.
     private var passage: GatePassage? { didSet { if passage != oldValue { reported = nil } } }
     /// By UUID or name: the VMs that were to run here lately.
@@ -89,6 +91,7 @@ final class GuestReporter: LoopPart {
         if reader.canRead(host.now()) { command.beat = core?.slotBeat }
         command.hasWritten = hasWritten
         command.routes = routes
+        command.spared = spared.isEmpty ? nil : spared
         command.passage = passage
         reported = (try? daemon.report(command)) == nil ? nil : guests
         reportedAt = host.now()

@@ -64,6 +64,8 @@ struct RecordDigest {
     private(set) var hooked: Set<String> = []
     /// The VMs with a move of disks that has not ended.
     private(set) var diskMoves: [VMEntry] = []
+    /// Each mirror with the VM that has it.
+    private(set) var mirrors: [(mirror: DiskMirror, vm: VMEntry?)] = []
     private(set) var checkedFrom = RecordVersion.zero
     /// The hosts that have an order.
     private(set) var busyHosts: Set<Int> = []
@@ -86,6 +88,7 @@ struct RecordDigest {
             vm.unreportedOrder.flatMap { $0.host == host ? (vm, $0) : nil }
         }
         diskMoves = record.vms.filter { $0.diskMove?.stage ?? .ended != .ended }
+        mirrors = (record.mirrors ?? []).map { ($0, record.user(of: $0)) }
         hooked = Set(record.vms.filter(\.hookProvidesDisks).map(\.uuid))
         checkedFrom = record.vms.compactMap(\.checkedFrom).max() ?? .zero
         busyHosts = Set(record.vms.compactMap(\.startOrders.first?.host))

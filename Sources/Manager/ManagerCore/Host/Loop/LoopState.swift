@@ -18,6 +18,8 @@ final class LoopState {
     var hypervisor = HypervisorReport()
     /// The current problem of each component.
     var errors: [ManagerPart: String] = [:]
+    /// As in `LivesetReport`.
+    var isApart = false
     /// When `host evacuate` last said that this host shuts down.
     var shutdownAnnouncedAt = MonotonicInstant.distantPast
 

@@ -30,6 +30,7 @@ package final class ManagerLoop: LoopPart {
     private let reporter: GuestReporter
     private let homes: HomeController
     private let protector: Protector
+    private let mirrors: MirrorKeeper
     private let startGuard: StartGuard
     private let follower: DefinitionFollower
     private let stalls: StallMonitor
@@ -65,6 +66,7 @@ package final class ManagerLoop: LoopPart {
         host: any HostPort,
         operators: any OperatorPort,
         copies: (any LocalCopyPort)? = nil,
+        drbd: (any MirrorDriver)? = nil,
         log: LoopLog
     ) {
         shared = LoopState(
@@ -80,7 +82,8 @@ package final class ManagerLoop: LoopPart {
         reporter = GuestReporter(shared, reader: reader)
         homes = HomeController(shared, reader: reader)
         protector = Protector(shared, homes: homes, reporter: reporter)
-        startGuard = StartGuard(shared, homes: homes, reporter: reporter)
+        mirrors = MirrorKeeper(shared, drbd: drbd, homes: homes, reporter: reporter)
+        startGuard = StartGuard(shared, homes: homes, mirrors: mirrors, reporter: reporter)
         follower = DefinitionFollower(shared, homes: homes, copies: copies)
         stalls = StallMonitor(shared, inherited: copies?.inherited)
         servers = ServerFinder(shared)
@@ -93,7 +96,7 @@ package final class ManagerLoop: LoopPart {
             stalls: stalls
         )
         trials = TrialDirector(shared, startGuard: startGuard, follower: follower, reporter: reporter)
-        mover = DiskMover(shared, reporter: reporter)
+        mover = DiskMover(shared, mirrors: mirrors, reporter: reporter)
         intake = RequestIntake(shared, startGuard: startGuard)
         shared.errors[.recordOpening] =
             "the daemon has not begun to join the pool; 'holdfast status' says why"
@@ -132,7 +135,8 @@ package final class ManagerLoop: LoopPart {
         trials.runTrials(now)
         follower.keepCopy()
         let missing = missingStorages()
-        let guests = driver.guests()
+        var guests = driver.guests()
+        mirrors.work(&guests)
         reporter.watchGate(now)
         mover.work()
         stalls.watch(guests, missing)
@@ -152,7 +156,7 @@ package final class ManagerLoop: LoopPart {
         )
         let isSettled =
             digest.isSettled && !controller.hadActions && startGuard.handStarts.isEmpty && homes.isIdle
-            && protector.isIdle && trials.isIdle && mover.isIdle
+            && protector.isIdle && trials.isIdle && mover.isIdle && mirrors.isIdle
             && core?.hasDecided == true
             && core?.requests.isEmpty == true
         view.isIdle = rest.isIdle(
@@ -285,9 +289,12 @@ package final class ManagerLoop: LoopPart {
             view.claimed = nil
             homes.forgetRecord()
         }
-        if core == nil, case .payload(_, let former) = opened.areas[opened.own] {
-            follower.recall(former.report)
+        var former: ManagerReport?
+        if core == nil, case .payload(_, let payload) = opened.areas[opened.own] {
+            former = payload.report
+            follower.recall(payload.report)
         }
+        mirrors.open(generation: opened.generation.uuid, former: former)
         generation = opened.generation
         view.hosts = opened.hostNames
         reader.restart(now: host.now())
@@ -344,6 +351,7 @@ package final class ManagerLoop: LoopPart {
         do throws(DaemonFailure) {
             var liveset = try daemon.liveset()
             beats = Swift.exchange(&liveset.beats, with: [])
+            shared.isApart = Swift.exchange(&liveset.isApart, with: false)
             view.daemonAnsweredAt = now
             settle(.daemon, nil)
             checkName(liveset)

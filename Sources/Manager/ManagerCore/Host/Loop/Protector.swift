@@ -173,6 +173,13 @@ final class Protector: LoopPart {
     ) {
         var (changed, refusals) = ([(uuid: String, name: String)](), [String]())
         for vm in uuids.compactMap({ homes.followed?.vms[$0] }) {
+            guard homes.followed?.record.mirrors(of: vm).isEmpty == true else {
+                refusals.append(
+                    "'\(vm.name)' is not released, because only the pool opens its mirrored disk;"
+                        + " move that away first, with 'holdfast vm move-disk \(vm.name) --to FOLDER --local'"
+                )
+                continue
+            }
             guard homes.isSettled(vm), vm.home?.host == core?.orders.host,
                 isOff || vm.startOrders.allSatisfy(\.isRunning),
                 vm.diskMove?.host != vm.home?.host || vm.diskMove?.stage == .ended

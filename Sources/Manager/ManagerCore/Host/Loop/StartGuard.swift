@@ -37,12 +37,14 @@ struct HandStart {
 final class StartGuard: LoopPart {
     let shared: LoopState
     private let homes: HomeController
+    let mirrors: MirrorKeeper
     private let reporter: GuestReporter
     private(set) var handStarts: [HandStart] = []
     /// By order: the reading after which this host would know of a start by hand.
     private var lookouts: [StartOrderID: UInt64] = [:]
 
-    init(_ shared: LoopState, homes: HomeController, reporter: GuestReporter) {
+    init(_ shared: LoopState, homes: HomeController, mirrors: MirrorKeeper, reporter: GuestReporter) {
+        self.mirrors = mirrors
         self.shared = shared
         self.homes = homes
         self.reporter = reporter
@@ -53,7 +55,7 @@ final class StartGuard: LoopPart {
 
     /// Whether a start waits for the next reading.
     var awaitsReading: Bool {
-        !handStarts.isEmpty || homes.awaitsReading
+        !handStarts.isEmpty || homes.awaitsReading || mirrors.awaitsReading
             || lookouts.values.contains { $0 > core?.lastReading ?? 0 }
     }
 
@@ -154,8 +156,18 @@ final class StartGuard: LoopPart {
             return nil
         }
         // The reports that this host has may be old.
-        if start.attempt.isAllowed, !isRecorded { return storage ?? .admit }
-        return storage ?? vm.flatMap { hostsVerdict(on: start, $0, followed) } ?? .admit
+        let isJudged = isRecorded || !start.attempt.isAllowed
+        guard storage == nil, let vm else { return storage ?? .admit }
+        return (isJudged ? hostsVerdict(on: start, vm, followed) : nil)
+            ?? mirrorsVerdict(on: start, vm, followed)
+    }
+
+    private func mirrorsVerdict(on start: HandStart, _ vm: VMEntry, _ followed: FollowedRecord) -> Verdict {
+        // libvirt would resume the guest without asking whether its source has written alone ([MIRROR-5]).
+        guard !start.attempt.isIncoming || followed.record.mirrors(of: vm).isEmpty else {
+            return .refuse("'\(vm.name)' has a mirrored disk; migrate it with 'holdfast vm migrate'")
+        }
+        return mirrors.obstacle(to: vm, isByHand: true).map(Verdict.wait) ?? .admit
     }
 
     /// Makes the start's claim, unless it has the right one.
@@ -314,7 +326,7 @@ final class StartGuard: LoopPart {
 
         let entry: Ownership.Entry = order.arrival == nil ? .order : .arrival
         switch ownership.refusal(of: entry, on: core.orders.host, isRecorded: isRecorded) {
-        case nil: return nil
+        case nil: return mirrors.obstacle(to: vm).map { .preparing(name: vm.name, reason: $0) }
         case .inUse(let use) where use.kind != .guest && use.kind != .order:
             return .preparing(name: vm.name, reason: "it \(use.words(name))")
         case let refusal? where isRecorded:

@@ -86,7 +86,14 @@ extension PoolRecord {
 extension RecordTransaction {
     /// The job that must end before a running VM can migrate; nil if it has none.
     func job(of vm: VMEntry) -> GuestJob? {
-        vm.startOrders.first.flatMap { input.reports[$0.host]?.hypervisor?.inspection.jobs?[vm.uuid] }
+        guard !fitness.mirrors(of: vm).contains(where: { $0.state == .resyncing }) else { return .resync }
+        return vm.startOrders.first.flatMap { input.reports[$0.host]?.hypervisor?.inspection.jobs?[vm.uuid] }
+    }
+
+    /// That job in words, with its progress if that is known.
+    func jobWords(of vm: VMEntry) -> String? {
+        let percent = fitness.mirrors(of: vm).filter { $0.state == .resyncing }.map(\.resyncPercent).min()
+        return job(of: vm).map { $0.description + (percent.map { " (\($0 / 5 * 5) % done)" } ?? "") }
     }
 
     /// Why a running VM cannot leave its host as things are; nil when it can.
@@ -125,7 +132,7 @@ extension RecordTransaction {
                 line.isRestart = step.isRestart
                 line.failure = vm.failedMoves?.text
                 if next == nil, !step.isRestart {
-                    line.waitsFor = job(of: vm)?.description
+                    line.waitsFor = jobWords(of: vm)
                     line.isGivenUp = hasGivenUp(vm)
                 }
             }

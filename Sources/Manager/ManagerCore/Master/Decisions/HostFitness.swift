@@ -16,6 +16,8 @@ struct HostFitness {
     let inspections: [Inspection?]
     /// The row of the host that alone serves the statefile or an entry of `GuestNeeds.storages`.
     private var servers: [String: Int] = [:]
+    /// By path.
+    private var mirrors: [String: MirrorStatus] = [:]
     /// The hosts' names by row.
     let hosts: [String]
     private(set) var rules = PlacementRules()
@@ -55,7 +57,14 @@ struct HostFitness {
         where row < hostCount && hosts.count(where: { !$0.isEmpty }) > 1 {
             for place in places { servers[place] = row }
         }
+        for mirror in record.mirrors ?? [] {
+            mirrors[mirror.path] = MirrorStatus(mirror, reports: reports, hosts: hosts)
+        }
         follow(record)
+    }
+
+    func mirrors(of vm: VMEntry) -> [MirrorStatus] {
+        mirrors.isEmpty ? [] : vm.disksInUse.compactMap { mirrors[$0] }
     }
 
     /// The host of the pool whose death takes the statefile with it.
@@ -128,6 +137,7 @@ struct HostFitness {
     /// Why `host` must not start the VM, ignoring memory; nil if it may.
     func refusal(of vm: VMEntry, on host: Int) -> String? {
         restriction(of: vm, on: host) ?? firmwareObstacle(vm, on: host)
+            ?? mirrors(of: vm).lazy.compactMap { $0.obstacle(on: hosts[host]) }.first
     }
 
     /// Why the checks of `host` expect a start to fail.

@@ -45,6 +45,8 @@ package indirect enum RecordChange: Hashable, Sendable {
     case stallsTaken(host: Int, Int64)
     /// The sequence of requests has advanced.
     case sequence(RunningSequence)
+    /// A mirror is added or changed, or with nil forgotten.
+    case mirror(path: String, DiskMirror?)
     /// Other fields of a VM's entry change; `text` explains that in the ledger.
     case amend(VMEntry, text: String?)
 }
@@ -88,6 +90,7 @@ extension PoolRecord {
         case .restored:
             restoredIn = nil
             awaitedHosts = nil
+        case .mirror(let path, let mirror): setMirror(path, mirror)
         case .sequence(let next): advance(to: next, wallSeconds)
         case .outage(let outage, let limit):
             for old in ledger.note(outage, limit: limit, wallSeconds: wallSeconds) {

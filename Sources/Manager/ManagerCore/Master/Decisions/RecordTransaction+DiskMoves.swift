@@ -8,15 +8,22 @@ extension RecordTransaction {
             guard var move = vm.diskMove, move.stage != .ended else { continue }
             let hadFailed = move.failure != nil
             advance(&move, of: vm)
+            for var mirror in mirrors(for: move)
+            where !move.isOpen && !move.keepsCopies && mirror.stage != .removing && vm.movedDisks.isEmpty {
+                mirror.stage = .removing
+                add(.mirror(path: mirror.path, mirror))
+            }
             let hasOutcome = move.stage == .ended || !hadFailed && move.failure != nil && isAway(move.host)
             amend(vm.name, hasOutcome ? vm.outcome(of: move) : nil) { $0.diskMove = move }
         }
     }
 
+    func mirrors(for move: DiskMove) -> [DiskMirror] { move.copies.compactMap { record.mirror($0.to) } }
+
     /// Whether no report of the host can be expected now.
     func isAway(_ host: Int) -> Bool { input.liveset.members[host] == nil || input.silent.contains(host) }
 
-    private func advance(_ move: inout DiskMove, of vm: VMEntry) {
+    private mutating func advance(_ move: inout DiskMove, of vm: VMEntry) {
         if vm.startOrders.first?.orderID.number != move.order { move.resumesGuest = false }
         if move.isOpen, let reason = interruption(of: move, vm) { return move.fail(reason) }
         guard move.stage != .checking else { return takeChecks(&move) }
@@ -31,7 +38,9 @@ extension RecordTransaction {
             return move.fail("on \(name(move.host)), \(failure)")
         }
         switch step.stage {
-        case .planning: (move.stage, move.copies) = (.copying, step.copies)
+        case .planning:
+            if let reason = addMirrors(step.copies, for: move, of: vm) { return move.fail(reason) }
+            (move.stage, move.copies) = (.copying, step.copies)
         case .copying:
             (move.stage, move.keepsCopies, move.resumesGuest) = (.switching, true, step.isGuestRunning)
         case .switching: move.stage = .finishing
@@ -58,6 +67,9 @@ extension RecordTransaction {
 
     /// Why the VM is no longer as the move has found it; nil if it is.
     private func interruption(of move: DiskMove, _ vm: VMEntry) -> String? {
+        for mirror in mirrors(for: move) where mirror.stage == .creating {
+            if let reason = refusal(ofStage: mirror) { return reason }
+        }
         if let order = move.order {
             return vm.startOrders.first?.orderID.number == order
                 ? nil : "its run on \(name(move.host)) has ended"

@@ -25,7 +25,7 @@ extension RestartDecider {
                 ordering.reasons[vm.name] = migrationObstacle
             } else if let failed = vm.failedMoves, transaction.hasGivenUp(vm) {
                 ordering.reasons[vm.name] = "\(failed.count) migrations have failed: \(failed.text)"
-            } else if let job = transaction.job(of: vm) {
+            } else if let job = transaction.jobWords(of: vm) {
                 ordering.delays[vm.name] = "\(job) has to end first"
             } else if pacing.mustStay(vm.name, now: now) {
                 ordering.delays[vm.name] =

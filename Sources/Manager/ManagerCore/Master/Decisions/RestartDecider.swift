@@ -126,6 +126,7 @@ package struct RestartDecider: Sendable {
         transaction.holdStrandedVMs()
         transaction.clearSuspects()
         transaction.advanceDiskMoves()
+        transaction.advanceMirrors()
 
         // VMs that are down get free memory before VMs that only move. A failback asks for a move,
         // and a shutdown stops the VMs that could not move.

@@ -65,7 +65,15 @@ extension RecordTransaction {
                 : barred[host] ?? fitness.arrivalWarning(vm, on: host) ?? lackOfMemory(for: vm, on: host)
         }
         if let source = vm.startOrders.first?.host { barred[source] = "is the host that it leaves" }
-        var need = need(of: vm, barred: barred)
+        // A resync only delays a migration, so the plan is made without such a disk.
+        var planned = vm
+        for status in fitness.mirrors(of: vm) where status.state == .resyncing {
+            planned.needs?.storages.removeAll { $0 == status.mirror.path }
+            for row in input.liveset.rows where !status.mirror.hosts.contains(name(row)) {
+                barred[row] = status.obstacle(on: name(row))
+            }
+        }
+        var need = need(of: planned, barred: barred)
         // The planner places protected VMs first, and must not leave a part of their group behind.
         if placedMates(of: vm).contains(where: { $0.spec.priority == .restart }) {
             need.rank.isBestEffort = false

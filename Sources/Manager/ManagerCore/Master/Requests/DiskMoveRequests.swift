@@ -29,18 +29,28 @@ extension MoveDisksRequest: MasterRequest {
         guard let host = vm.startOrders.first?.host ?? vm.home?.host, liveset.members[host] != nil,
             transaction.isActive
         else { return "its host does not take part in the pool now; see 'holdfast status'" }
-        // Only a start looks for what a failed host has done to the disks.
-        return vm.isWantedOn || vm.diskHistory?.unwatched == nil
-            ? nil : "its last host has failed; start it first"
+        guard let partner = target.layout?.partner else { return nil }
+        guard partner != transaction.name(host) else {
+            return "they are on \(partner); name another host for the second copy"
+        }
+        return transaction.isAway(named: partner)
+            ? "\(partner) does not take part in the pool now; see 'holdfast host list'" : nil
     }
 
     func acceptance(_ transaction: RecordTransaction) -> String { "its disks are being moved to \(target)" }
 
     func apply(to record: inout PoolRecord, by _: String, wallSeconds: Int64) {
+        let settled = record.mirrors?.filter { mirror in
+            target.layout.map {
+                mirror.hosts.contains($0.partner) && mirror.layout.volumeGroup == $0.volumeGroup
+            } == true
+        }
         record.update(name) { vm in
             let order = vm.startOrders.first
             guard let host = order?.host ?? vm.home?.host else { return }
             vm.diskMove = DiskMove(self, uuid: vm.uuid, host: host, order: order?.orderID.number)
+            let own = (settled ?? []).map(\.path).filter { vm.needs?.disks?[$0] != nil }
+            vm.diskMove?.settledDisks = own
         }
     }
 
@@ -54,6 +64,9 @@ extension MoveDisksRequest: MasterRequest {
             )
         }
         let (reports, isAway) = (transaction.input.reports, transaction.isAway(move.host))
+        if move.isOpen, let new = transaction.mirrors(for: move).first(where: { $0.stage == .creating }) {
+            return RequestProgress(.working, transaction.status(of: new).words)
+        }
         guard move.stage == .ended || move.failure != nil && isAway else {
             let text = isAway ? "\(transaction.name(move.host)) does not report" : move.words(reports)
             return RequestProgress(

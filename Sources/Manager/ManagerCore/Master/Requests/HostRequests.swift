@@ -40,6 +40,9 @@ extension MaintenanceRequest: MasterRequest {
         if !ignoresDuty, let obstacle = transaction.dutyObstacle(toStopping: host) {
             return "\(obstacle). \(StorageDuty.remedy)"
         }
+        if let obstacle = transaction.mirrorObstacle(toStopping: host) {
+            return "\(obstacle). Repair the other copy, or stop that VM; see 'holdfast mirror list'"
+        }
         if !ignoresDuty, let storage = transaction.servedStorage(of: host) {
             return
                 "\(name) serves \(storage), so it must stay on; nothing was changed. Move that storage first, or use"
@@ -189,6 +192,10 @@ extension RecordTransaction {
         let unheard = input.liveset.members.keys.sorted().map(name).first {
             facts?.unheard.contains($0) == true
         }
+        let behind = record.vms.lazy.flatMap(fitness.mirrors).first {
+            $0.mirror.hosts.contains(name(host)) && $0.state != .current
+        }
+        if let behind { return "a mirror of \(behind.mirror.vm) is \(behind.state): \(behind.words)" }
         return targetObstacle(host) ?? facts?.conditions?.first?.message(for: "")
             ?? unheard.map { "does not hear \($0)" } ?? lacked.first
     }

@@ -97,6 +97,10 @@ extension PoolBackup: MasterRequest {
         if let settings {
             PoolSettingsChange(to: settings).apply(to: &record, by: name, wallSeconds: wallSeconds)
         }
+        for var mirror in mirrors ?? [] where record.mirror(mirror.path) == nil {
+            (mirror.stage, mirror.choice) = (.ready, nil)
+            record.setMirror(mirror.path, mirror)
+        }
         for vm in vms where !record.has(vm) && record.vm(vm.name) == nil {
             vm.apply(to: &record, by: name, wallSeconds: wallSeconds)
             record.restoredIn = record.version

@@ -13,6 +13,7 @@ extension PoolRecord {
         try changes.note("record", rest, was: old?.rest)
         try changes.note("settings", settings, was: old?.settings)
         try changes.note("released", released, was: old?.released)
+        try changes.note("mirrors", mirrors, was: old?.mirrors)
         if ledger.entries != old?.ledger.entries { try changes.noteEach("line/", lines, was: old?.lines) }
         if ledger.outages != old?.ledger.outages {
             try changes.noteEach("outage/", outages, was: old?.outages)
@@ -45,6 +46,7 @@ extension PoolRecord {
         self = rest
         self.settings = settings
         released = try changes.value("released", was: old?.released)
+        mirrors = try changes.value("mirrors", was: old?.mirrors)
         ledger.entries = old?.ledger.entries ?? []
         if !changes.keys(after: "line/").isEmpty {
             ledger.entries = try changes.values("line/", were: old?.lines).values.sorted {
@@ -98,6 +100,7 @@ extension PoolRecord {
         rest.takeVMs(of: nil, replacing: [:], adding: [:])
         rest.settings = RecordSettings()
         rest.released = nil
+        rest.mirrors = nil
         rest.ledger.entries = []
         rest.ledger.keptOutages = nil
         rest.ledger.keptFailures = nil

@@ -1,0 +1,89 @@
+/// DRBD on one host, or the simulator's model of it.
+///
+/// No call blocks.
+package protocol MirrorDriver: AnyObject {
+    /// What the kernel says now, by path; nil if it cannot be asked.
+    func devices() -> [String: MirrorDevice]?
+
+    /// Sets whether DRBD's fence handler succeeds; false if that has failed.
+    func permit(_ mirror: DiskMirror, _ isPermitted: Bool) -> Bool
+
+    /// Begins an action, once the last one on this mirror has its outcome.
+    func begin(_ action: MirrorAction, on mirror: DiskMirror)
+
+    /// Nil while the action is under way.
+    func takeOutcome(of path: String) -> MirrorAction.Outcome?
+}
+
+/// What a host does to its side of a mirror; each action may be repeated.
+package enum MirrorAction: Hashable, Sendable {
+    package enum Outcome: Hashable, Sendable {
+        case done
+        case failed(String)
+    }
+
+    /// Gives DRBD this host's volume, or with `mayCreate` a blank one if that is missing.
+    case attach(mayCreate: Bool)
+    /// Waits for the peer, at the present addresses and with the present key.
+    case connect
+    case promote(besidePeer: Bool)
+    case demote
+    /// Fails all waiting writes without touching the volume, and takes the device down once it is closed.
+    case abandon
+    /// Declares two blank volumes equal.
+    case skipFirstSync
+    /// Makes a copy that may be old the current one.
+    case force
+    /// Makes this copy the target of a full resync.
+    case discard
+    case extend(bytes: Int)
+    /// Takes the new size, and tells the domain with this UUID.
+    case resize(uuid: String)
+    case remove
+}
+
+/// One side of a mirror as its kernel sees it; the default is a device that is not set up.
+package struct MirrorDevice: Codable, Hashable, Sendable {
+    /// DRBD's states of a copy.
+    package enum Disk: String, Codable, Sendable {
+        case diskless
+        /// Blank, or in the middle of a resync.
+        case inconsistent
+        /// Whole, and known to be old.
+        case outdated
+        /// Whole, and of unknown age, as after a boot.
+        case consistent
+        /// Current when it last heard from its peer.
+        case upToDate
+        /// Out of reach, or between two states.
+        case unknown
+    }
+
+    package enum Link: String, Codable, Sendable {
+        case off, connecting
+        /// A cut takes seconds to be noticed.
+        case connected
+    }
+
+    package var link = Link.off
+    package var disk = Disk.diskless
+    package var peerDisk = Disk.unknown
+    /// Only a primary can be opened.
+    package var isPrimary = false
+    package var isPeerPrimary = false
+    /// All reads and writes wait, because it has lost its peer.
+    package var isFrozen = false
+    /// Its last attempt to connect has found that both copies were written apart.
+    package var isSplit = false
+    /// How much of a resync is done, from 0 to 100; nil without one.
+    package var resyncPercent: Int?
+
+    package init() {}
+
+    package var isInSync: Bool { link == .connected && disk == .upToDate && peerDisk == .upToDate }
+
+    /// DRBD itself knows that only this copy is current.
+    package var isAhead: Bool {
+        disk == .upToDate && (peerDisk == .diskless || peerDisk == .inconsistent || peerDisk == .outdated)
+    }
+}

@@ -1,0 +1,51 @@
+/// One mirrored disk, for operators.
+package struct MirrorReport: Codable, Equatable, Sendable {
+    package enum State: String, Codable, CaseIterable, Sendable {
+        case creating
+        /// Both copies have every write.
+        case current
+        case resyncing
+        /// At most one copy is known to have every write.
+        case degraded
+        /// Both copies were written apart from each other.
+        case split
+        case removing
+    }
+
+    package struct Copy: Codable, Equatable, Sendable {
+        package var host: String
+        /// Why the VM may not start from it, as a sentence about the host; nil if it may.
+        package var obstacle: String?
+        /// When it was last seen equal to the other, in seconds since 1970; nil if it is, or if unknown.
+        package var equalAt: Int64?
+        /// When it was last open for writing, likewise; nil if it is now, or was never seen so.
+        package var usedAt: Int64?
+        package var isInUse = false
+
+        package init(host: String) { self.host = host }
+    }
+
+    /// The device on both hosts.
+    package var path: String
+    /// The VM that has it, or else the one for which it was made.
+    package var vm: String
+    /// Whether a VM of the pool has it.
+    package var isUsed = false
+    /// Such as `vda`.
+    package var device: String
+    package var bytes: Int
+    package var volumeGroup: String
+    /// As in `DiskMirror.Layout`.
+    package var network: String?
+    package var state = State.creating
+    /// From 0 to 100; nil unless it is `resyncing`.
+    package var resyncPercent: Int?
+    /// Its state as a sentence.
+    package var note = ""
+    package var copies: [Copy] = []
+
+    package init(_ mirror: DiskMirror) {
+        (path, vm, device, bytes) = (mirror.path, mirror.vm, mirror.device, mirror.bytes)
+        (volumeGroup, network) = (mirror.layout.volumeGroup, mirror.layout.network)
+    }
+}

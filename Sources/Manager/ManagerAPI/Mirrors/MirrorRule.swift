@@ -1,0 +1,132 @@
+package import PoolModel
+
+/// What a host says of its copy in its record area.
+package enum MirrorClaim: String, Codable, Sendable {
+    /// It acknowledges no write without its peer.
+    case shared
+    /// It may have the only current copy.
+    case sole
+    /// The area is lost, or the host has lost what it said there.
+    case unknown
+}
+
+/// Decides for one side of a mirror, so that each acknowledged write is on every copy that the pool may use.
+///
+/// The properties are its facts. protocol.md states the clauses, and exhaustive.md has their search.
+package struct MirrorRule: Sendable {
+    /// What this host needs the disk for.
+    package enum Use: Sendable {
+        case nothing
+        /// A guest is about to boot.
+        case start
+        case run
+        /// A migration is about to arrive.
+        case arrival
+        /// The emulator of a migration has the disk open, and is paused.
+        case incoming
+    }
+
+    package var device: MirrorDevice
+    package var use: Use
+    package var claim: MirrorClaim
+    /// The peer's claim, by the newest reading.
+    package var peerClaim: MirrorClaim
+    /// `claim` is on the statefile, and that reading began afterwards.
+    package var isRecorded = false
+    /// The fence handler could succeed when `device` was read.
+    package var wasPermitted = false
+    /// The device has been a secondary since `use` began.
+    package var isFresh = false
+    /// The peer reports that its disk is up to date, or that it has failed to get one.
+    package var peerHasData = false
+    package var peerLacksVolume = false
+    /// False while the pool may be about to remove this host, whose copy would then be of no use.
+    package var mayClaim = true
+    /// The peer is about to restart the VM; a connection would make its copy the target of a resync.
+    package var isPeerStarting = false
+    package var mutation = Mutation()
+
+    package init(_ device: MirrorDevice, use: Use, claim: MirrorClaim, peerClaim: MirrorClaim) {
+        (self.device, self.use, self.claim, self.peerClaim) = (device, use, claim, peerClaim)
+    }
+
+    private var isConnected: Bool { device.link == .connected }
+    private var isPeerCurrent: Bool { isConnected && device.peerDisk == .upToDate }
+    private var isWriter: Bool { use == .start || use == .run }
+
+    /// [MIRROR-2]: a copy that was detached may have missed writes without any handler's notice.
+    private var hasData: Bool {
+        device.disk == .upToDate || device.disk == .consistent && mutation.mirrorTrustsConsistent
+    }
+
+    /// Whether the pool may start the VM from this copy, if the host does what the rule says.
+    package var mayStart: Bool {
+        switch peerClaim {
+        case .shared: hasData
+        case .sole: hasData && mutation.mirrorIgnoresPeer
+        case .unknown:
+            hasData && (device.isInSync || mutation.mirrorTrustsLostArea)
+        }
+    }
+
+    /// What the host says next.
+    package var nextClaim: MirrorClaim {
+        // Of two hosts that have claimed at once, one that has written nothing alone gives way.
+        let givesWay =
+            peerClaim == .sole && !device.isAhead && (device.disk == .upToDate || device.disk == .consistent)
+        guard !isPeerCurrent, !givesWay else {
+            // [MIRROR-3]: with its permit, it may have gone on alone since it has looked.
+            let isOver = !wasPermitted || mutation.mirrorSharedWithPermit
+            return isOver && device.disk != .diskless ? .shared : claim
+        }
+        let isNeeded = device.isAhead || !isConnected && mayClaim && (isWriter || peerLacksVolume)
+        return isNeeded && mayStart ? .sole : claim
+    }
+
+    /// [MIRROR-1]: whether DRBD may acknowledge writes without its peer.
+    package var isPermitted: Bool {
+        claim == .sole && (isRecorded || mutation.mirrorClaimUnrecorded) && mayStart && !isPeerCurrent
+    }
+
+    /// [MIRROR-4]: nothing that has the device open can ever write again.
+    package var isLost: Bool {
+        device.isPrimary && !isPeerCurrent && device.disk != .unknown
+            && (device.disk != .upToDate || !isConnected && peerClaim == .sole && claim != .sole)
+    }
+
+    /// [MIRROR-5]: a primary from before may not have noticed that its peer has gone on alone.
+    private var isStale: Bool {
+        (use == .start || use == .arrival) && !isFresh && !mutation.mirrorKeepsOldPrimary
+    }
+
+    /// Whether an emulator may open the device, or a migrated guest whose source has ended may resume.
+    package var isReady: Bool {
+        guard device.isPrimary else { return false }
+        guard use != .incoming else {
+            return mayStart && peerClaim == .shared || mutation.mirrorResumesOldCopy
+        }
+        return !isStale && !device.isFrozen && mayPromote
+    }
+
+    private var mayPromote: Bool { device.isInSync && mayStart || isWriter && isPermitted }
+
+    /// What to do, the most urgent first.
+    package var actions: [MirrorAction] {
+        guard !isLost else { return [.abandon] }
+        var actions: [MirrorAction] = []
+        if device.isPrimary {
+            if use == .nothing || isStale { actions.append(.demote) }
+        } else if mayPromote, use == .arrival || isWriter && !device.isPeerPrimary {
+            actions.append(.promote(besidePeer: use == .arrival))
+        }
+        // [MIRROR-6]: DRBD calls any whole copy up to date that meets a peer with a blank disk, or with none.
+        if device.disk == .diskless {
+            let mayCreate = peerClaim == .sole && peerHasData && claim != .sole || mutation.mirrorBlankAtOnce
+            actions.append(device.link == .off || isPeerCurrent ? .attach(mayCreate: mayCreate) : .abandon)
+        }
+        if !isConnected, !isPeerStarting, device.disk != .diskless || mutation.mirrorLinkWithoutDisk {
+            actions.append(.connect)
+        }
+        return actions
+    }
+}

@@ -1,0 +1,217 @@
+import ManagerAPI
+import PoolModel
+
+/// Gives `MirrorRule` its facts for each mirror of this host, and carries out what it decides.
+final class MirrorKeeper: LoopPart {
+    /// What this run of the manager knows of one mirror, besides its report.
+    private struct Memory {
+        var rule: MirrorRule?
+        /// An earlier run may have left the permit.
+        var isPermitted: Bool?
+        /// The first reading that began after the statefile had the claim.
+        var reading: UInt64?
+        var connectedAt = MonotonicInstant.distantPast
+        var running: (action: MirrorAction, stage: DiskMirror.Stage)?
+        var failed: MirrorAction?
+        var pauses: [MirrorAction: MonotonicInstant] = [:]
+    }
+
+    let shared: LoopState
+    private let drbd: (any MirrorDriver)?
+    private let homes: HomeController
+    private let reporter: GuestReporter
+    /// By path.
+    private var memories: [String: Memory] = [:]
+    /// The UUIDs of the VMs whose start by hand waits only for their mirrors.
+    private var handStarts: Set<String> = []
+    private var generation = ""
+    private var sparedAt = MonotonicInstant.distantPast
+    private(set) var isIdle = true
+
+    /// After this time without the peer, the daemon knows whether this host has lost its heartbeats too.
+    private static let claimDelay = TimeSpan.seconds(3)
+
+    init(_ shared: LoopState, drbd: (any MirrorDriver)?, homes: HomeController, reporter: GuestReporter) {
+        (self.shared, self.drbd, self.homes, self.reporter) = (shared, drbd, homes, reporter)
+    }
+
+    /// Goes on in areas that were just opened; `former` is the last report of an earlier run.
+    func open(generation: String, former: ManagerReport?) {
+        self.generation = generation
+        guard let former else { return }
+        hypervisor.mirrors = former.hypervisor?.mirrors?.mapValues { side in
+            var side = side
+            if side.generation != generation { side.claim = .unknown }
+            if former.boot != settings.boot { side.follow(MirrorDevice(), at: former.beatWallSeconds) }
+            return side
+        }
+    }
+
+    var awaitsReading: Bool { memories.values.contains { $0.reading ?? 0 > core?.lastReading ?? 0 } }
+
+    /// Why the VM cannot open its mirrors here yet, or a migrated guest cannot resume; nil if it can.
+    func obstacle(to vm: VMEntry, isByHand: Bool = false) -> String? {
+        for mirror in core?.orders.record?.mirrors(of: vm) ?? [] {
+            if isByHand { handStarts.insert(vm.uuid) }
+            // Only the report that shows the end of the source has its last claim.
+            let awaitsSource =
+                memories[mirror.path]?.rule?.use == .incoming && peerReport(of: mirror)?.guest(of: vm) != nil
+            guard awaitsSource || !isReady(mirror.path) else { continue }
+            let status = MirrorStatus(mirror, reports: view.reports, hosts: view.hosts)
+            return status.obstacle(on: settings.host).map { "this host \($0)" }
+                ?? hypervisor.mirrors?[mirror.path]?.failure
+                ?? "its mirror of \(mirror.device) is being opened"
+        }
+        return nil
+    }
+
+    func isReady(_ path: String) -> Bool {
+        memories[path].map {
+            $0.rule?.isReady == true && $0.rule?.use != .nothing && $0.running?.action != .demote
+        } == true
+    }
+
+    /// Marks the guests that have lost a mirror.
+    func work(_ guests: inout [Guest]) {
+        guard let drbd, digest.version != nil, let record = core?.orders.record,
+            record.mirrors != nil || !memories.isEmpty
+        else { return }
+        if host.now() - sparedAt >= .seconds(2) || record.mirrors == nil {
+            (reporter.spared, sparedAt) = (view.transaction(record, budget: nil).sparedHosts, host.now())
+        }
+        let own = digest.mirrors.filter { $0.mirror.hosts.contains(settings.host) }
+        for (mirror, _) in own { takeOutcome(of: mirror.path, drbd) }
+        guard let devices = drbd.devices() else { return memories.keys.forEach { memories[$0]?.rule = nil } }
+        handStarts = handStarts.filter { uuid in homes.report.claims?.contains { $0.uuid == uuid } == true }
+        var sides: [String: MirrorSide] = [:]
+        isIdle = true
+        for (mirror, vm) in own {
+            let index = guests.firstIndex {
+                $0.liveNeeds?.disks?[mirror.path] != nil
+                    || vm?.needs?.disks?[mirror.path] != nil
+                        && ($0.uuid ?? $0.name) == ($0.uuid == nil ? vm?.name : vm?.uuid)
+            }
+            var side =
+                hypervisor.mirrors?[mirror.path]
+                ?? MirrorSide(claim: mirror.stage == .creating ? .shared : .unknown)
+            side.follow(devices[mirror.path] ?? MirrorDevice(), at: host.wallSeconds)
+            let rule = decide(mirror, &side, vm, index.map { guests[$0] }, drbd)
+            sides[mirror.path] = side
+            guard rule.isLost, let index else { continue }
+            guests[index].writeBan = "this host no longer has a current copy of \(mirror.device)"
+            if guests[index].state == .incoming { try? driver.kill(guests[index].uuid ?? guests[index].name) }
+        }
+        memories = memories.filter { sides[$0.key] != nil }
+        hypervisor.mirrors = sides.isEmpty ? nil : sides
+    }
+
+    private func decide(
+        _ mirror: DiskMirror,
+        _ side: inout MirrorSide,
+        _ vm: VMEntry?,
+        _ guest: Guest?,
+        _ drbd: any MirrorDriver
+    ) -> MirrorRule {
+        var memory = memories[mirror.path] ?? Memory()
+        defer { memories[mirror.path] = memory }
+        if side.device.link == .connected { memory.connectedAt = host.now() }
+        var rule = facts(mirror, side, memory, vm, use(of: mirror, vm, guest))
+        rule.claim = mirror.choice.map { $0.host == settings.host ? .sole : .shared } ?? rule.nextClaim
+        if rule.claim != side.claim { note(rule.claim, of: mirror) }
+        if rule.claim != side.claim || memory.rule == nil || side.generation != generation {
+            (side.claim, side.generation, memory.reading) = (rule.claim, generation, nil)
+            side.token = "\(settings.boot.prefix(8))/\(host.now().nanoseconds)"
+        } else if let core, side.claim == .sole, memory.reading == nil,
+            core.payloads[core.orders.host]?.report.hypervisor?.mirrors?[mirror.path]?.token == side.token
+        {
+            memory.reading = core.readings + 1
+        }
+        rule.isRecorded = core?.lastReading ?? 0 >= memory.reading ?? .max
+        if memory.isPermitted != rule.isPermitted {
+            memory.isPermitted = drbd.permit(mirror, rule.isPermitted) ? rule.isPermitted : nil
+        }
+        memory.rule = rule
+        let actions = side.actions(for: mirror, on: settings.host, rule, guest: guest)
+        if memory.failed.map(actions.contains) != true { (side.failure, side.refused) = (nil, nil) }
+        if memory.running == nil,
+            let action = actions.first(where: { host.now() >= memory.pauses[$0] ?? .distantPast })
+        {
+            memory.running = (action, mirror.stage)
+            drbd.begin(action, on: mirror)
+        }
+        if side.device.isFrozen || side.claim == .sole && !rule.isRecorded { isIdle = false }
+        return rule
+    }
+
+    private func facts(
+        _ mirror: DiskMirror,
+        _ side: MirrorSide,
+        _ memory: Memory,
+        _ vm: VMEntry?,
+        _ use: MirrorRule.Use
+    )
+        -> MirrorRule
+    {
+        let report = peerReport(of: mirror)
+        let peer = report?.hypervisor?.mirrors?[mirror.path].flatMap {
+            $0.generation == generation ? $0 : nil
+        }
+        var rule = MirrorRule(mirror, on: settings.host, own: side, peer: peer, use: use)
+        rule.mutation = settings.mutation
+        rule.wasPermitted = memory.isPermitted != false
+        rule.isFresh = !side.device.isPrimary || memory.rule?.isFresh == true && memory.rule?.use == use
+        rule.mayClaim =
+            !shared.isApart && view.liveset?.isFencing != true
+            && host.now() - memory.connectedAt >= Self.claimDelay
+        rule.isPeerStarting =
+            side.device.disk == .consistent && side.claim == .shared && rule.peerHasData
+            && peer?.device.isPrimary == false
+            && vm?.startOrders.contains { $0.host == report?.host && !$0.isRunning } == true
+        return rule
+    }
+
+    private func peerReport(of mirror: DiskMirror) -> ManagerReport? {
+        guard let row = view.hosts.firstIndex(of: mirror.peer(of: settings.host)), core?.damaged[row] == nil
+        else { return nil }
+        return core?.payloads[row]?.report
+    }
+
+    private func use(of mirror: DiskMirror, _ vm: VMEntry?, _ guest: Guest?) -> MirrorRule.Use {
+        if let guest { return guest.state == .incoming ? .incoming : .run }
+        guard let vm, let orders = core?.orders, mirror.stage != .creating else { return .nothing }
+        if let move = vm.diskMove, move.host == orders.host, move.isOpen, !hypervisor.hasFinished(move) {
+            return vm.isFilling(mirror) ? .run : .start
+        }
+        guard !handStarts.contains(vm.uuid) else { return .start }
+        guard let order = orders.startOrder(on: vm), !order.isRunning, vm.isWantedOn,
+            !orders.results.contains(where: { $0.orderID == order.orderID })
+        else { return .nothing }
+        return order.arrival == nil ? .start : .arrival
+    }
+
+    private func takeOutcome(of path: String, _ drbd: any MirrorDriver) {
+        guard let (action, stage) = memories[path]?.running, let outcome = drbd.takeOutcome(of: path) else {
+            return
+        }
+        memories[path]?.running = nil
+        memories[path]?.pauses[action] = host.now() + action.pause(after: outcome)
+        guard case .failed(let reason) = outcome else {
+            if action.endsStage { hypervisor.mirrors?[path]?.finished = stage }
+            if memories[path]?.failed == action { memories[path]?.failed = nil }
+            return
+        }
+        if hypervisor.mirrors?[path]?.failure != reason { log.warning("the mirror \(path): \(reason)") }
+        memories[path]?.failed = action
+        hypervisor.mirrors?[path]?.failure = reason
+        hypervisor.mirrors?[path]?.refused = stage
+    }
+
+    private func note(_ claim: MirrorClaim, of mirror: DiskMirror) {
+        let text =
+            claim == .sole ? "this host asks to write without" : "this host again writes only together with"
+        log.notice(
+            "\(mirror.device) of '\(mirror.vm)': \(text) \(mirror.peer(of: settings.host))",
+            metadata: ["vm": mirror.vm]
+        )
+    }
+}

@@ -1,0 +1,58 @@
+import ManagerAPI
+import PoolModel
+
+extension MirrorSide {
+    /// What the rule asks for, with what the mirror's stage and the operator's choice add.
+    mutating func actions(for mirror: DiskMirror, on host: String, _ rule: MirrorRule, guest: Guest?)
+        -> [MirrorAction]
+    {
+        if finished != mirror.stage { finished = nil }
+        if let wanted = mirror.choice, choice != wanted.id, mirror.stage != .removing {
+            if let action = action(toFollow: wanted, on: host) { return [action] }
+            choice = wanted.id
+        }
+        switch mirror.stage {
+        case .creating where device.disk == .diskless: return [.attach(mayCreate: true)]
+        case .creating
+        where host == mirror.origin && device.link == .connected && device.disk == .inconsistent
+            && device.peerDisk == .inconsistent:
+            return [.skipFirstSync]
+        case .extending(let bytes) where finished == nil: return rule.actions + [.extend(bytes: bytes)]
+        case .resizing
+        where finished == nil && guest?.state == .running && device.isInSync && !device.isPeerPrimary:
+            return rule.actions + [.resize(uuid: guest?.uuid ?? "")]
+        case .removing where guest == nil: return finished == nil ? [.remove] : []
+        default: return rule.actions
+        }
+    }
+
+    /// Nil if nothing is left to do for the choice ([MIRROR-7]).
+    private func action(toFollow choice: DiskMirror.Choice, on host: String) -> MirrorAction? {
+        guard device.link != .connected else { return nil }
+        guard choice.host != host else {
+            return [.consistent, .outdated].contains(device.disk) ? .force : nil
+        }
+        return device.isPrimary
+            ? .abandon : choice.discardsOther && device.disk != .inconsistent ? .discard : nil
+    }
+}
+
+extension MirrorAction {
+    var endsStage: Bool {
+        switch self {
+        case .extend, .resize, .remove: true
+        default: false
+        }
+    }
+
+    /// How long it is not repeated.
+    func pause(after outcome: Outcome) -> TimeSpan {
+        switch self {
+        // A disk that fails again at once must not hold the guest up all the time.
+        case .attach: .seconds(15)
+        case .connect: .seconds(5)
+        case .promote, .demote, .abandon: outcome == .done ? .zero : .seconds(1)
+        default: outcome == .done ? .zero : .seconds(5)
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package import ManagerAPI
+
+/// What one host reports of a `DiskMirror`; its claim outlives its manager and its boot ([MIRROR-1]).
+package struct MirrorSide: Codable, Hashable, Sendable {
+    package var claim: MirrorClaim
+    /// Tells this claim from earlier ones of the host.
+    var token = ""
+    /// The statefile for which it was written; a copy on another one may be old.
+    var generation = ""
+    package var device = MirrorDevice()
+    /// The stage of which it has done its part, or with `failure` has tried to.
+    var finished: DiskMirror.Stage?
+    var refused: DiskMirror.Stage?
+    /// The id of the operator's choice that it has followed.
+    var choice: UInt32?
+    /// Why an action that is still needed has failed.
+    var failure: String?
+    /// As in `MirrorReport.Copy`.
+    var equalAt: Int64?
+    var usedAt: Int64?
+
+    /// Takes a new state of the device; the former one held until `wallSeconds`.
+    mutating func follow(_ new: MirrorDevice, at wallSeconds: Int64?) {
+        equalAt = new.isInSync ? nil : device.isInSync ? wallSeconds : equalAt
+        usedAt = new.isPrimary ? nil : device.isPrimary ? wallSeconds : usedAt
+        device = new
+    }
+}
+
+extension MirrorRule {
+    /// The facts that the reports of `host` and its peer give, with the operator's choice ([MIRROR-7]).
+    init(_ mirror: DiskMirror, on host: String, own: MirrorSide, peer: MirrorSide?, use: Use = .nothing) {
+        let chosen: MirrorClaim? = mirror.choice.map { $0.host == host ? .shared : .sole }
+        self.init(own.device, use: use, claim: own.claim, peerClaim: chosen ?? peer?.claim ?? .unknown)
+        peerHasData = peer?.device.disk == .upToDate
+        peerLacksVolume = peer?.device.disk == .diskless && peer?.failure != nil
+    }
+}
+
+extension PoolRecord {
+    /// Those that the VM's recorded definition has.
+    func mirrors(of vm: VMEntry) -> [DiskMirror] {
+        mirrors?.filter { vm.needs?.disks?[$0.path] != nil } ?? []
+    }
+
+    func mirror(_ path: String) -> DiskMirror? { mirrors?.first { $0.path == path } }
+
+    /// The VM that has the mirror, or is moving a disk to it.
+    func user(of mirror: DiskMirror) -> VMEntry? {
+        vms.first { $0.needs?.disks?[mirror.path] != nil || $0.isFilling(mirror) }
+    }
+
+    /// Adds or replaces the mirror at `path`, or removes it with nil.
+    mutating func setMirror(_ path: String, _ mirror: DiskMirror?) {
+        let all = (mirrors ?? []).filter { $0.path != path } + [mirror].compactMap(\.self)
+        mirrors = all.isEmpty ? nil : all.sorted { ($0.vm, $0.device, $0.path) < ($1.vm, $1.device, $1.path) }
+    }
+
+    mutating func updateMirror(_ path: String, _ change: (inout DiskMirror) -> Void) {
+        guard var mirror = mirror(path) else { return }
+        change(&mirror)
+        setMirror(path, mirror)
+    }
+}
+
+extension VMEntry {
+    func isFilling(_ mirror: DiskMirror) -> Bool {
+        diskMove?.stage != .ended && diskMove?.copies.contains { $0.to == mirror.path } == true
+    }
+}

@@ -1,0 +1,85 @@
+import ManagerAPI
+
+/// A mirror with the last reports of its two hosts.
+struct MirrorStatus {
+    let mirror: DiskMirror
+    /// By the host's name.
+    private(set) var sides: [String: MirrorSide] = [:]
+
+    /// `hosts` are the pool's names by row.
+    init(_ mirror: DiskMirror, reports: [Int: ManagerReport], hosts: [String]) {
+        self.mirror = mirror
+        for host in mirror.hosts {
+            sides[host] = hosts.firstIndex(of: host).flatMap {
+                reports[$0]?.hypervisor?.mirrors?[mirror.path]
+            }
+        }
+    }
+
+    /// Why the VM may not start on `host`, as a sentence about the host; nil if it may.
+    func obstacle(on host: String) -> String? {
+        let (disk, peer) = (mirror.device, mirror.peer(of: host))
+        guard mirror.hosts.contains(host) else { return "has no copy of \(disk)" }
+        guard let own = sides[host] else { return "has not reported on its copy of \(disk)" }
+        guard mirror.choice?.host != peer else { return "has the copy of \(disk) that was not chosen" }
+        let rule = MirrorRule(mirror, on: host, own: own, peer: sides[peer])
+        guard !rule.mayStart else { return nil }
+        switch own.device.disk {
+        case .diskless, .unknown:
+            return "cannot use its copy of \(disk)" + (own.failure.map { " (\($0))" } ?? "")
+        case .inconsistent: return "has an incomplete copy of \(disk)"
+        case .outdated, .consistent, .upToDate:
+            return rule.peerClaim == .sole || own.device.disk == .outdated
+                ? "has an older copy of \(disk) than \(peer)"
+                : "cannot tell without \(peer) whether its copy of \(disk) is current"
+        }
+    }
+
+    /// The host without which the disk has no current copy; nil if there is none.
+    var soleHost: String? {
+        mirror.hosts.first { obstacle(on: $0) == nil && obstacle(on: mirror.peer(of: $0)) != nil }
+    }
+
+    var state: MirrorReport.State {
+        guard mirror.stage != .creating else { return .creating }
+        guard mirror.stage != .removing else { return .removing }
+        let devices = sides.values.map(\.device)
+        guard !devices.contains(where: \.isSplit) else { return .split }
+        guard devices.count(where: { $0.link == .connected && $0.disk != .diskless }) == 2,
+            devices.contains(where: { $0.disk == .upToDate })
+        else { return .degraded }
+        return sides.values.allSatisfy { $0.device.isInSync && $0.claim == .shared } ? .current : .resyncing
+    }
+
+    var resyncPercent: Int {
+        let devices = sides.values.map(\.device)
+        return devices.contains(where: \.isInSync) ? 100 : devices.compactMap(\.resyncPercent).max() ?? 0
+    }
+
+    /// Its state as a sentence.
+    var words: String {
+        let failures = mirror.hosts.compactMap { host in sides[host]?.failure.map { "on \(host), \($0)" } }
+        let cut = "\(mirror.origin) and \(mirror.layout.partner) are not connected on TCP port \(mirror.port)"
+        switch state {
+        case .current:
+            return mirror.stage == .ready
+                ? "both copies are current" : failures.first ?? "it grows when its VM runs"
+        case .resyncing: return "\(resyncPercent) % done"
+        case .removing: return failures.first ?? "its hosts delete their copies"
+        case .creating:
+            let hasVolumes = sides.values.count { $0.device.link == .connecting } == 2
+            return failures.first ?? (hasVolumes ? cut + " yet" : "making the mirror")
+        case .split:
+            let times = mirror.hosts.map {
+                sides[$0]?.device.isPrimary == true ? .max : sides[$0]?.usedAt ?? .min
+            }
+            return times[0] == times[1]
+                ? "the pool does not know which copy was in use last"
+                : "the copy on \(mirror.hosts[times[0] > times[1] ? 0 : 1]) was in use last"
+        case .degraded:
+            let obstacles = mirror.hosts.compactMap { host in obstacle(on: host).map { "\(host) \($0)" } }
+            let hasDisks = sides.values.allSatisfy { $0.device.disk != .diskless }
+            return (obstacles + (hasDisks ? [failures.first ?? cut] : [])).joined(separator: "; ")
+        }
+    }
+}

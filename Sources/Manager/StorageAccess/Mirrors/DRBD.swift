@@ -1,0 +1,89 @@
+import LinuxPlatform
+package import ManagerAPI
+
+/// This host's DRBD as a whole.
+package enum DRBD {
+    static let setup = "/sbin/drbdsetup"
+    /// Each mirror has a folder here, which integrations/drbd/drbd-handler reads too.
+    static let runFolder = "/run/holdfast/mirrors"
+    private static let prefix = "/dev/drbd"
+    private static let status = "/proc/drbd"
+
+    /// The device for a random number; it is far from those that people choose.
+    package static func path(drawn number: Int) -> String { "\(prefix)\(100_000 + number % 900_000)" }
+
+    static func minor(of path: String) -> Int? {
+        path.hasPrefix(prefix) ? Int(path.dropFirst(prefix.count)) : nil
+    }
+
+    /// All devices by their paths; nil if the kernel cannot be asked.
+    ///
+    /// It does not block.
+    package static func devices() -> [String: MirrorDevice]? {
+        do throws(SystemError) {
+            return devices(in: String(decoding: try SmallFile.read(status, limit: 1 << 20), as: UTF8.self))
+        } catch { return error.name == "ENOENT" ? [:] : nil }
+    }
+
+    /// Reads the text of /proc/drbd.
+    static func devices(in text: String) -> [String: MirrorDevice] {
+        var (devices, path) = ([String: MirrorDevice](), "")
+        for words in text.split(separator: "\n").map({ $0.split(whereSeparator: \.isWhitespace) })
+        where words.count > 1 {
+            if words[1].hasPrefix("cs:") {
+                path = prefix + words[0].dropLast()
+                devices[path] = MirrorDevice(words)
+            } else if words[1].hasPrefix("sync'ed:") {
+                devices[path]?.resyncPercent = Int(
+                    words[1...].joined().dropFirst(8).prefix(while: \.isNumber)
+                )
+            }
+        }
+        return devices
+    }
+
+    /// Throws unless DRBD 8.4 is there, and loads it if need be.
+    static func require() throws(ToolFailure) {
+        guard SmallFile.exists(setup) else { throw ToolFailure("drbd-utils is not installed") }
+        guard SmallFile.exists("/sbin/lvm") else { throw ToolFailure("lvm2 is not installed") }
+        // The manager's unit may not load modules. Elsewhere, systemctl could reach a machine around this one.
+        if !SmallFile.exists(status), SmallFile.firstLine(of: "/proc/1/comm") == "systemd" {
+            _ = try? ProgramRun.tool("/bin/systemctl", ["start", "modprobe@drbd.service"])
+        }
+        guard let version = SmallFile.firstLine(of: status) else {
+            throw ToolFailure("the kernel module drbd does not load; see 'modprobe drbd'")
+        }
+        guard version.hasPrefix("version: 8.4.") else {
+            throw ToolFailure("the kernel has DRBD \(version), and not 8.4")
+        }
+    }
+
+    /// What this host lacks for a new mirror; nil if nothing.
+    ///
+    /// It may block.
+    package static var obstacle: String? {
+        do throws(ToolFailure) {
+            try require()
+            return try VolumeGroup.all().contains { $0.freeBytes > 0 } ? nil : "no volume group has free room"
+        } catch { return error.description }
+    }
+}
+
+extension MirrorDevice {
+    /// Reads a line such as `0: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----`.
+    fileprivate init(_ words: [Substring]) {
+        self.init()
+        guard words.count >= 5 else { return }
+        let states: [Substring: Disk] = [
+            "Diskless": .diskless, "Failed": .diskless, "Inconsistent": .inconsistent, "Outdated": .outdated,
+            "Consistent": .consistent, "UpToDate": .upToDate,
+        ]
+        let disks = words[3].dropFirst(3).split(separator: "/").map { states[$0] ?? .unknown }
+        (disk, peerDisk) = (disks.first ?? .unknown, disks.last ?? .unknown)
+        (isPrimary, isPeerPrimary) = (words[2].hasPrefix("ro:Primary"), words[2].hasSuffix("/Primary"))
+        link = words[1] == "cs:StandAlone" ? .off : words[2].hasSuffix("/Unknown") ? .connecting : .connected
+        isFrozen = isPrimary && words.last?.first == "s"
+        // Any other protocol acknowledges a write before the peer has it.
+        if link == .connected, words[4] != "C" { peerDisk = .outdated }
+    }
+}

@@ -1,0 +1,200 @@
+package import LinuxPlatform
+package import ManagerAPI
+
+/// This host's side of one mirror: a volume for the data, one for DRBD's metadata, and the device over them.
+///
+/// With metadata inside the data's volume, a crash while that grows would lose it. Actions may block.
+package struct DRBDResource: Sendable {
+    /// How the two sides find and recognise each other.
+    package struct Ends: Sendable {
+        let addresses: [SocketAddress]
+        let secret: String
+
+        package init(own: SocketAddress, peer: SocketAddress, secret: String) {
+            (addresses, self.secret) = ([own, peer], secret)
+        }
+    }
+
+    private let mirror: DiskMirror
+    private let minor: String
+    private var name: String { "holdfast-\(minor)" }
+    private var folder: String { "\(DRBD.runFolder)/\(minor)" }
+    private var volume: String { "/dev/\(mirror.layout.volumeGroup)/\(name)" }
+    private var size: String { "--size=\(mirror.bytes / 512)s" }
+
+    private static let fencing = "--fencing=resource-and-stonith"
+    /// DRBD's defaults slow a resync to 250 KiB a second while the guest works.
+    private static let diskOptions = [
+        fencing, "--on-io-error=detach", "--c-fill-target=1M", "--c-min-rate=20M", "--c-max-rate=1G",
+    ]
+    /// A dead peer is noticed within 7 s; the timeout is in tenths of a second.
+    private static let linkOptions = [
+        "--protocol=C", "--cram-hmac-alg=sha256", "--ping-int=3", "--ping-timeout=20", "--connect-int=3",
+    ]
+
+    package init(_ mirror: DiskMirror) {
+        (self.mirror, minor) = (mirror, DRBD.minor(of: mirror.path).map(String.init) ?? "none")
+    }
+
+    private func device() throws -> MirrorDevice? {
+        guard let all = DRBD.devices() else { throw ToolFailure("/proc/drbd cannot be read") }
+        return all[mirror.path]
+    }
+
+    private func setup(_ arguments: String..., with more: [String] = []) throws {
+        try ProgramRun.tool(DRBD.setup, arguments + more)
+    }
+
+    private func metadata(_ command: String) throws {
+        try ProgramRun.tool(
+            "/sbin/drbdmeta",
+            [minor, "v08", volume + "-meta", "flex-external", command, "--force"]
+        )
+    }
+
+    // MARK: The fence handler
+
+    package func permit(_ isPermitted: Bool) throws {
+        guard isPermitted else { return try SmallFile.remove(folder + "/permit") }
+        try makeFolder()
+        _ = try Descriptor.open(folder + "/permit", [.write, .create])
+    }
+
+    /// Whether the handler has seen a split brain since the last connection.
+    package static func isSplit(_ path: String, _ device: MirrorDevice) -> Bool {
+        let file = "\(DRBD.runFolder)/\(DRBD.minor(of: path) ?? 0)/split"
+        if device.link == .connected { try? SmallFile.remove(file) }
+        return device.link != .connected && SmallFile.exists(file)
+    }
+
+    /// Makes the kernel call the program at `handler`, which passes other resources on to drbdadm.
+    package static func install(_ handler: String) throws {
+        try DRBD.require()
+        guard SmallFile.exists(handler) else {
+            throw ToolFailure("\(handler) is missing; install Holdfast again")
+        }
+        try SmallFile.set("/sys/module/drbd/parameters/usermode_helper", to: handler)
+    }
+
+    private func makeFolder() throws {
+        for path in ["/run/holdfast", DRBD.runFolder, folder] where !SmallFile.exists(path) {
+            try Folder.make(path)
+        }
+    }
+
+    // MARK: Volumes
+
+    private func group() throws -> VolumeGroup {
+        guard let group = try VolumeGroup.all().first(where: { $0.name == mirror.layout.volumeGroup }) else {
+            throw ToolFailure("there is no volume group '\(mirror.layout.volumeGroup)'; see 'vgs'")
+        }
+        return group
+    }
+
+    /// Makes both volumes large enough; new metadata comes first, so that no crash leaves old over blank data.
+    private func provide(_ bytes: Int, in group: VolumeGroup, isBlank: Bool) throws {
+        // DRBD's bitmap has one bit for 4 KiB.
+        let metaBytes = (bytes >> 35 + 2) << 20
+        let lacking = bytes + metaBytes - (group.volumes[name] ?? 0) - (group.volumes[name + "-meta"] ?? 0)
+        guard lacking <= group.freeBytes else {
+            throw ToolFailure(
+                "the volume group '\(group.name)' has \(group.freeBytes >> 20) MiB free, and \(lacking >> 20 + 1) MiB"
+                    + " are needed; add a disk with 'vgextend'"
+            )
+        }
+        try group.provide(name + "-meta", bytes: metaBytes)
+        if isBlank { try metadata("create-md") }
+        try group.provide(name, bytes: bytes)
+    }
+
+    package func extend(to bytes: Int) throws { try provide(bytes, in: group(), isBlank: false) }
+
+    package func resize() throws { try setup("resize", minor, size) }
+
+    package func attach(mayCreate: Bool, discards: Bool = false) throws {
+        // DRBD takes no disk into a device that was abandoned.
+        if try discards || device()?.link == .off { try down() }
+        if discards || !SmallFile.exists(volume) || !SmallFile.exists(volume + "-meta") {
+            let group = try group()
+            let isBlank = discards || group.volumes[name] == nil || group.volumes[name + "-meta"] == nil
+            guard mayCreate || !isBlank else { throw ToolFailure("its volume \(volume) is missing") }
+            try provide(mirror.bytes, in: group, isBlank: isBlank)
+        }
+        try makeFolder()
+        if try device() == nil {
+            try setup("new-resource", name)
+            try setup("new-minor", name, minor, "0")
+        }
+        try metadata("apply-al")
+        try setup("attach", minor, volume, volume + "-meta", "flexible", size, with: Self.diskOptions)
+    }
+
+    package func remove() throws {
+        try down()
+        // Without these tools, the host has never made the volumes.
+        guard SmallFile.exists(DRBD.setup), SmallFile.exists("/sbin/lvm") else { return }
+        for group in try VolumeGroup.all() where group.name == mirror.layout.volumeGroup {
+            try [name, name + "-meta"].forEach(group.remove)
+        }
+    }
+
+    private func down() throws { if try device() != nil { try setup("down", name) } }
+
+    // MARK: The link
+
+    /// DRBD names a link by its two addresses.
+    private var link: [String] {
+        SmallFile.firstLine(of: folder + "/link")?.split(separator: " ").map(String.init) ?? []
+    }
+
+    package func connect(_ ends: Ends) throws {
+        let wanted = ends.addresses.map {
+            $0.family == 4 ? "ipv4:\($0.host):\(mirror.port)" : "ipv6:[\($0.host)]:\(mirror.port)"
+        }
+        guard try wanted != link || device()?.link == .off else { return }
+        try disconnect()
+        try WholeFile.write([Array(wanted.joined(separator: " ").utf8)], as: "link", in: folder)
+        try setup("connect", name, with: wanted + Self.linkOptions + ["--shared-secret=\(ends.secret)"])
+    }
+
+    private func disconnect() throws {
+        if try device()?.link ?? .off != .off { try setup("disconnect", with: link + ["--force"]) }
+    }
+
+    package func skipFirstSync() throws { try setup("new-current-uuid", minor, "--clear-bitmap") }
+
+    // MARK: Roles
+
+    package func promote(besidePeer: Bool) throws {
+        // Somebody may have changed either option by hand.
+        try setup("disk-options", minor, Self.fencing)
+        try allowTwoPrimaries(besidePeer)
+        try setup("primary", minor)
+    }
+
+    package func demote() throws {
+        try setup("secondary", minor)
+        try allowTwoPrimaries(false)
+    }
+
+    private func allowTwoPrimaries(_ isAllowed: Bool) throws {
+        guard try device()?.link == .connected else { return }
+        try setup("net-options", with: link + ["--allow-two-primaries=\(isAllowed ? "yes" : "no")"])
+    }
+
+    package func abandon() throws {
+        try disconnect()
+        if try device()?.disk ?? .diskless != .diskless { try setup("detach", minor, "--force") }
+        // With a disk, the waiting writes would land on it ([MIRROR-4]).
+        if let device = try device(), device.isFrozen, device.disk == .diskless {
+            try setup("resume-io", minor)
+        }
+        try down()
+    }
+
+    package func force() throws {
+        // A resync may have begun, and DRBD would also force half a copy.
+        try disconnect()
+        if try [.consistent, .outdated].contains(device()?.disk) { try setup("primary", minor, "--force") }
+    }
+}

@@ -1,0 +1,123 @@
+import DRBDModel
+import ManagerAPI
+import PoolModel
+
+/// One mirror of a world; times are in nanoseconds of the world.
+struct SimulatedMirror {
+    var pair = DRBDPair()
+    let machines: [SimulatedHost]
+    /// The boot in which each side was last seen; nil without power.
+    var boots: [BootID?] = [nil, nil]
+    /// When each side notices a cut or ends its resync.
+    var dueAt: [Int64?] = [nil, nil]
+}
+
+/// A manager's way to the mirrors of its host; each action takes one turn.
+final class SimulatedDRBD: MirrorDriver {
+    private unowned let world: World
+    private unowned let host: SimulatedHost
+    private var actions: [String: MirrorAction] = [:]
+
+    init(of host: SimulatedHost, in world: World) { (self.host, self.world) = (host, world) }
+
+    /// Nil on a clone, which has no volume.
+    private func side(_ path: String) -> Int? { world.mirrors[path]?.machines.firstIndex { $0 === host } }
+
+    func devices() -> [String: MirrorDevice]? {
+        world.mirrors.reduce(into: [:]) { all, entry in
+            all[entry.key] = side(entry.key).map { entry.value.pair[$0] }
+        }
+    }
+
+    func permit(_ mirror: DiskMirror, _ isPermitted: Bool) -> Bool {
+        if let side = side(mirror.path) {
+            world.mirrors[mirror.path]?.pair.sides[side].isPermitted = isPermitted
+        }
+        return true
+    }
+
+    func begin(_ action: MirrorAction, on mirror: DiskMirror) {
+        let machines = mirror.hosts.compactMap(world.hostNames.firstIndex).map { world.hosts[$0] }
+        if world.mirrors[mirror.path] == nil {
+            world.mirrors[mirror.path] = SimulatedMirror(machines: machines)
+        }
+        actions[mirror.path] = action
+        if action != .connect { world.wakeManagers() }
+    }
+
+    func takeOutcome(of path: String) -> MirrorAction.Outcome? {
+        guard let action = actions.removeValue(forKey: path), let side = side(path) else {
+            return .failed("no volume")
+        }
+        if case .attach = action, host.hasBadVolumes { return .failed("I/O error") }
+        let isOpen = host.hypervisor?.user(of: path) != nil
+        return world.mirrors[path]?.pair.perform(action, on: side, isOpen: isOpen) == true
+            ? .done : .failed("DRBD refuses")
+    }
+}
+
+extension SimulatedHypervisor {
+    /// The domain that has this disk open.
+    fileprivate func user(of path: String) -> Domain? {
+        running.first { $0.definition.diskName($0.unlistedDisk ?? $0.definition.disk) == path }
+    }
+}
+
+/// DRBD's own work, the guests' writes, and the oracle MIRROR.
+extension World {
+    func advanceMirrors() {
+        for (path, var mirror) in mirrors.sorted(by: { $0.key < $1.key }) {
+            let former = mirror.pair
+            for (side, host) in mirror.machines.enumerated() {
+                let boot = host.isUp ? host.boot : nil
+                if exchange(&mirror.boots[side], with: boot) != boot { mirror.pair.losePower(side) }
+                if host.hasBadVolumes { mirror.pair.dropDisk(side) }
+            }
+            let isCut = zip(mirror.machines, mirror.machines.reversed()).contains {
+                $0.hasCutMirrors || $0.gate?.isClosed == true || $0.asleepUntil > time
+                    || fabric.isCut(0, from: $0.index, to: $1.index)
+            }
+            if isCut { mirror.pair.cut() } else { mirror.pair.shakeHands() }
+            for side in 0..<2 { advance(side, of: &mirror, path) }
+            if mirror.pair.isSplit { broken("MIRROR", "\(path) has a split brain") }
+            mirrors[path] = mirror
+            if mirror.pair != former || mirror.dueAt != [nil, nil] { wakeManagers() }
+        }
+    }
+
+    private func advance(_ side: Int, of mirror: inout SimulatedMirror, _ path: String) {
+        var next = mirror.pair
+        next.noticeCut(side)
+        next.endResync(side)
+        mirror.dueAt[side] =
+            next == mirror.pair
+            ? nil : mirror.dueAt[side] ?? time + managerRandom.span(.zero, .seconds(7)).nanoseconds
+        if mirror.dueAt[side] ?? .max <= time { (mirror.pair, mirror.dueAt[side]) = (next, nil) }
+        mirror.pair.runHandler(side)
+        let host = mirror.machines[side]
+        guard let guest = host.hypervisor?.user(of: path)?.guest,
+            guest.state == .running || guest.state == .leaving
+        else { return }
+        if let source = mirror.pair.source(for: side), !mirror.pair.sides[source].hasAllWrites {
+            broken(
+                "MIRROR",
+                "\(guest.name) runs on \(host.index) from a copy that lacks an acknowledged write"
+            )
+        }
+        if mirror.pair.write(side) { mark(.mirror) }
+    }
+
+    /// Whether an emulator on this host can open the disk; any disk but a mirror is shared.
+    func canOpen(_ definition: SimulatedDefinition, on host: SimulatedHost) -> Bool {
+        guard !mirrors.isEmpty, let mirror = mirrors[definition.diskName(definition.disk)] else {
+            return true
+        }
+        return mirror.machines.firstIndex { $0 === host }.map { mirror.pair[$0].isPrimary } == true
+    }
+
+    /// The mirrors that a guest has open, each with whether both copies are current.
+    package var usedMirrors: [String: Bool] {
+        mirrors.filter { path, mirror in mirror.machines.contains { $0.hypervisor?.user(of: path) != nil } }
+            .mapValues { $0.pair.isLinked && $0.pair[0].isInSync }
+    }
+}

@@ -1,0 +1,42 @@
+/// A volume group of LVM, as it was when it was listed.
+///
+/// Every call may block.
+package struct VolumeGroup {
+    package let name: String
+    package let freeBytes: Int
+    /// The size of each volume in bytes, by its name.
+    package private(set) var volumes: [String: Int] = [:]
+
+    package static func all() throws(ToolFailure) -> [VolumeGroup] {
+        func rows(_ command: String, _ fields: String) throws(ToolFailure) -> [[String]] {
+            try LogicalVolume.run([
+                command, "-o", fields, "--noheadings", "--nosuffix", "--units=b", "--separator=|",
+            ])
+            .split(separator: "\n").map {
+                $0.drop(while: \.isWhitespace).split(separator: "|").map(String.init)
+            }
+        }
+        let volumes = try rows("lvs", "vg_name,lv_name,lv_size").filter { $0.count == 3 }
+        return try rows("vgs", "vg_name,vg_free").filter { $0.count == 2 }.map { row in
+            var group = VolumeGroup(name: row[0], freeBytes: Int(row[1]) ?? 0)
+            for volume in volumes where volume[0] == group.name {
+                group.volumes[volume[1]] = Int(volume[2]) ?? 0
+            }
+            return group
+        }
+    }
+
+    /// Makes sure that a volume exists, is active, and has at least this size.
+    package func provide(_ volume: String, bytes: Int) throws(ToolFailure) {
+        guard let present = volumes[volume] else {
+            try LogicalVolume.run(["lvcreate", "-L\(bytes)b", "-n\(volume)", name, "--yes"])
+            return
+        }
+        try LogicalVolume.run(["lvchange", "-ay", "\(name)/\(volume)"])
+        if present < bytes { try LogicalVolume.run(["lvextend", "-L\(bytes)b", "\(name)/\(volume)"]) }
+    }
+
+    package func remove(_ volume: String) throws(ToolFailure) {
+        if volumes[volume] != nil { try LogicalVolume.run(["lvremove", "--yes", "\(name)/\(volume)"]) }
+    }
+}

@@ -1,0 +1,181 @@
+"""Two machines with real DRBD, LVM, libvirt and QEMU, and a guest that reports each acknowledged write."""
+
+import base64
+import json
+import re
+import sys
+import time
+
+from lab.boards import ADDRESS
+from lab.commands import TREE, Broken, expect, run, within
+from lab.counting_guest import boot_sector, define, emulator_of
+from lab.gated_machines import Host, UserModeHost
+from lab.machines import start_ganesha
+
+MODULES = "drbd dm-mod hmac sha256_generic"
+LISTENER = """import socket, time
+line = socket.socket(type=socket.SOCK_DGRAM)
+line.bind(("", %d))
+while True:
+    data, (address, port) = line.recvfrom(100)
+    for byte in data:
+        print(time.time(), f"{address}:{port}", byte, flush=True)"""
+
+
+def page_commands():
+    """Those of docs/start/two-hosts.md, each with the number of its host, in order."""
+    blocks = re.findall(r"```sh\n# on (.*?)\n(.*?)```", (TREE / "docs/start/two-hosts.md").read_text(), re.S)
+    return [(int(number), command) for where, block in blocks for number in re.findall(r"host(\d)", where) for command in block.splitlines()]
+
+
+class ReportingGuest:
+    """Its serial port leads to the switch, past every cut that a `Pair` makes."""
+
+    def __init__(self, site, name, host, source=None, address=ADDRESS):
+        self.name, self.log, port = name, site.work / f"{name}.reports", 9000 + len(site.logged_guests)
+        site.spawn("ip", "netns", "exec", site.switch, sys.executable, "-c", LISTENER % port, stdout=open(self.log, "a"))
+        site.logged_guests.append(self)
+        serial = f"<serial type='udp'><source mode='connect' host='{address}' service='{port}'/></serial>"
+        if source:
+            define(host, name, "network", source, devices=serial)
+        else:
+            # The size is no multiple of a page or an extent.
+            image = f"/var/lib/libvirt/images/{name}.qcow2"
+            host.shell(f"""echo {base64.b64encode(boot_sector(3, reports=True)).decode()} | base64 -d >/tmp/raw
+                && truncate -s 9000960 /tmp/raw && qemu-img convert -O qcow2 /tmp/raw {image}""")
+            define(host, name, "file", f"<source file='{image}'/>", driver="qcow2", devices=serial)
+        host.shell("sync")
+
+    def reports(self):
+        """The time, the emulator and the byte of each."""
+        return [(float(at), sender, int(byte)) for at, sender, byte in map(str.split, self.log.read_text().split("\n")[:-1])]
+
+    def counters(self):
+        """The number of its last acknowledged write. Raises `Broken` if one was lost, or two emulators have written in turns."""
+        number, senders = 0, [None]
+        for at, sender, byte in self.reports():
+            if sender != senders[-1]:
+                senders.append(sender)
+            # A write can land without its report.
+            step = (byte - number) % 256
+            if number and not 1 <= step <= 3 or sender in senders[:-1]:
+                raise Broken(f"at {time.ctime(at)}, {self.name} on {sender} goes on with the byte {byte} after its write {number}")
+            number += step
+        return number
+
+    def wait_for_write(self, seconds=120):
+        before = self.counters()
+        within(seconds, f"{self.name} writes", lambda: self.counters() > before + 3, every=0.2)
+
+    def longest_stall(self, since):
+        times = [since] + [at for at, _, _ in self.reports() if at > since]
+        return max(later - earlier for earlier, later in zip(times, times[1:]))
+
+
+class Pair:
+    """The pool of docs/start/two-hosts.md, with all default settings. Under QEMU its hosts have the gate."""
+
+    def __init__(self, site, is_gated=False, count=2):
+        self.site, self.statefile, self.hosts, self.repairs = site, f"nfs://{ADDRESS}{start_ganesha(site)}", [], []
+        for number in range(1, count + 1):
+            run("truncate", "-s", "256M", disk := site.work / f"host{number}.volumes")
+            self.hosts.append(
+                Host(site, f"host{number}", number, "-drive", f"file={disk},format=raw,if=virtio,cache=unsafe", kernel="full", modules=MODULES)
+                if is_gated else UserModeHost(site, f"host{number}", number, f"ubdc={disk}", modules=MODULES))
+        for host in self.hosts:
+            # These machines have neither udev nor systemd.
+            host.shell("""tr -d - </proc/sys/kernel/random/uuid >/etc/machine-id;
+                echo 'activation { udev_sync=0 udev_rules=0 monitoring=0 }' >/etc/lvm/lvm.conf; vgcreate vg0 ${DISK}c
+                && ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key
+                && echo 'mkdir /run/sshd; /usr/sbin/sshd' >/etc/lab-boot && . /etc/lab-boot
+                && printf 'unix_sock_rw_perms = "0777"\\nauth_unix_rw = "none"\\n' >/etc/libvirt/libvirtd.conf && sync && kill -9 $(pidof libvirtd)""")
+        for host in self.hosts:
+            within(300, "libvirtd answers", lambda: host.shell("virsh uri"), every=2)
+        self.web = ReportingGuest(site, "web", self.hosts[0])
+        self.follow_the_page()
+        self.wait_until_protected()
+
+    def follow_the_page(self):
+        token, count = "TOKEN", len(self.hosts)
+        for number, command in page_commands():
+            if not command.startswith("holdfast"):
+                continue
+            command = command.replace("nfs://10.0.0.10/export/holdfast", self.statefile).replace("TOKEN", token)
+            if command.startswith("holdfast pool"):
+                command += " --yes" + " --allow-softdog" * (self.hosts[0].watchdog == "softdog")
+                command += f" --uses {count - 1}" * ("create" in command and count > 2)
+            for host in self.hosts[1:] if "join" in command else [self.hosts[number - 1]]:
+                text = host.shell(command, check="protect" not in command, seconds=600)
+                print(f"{host.name}# {command}\n{text}", flush=True)
+                token, *_ = *re.findall(r"--token (\w{32,})", text), token
+
+    def ask(self, command, on=None):
+        host = on or next(host for host in self.hosts if host.is_on())
+        text = host.shell(f"holdfast {command} --json 2>/dev/null")
+        return json.loads(text[text.index("{"):])
+
+    def mirror(self, on=None):
+        used = [mirror for mirror in self.ask("mirror list", on)["mirrors"] if mirror["isUsed"]]
+        expect(used, "the mirror is listed")
+        return used[0]
+
+    def wait_for_state(self, state, on=None):
+        within(120, f"the mirror is {state}", lambda: expect((now := self.mirror(on))["state"] == state, now) or True, every=2)
+
+    def wait_until_protected(self):
+        """Afterwards `first` runs the guest, and `second` has the other copy."""
+        def is_protected():
+            assert all(host.is_on() for host in self.hosts), "no host is reset without need"
+            return all(host.shell("holdfast status") for host in self.hosts)
+        within(240, "the pool is protected", is_protected, every=3)
+        self.web.wait_for_write()
+        mirror = self.mirror()
+        self.first, = (host for host in self.hosts if emulator_of(host, "web"))
+        self.second, = (host for host in self.hosts if host is not self.first and host.name in [copy["host"] for copy in mirror["copies"]])
+        self.minor = mirror["path"].removeprefix("/dev/drbd")
+        self.volume = f"vg0/holdfast-{self.minor}"
+        for host in self.first, self.second:
+            acknowledged = self.web.counters()
+            assert self.stored(host) >= acknowledged, f"the copy on {host.name} has every acknowledged write"
+
+    def stored(self, host):
+        """The number of the last write on its volume."""
+        return int(host.shell(f"dd if=/dev/{self.volume} iflag=direct bs=4096 count=1 status=none | od -An -tu4 -j512 -N4"))
+
+    def drbd(self, host):
+        return host.shell(f"grep ^{self.minor}: /proc/drbd")
+
+    def at_switch(self, command):
+        run("ip", "netns", "exec", self.site.switch, "sh", "-ec", command)
+
+    def strike(self, fault, repair):
+        self.at_switch(fault)
+        self.repairs.append(lambda: self.at_switch(repair))
+
+    def cut_mirror(self):
+        rules = "for end in sport dport; do ip rule %s ipproto tcp $end 7400-7655 blackhole; done"
+        for host in self.first, self.second:
+            host.shell(rules % "add")
+            self.repairs.append(lambda host=host: host.is_on() and host.shell(rules % "del", check=False))
+
+    def cut_hosts(self):
+        self.strike(*(f"for tap in tap1 tap2; do bridge link set dev $tap isolated {state}; done" for state in ("on", "off")))
+
+    def cut_statefile(self, *hosts):
+        for host in hosts:
+            self.strike(*(f"ip route {verb} blackhole {host.address}" for verb in ("add", "del")))
+
+    def break_disk(self, host):
+        host.shell(f"dmsetup wipe_table /dev/{self.volume}")
+        self.repairs.append(lambda: host.is_on() and host.shell(f"lvchange --refresh {self.volume}"))
+
+    def mend(self):
+        while self.repairs:
+            self.repairs.pop()()
+
+    def heal(self):
+        self.mend()
+        for host in self.hosts:
+            if not host.is_on():
+                host.power_on()
+        self.wait_until_protected()
