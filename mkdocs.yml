@@ -30,6 +30,7 @@ nav:
   - Get started:
       - Quick start: index.md
       - start/how-it-works.md
+      - start/two-hosts.md
       - start/production.md
       - start/comparison.md
       - start/evidence.md
@@ -44,6 +45,7 @@ nav:
           - how-to/choose-times.md
           - how-to/protect-vms.md
           - how-to/move-disks.md
+          - how-to/mirrors.md
           - how-to/migration.md
           - how-to/ansible.md
           - how-to/monitoring.md

@@ -22,6 +22,7 @@ step 10 "optimised simulator" "${build[@]}" holdfast-sim
 step 4 "swarm of work by hand" "${swarm[@]}" --managers --seeds 1..60 --hosts 3..3 --profile fast --faults byHand
 step 3 "swarm of single deaths, for what-if" "${swarm[@]}" --managers --seeds 1..24 --hosts 3..5 --profile fast --faults rules
 step 3 "swarm of moved disks" "${swarm[@]}" --managers --seeds 1..30 --hosts 2..3 --profile fast --faults diskMove storage manager
+step 4 "swarm of mirrors" "${swarm[@]}" --managers --seeds 1..30 --hosts 2..3 --profile fast --faults mirror storage manager power
 step 10 "every mutant is caught" scripts/mutants.sh "$scratch"
 step 4 "swarm, seeds 1 to 400" "${swarm[@]}" --seeds 1..400
 step 3 "swarm with gates and each kind of statefile" "${swarm[@]}" --seeds 1001..1300

@@ -17,6 +17,7 @@ LINES = """
 status; status --verbose; why lab1; why web; events --last 3; metrics
 vm list; history; vm protect web; vm release none; vm test-failover web; vm set web order=0 --wait 2; vm start web --wait 2; vm stop none
 vm move-disk none --to /srv; vm move-disk web --cancel --wait 2
+mirror list; mirror grow web --size 1GiB; mirror choose web --host lab1; mirror remove /dev/drbd1
 vm migrate none; vm remove web; vm allow-start web; rule list; rule add apart none other --apart; rule remove none
 host list; host maintenance on --dry-run; host what-if lab1; host set lab1 rack= --wait 2
 host fence lab1; host confirm-dead lab1 --by test; host confirm-off lab1; host clear-hold-out

@@ -18,6 +18,9 @@ package protocol DiskBackend: Sendable {
     func activate() throws(DiskError)
     /// Gives the disk up after its VM has left. The call throws, and changes nothing, while the disk is open.
     func deactivate() throws(DiskError)
+    /// Whether it can be opened only on the host that is about to run its VM.
+    var isExclusive: Bool { get }
+
     /// What makes a failover unsafe there; nil if nothing is known.
     var condition: Condition.Code? { get }
     /// When a write fails while the storage is away; nil if it waits for ever, or nothing limits it here.
@@ -31,6 +34,7 @@ package protocol DiskBackend: Sendable {
 extension DiskBackend {
     package func activate() {}
     package func deactivate() {}
+    package var isExclusive: Bool { false }
     package var condition: Condition.Code? { nil }
     package var writeLimit: WriteLimit? { nil }
 }
@@ -76,6 +80,8 @@ extension DiskPlace {
     package func probe() -> DiskFault? { ((try? backend()) ?? plainBackend).probe() }
 
     package var passage: GatePassage { plainBackend.passage }
+
+    package var isExclusive: Bool { plainBackend.isExclusive }
 
     package func condition(named disk: String, vm: String) -> Condition? {
         if let code = plainBackend.condition { return Condition(code, .vm(vm), ["disk": disk]) }

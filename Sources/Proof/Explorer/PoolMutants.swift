@@ -21,8 +21,12 @@
 
         /// The first of the quick searches in which a promise breaks; nil when none does.
         package static func find(_ mutant: Mutant) -> ExplorerRow? {
-            let others = mirror.contains(mutant) ? ExplorerCase.mirrors : PoolCases.quick
-            for tried in ownership.contains(mutant) ? [ExplorerCase(ownershipActions: 3)] : others {
+            var cases = ownership.contains(mutant) ? [ExplorerCase(ownershipActions: 3)] : PoolCases.quick
+            if mirror.contains(mutant) {
+                cases =
+                    mutant == .mirrorTrustsLostArea ? [ExplorerCase(mirror: .areas)] : ExplorerCase.mirrors
+            }
+            for tried in cases {
                 let row = Explorer.run([tried], mutation: Mutation(mutant)).rows.first
                 if let row, row.report.end == .violated { return row }
             }

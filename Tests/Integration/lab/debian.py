@@ -120,12 +120,12 @@ def ceph_system(root):
 
 @cached
 def machine_system(root):
-    """A libvirt host with a kernel, AppArmor, and NFS client and server."""
+    """A libvirt host with a kernel, AppArmor, NFS client and server, and the tools for mirrors."""
     run("cp", "-a", libvirt_system(), root)
     (folder := root / "etc/initramfs-tools").joinpath("conf.d").mkdir(parents=True)
     (folder / "conf.d/lab").write_text("MODULES=list\n")
     (folder / "modules").write_text("virtio_pci\nvirtio_blk\next4\ncrc32c_generic\n")
-    install(root, "linux-image-amd64 initramfs-tools udev apparmor nfs-kernel-server")
+    install(root, "linux-image-amd64 initramfs-tools udev apparmor nfs-kernel-server drbd-utils lvm2")
 
 
 def install_the_rest(root):

@@ -9,8 +9,9 @@ import time
 from lab.boards import ADDRESS
 from lab.commands import TREE, Broken, expect, run, within
 from lab.counting_guest import boot_sector, define, emulator_of
-from lab.gated_machines import Host, UserModeHost
+from lab.gated_machines import UserModeHost
 from lab.machines import start_ganesha
+from lab.sites import DebianMachine
 
 MODULES = "drbd dm-mod hmac sha256_generic"
 LISTENER = """import socket, time
@@ -26,6 +27,12 @@ def page_commands():
     """Those of docs/start/two-hosts.md, each with the number of its host, in order."""
     blocks = re.findall(r"```sh\n# on (.*?)\n(.*?)```", (TREE / "docs/start/two-hosts.md").read_text(), re.S)
     return [(int(number), command) for where, block in blocks for number in re.findall(r"host(\d)", where) for command in block.splitlines()]
+
+
+def boot(host):
+    """The trials end a host more often than the pool lets it return."""
+    host.power_on()
+    within(120, f"{host.name} may join", lambda: host.shell("holdfast host clear-hold-out"), every=3)
 
 
 class ReportingGuest:
@@ -73,32 +80,35 @@ class ReportingGuest:
 
 
 class Pair:
-    """The pool of docs/start/two-hosts.md, with all default settings. Under QEMU its hosts have the gate."""
+    """The pool of docs/start/two-hosts.md, with all default settings. Its hosts are user-mode kernels."""
 
-    def __init__(self, site, is_gated=False, count=2):
-        self.site, self.statefile, self.hosts, self.repairs = site, f"nfs://{ADDRESS}{start_ganesha(site)}", [], []
-        for number in range(1, count + 1):
-            run("truncate", "-s", "256M", disk := site.work / f"host{number}.volumes")
-            self.hosts.append(
-                Host(site, f"host{number}", number, "-drive", f"file={disk},format=raw,if=virtio,cache=unsafe", kernel="full", modules=MODULES)
-                if is_gated else UserModeHost(site, f"host{number}", number, f"ubdc={disk}", modules=MODULES))
+    address, patience, programs = ADDRESS, 120, ("holdfast",)
+
+    def __init__(self, site, count=2):
+        self.site, self.statefile, self.repairs = site, f"nfs://{self.address}{start_ganesha(site)}", []
+        disks = {number: site.work / f"host{number}.volumes" for number in range(1, count + 1)}
+        run("truncate", "-s", "256M", *disks.values())
+        self.make_hosts(disks)
+        self.web = ReportingGuest(site, "web", self.hosts[0], address=self.address)
+        self.follow_the_page()
+        self.wait_until_protected()
+
+    def make_hosts(self, disks):
+        self.hosts = [UserModeHost(self.site, f"host{number}", number, f"ubdc={disk}", modules=MODULES) for number, disk in disks.items()]
         for host in self.hosts:
-            # These machines have neither udev nor systemd.
+            # These machines have no udev, systemd or polkit.
             host.shell("""tr -d - </proc/sys/kernel/random/uuid >/etc/machine-id;
                 echo 'activation { udev_sync=0 udev_rules=0 monitoring=0 }' >/etc/lvm/lvm.conf; vgcreate vg0 ${DISK}c
                 && ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key
                 && echo 'mkdir /run/sshd; /usr/sbin/sshd' >/etc/lab-boot && . /etc/lab-boot
-                && printf 'unix_sock_rw_perms = "0777"\\nauth_unix_rw = "none"\\n' >/etc/libvirt/libvirtd.conf && sync && kill -9 $(pidof libvirtd)""")
+                && printf 'unix_sock_group = "libvirt"\\nunix_sock_rw_perms = "0770"\\nauth_unix_rw = "none"\\n' >/etc/libvirt/libvirtd.conf && sync && kill -9 $(pidof libvirtd)""")
         for host in self.hosts:
             within(300, "libvirtd answers", lambda: host.shell("virsh uri"), every=2)
-        self.web = ReportingGuest(site, "web", self.hosts[0])
-        self.follow_the_page()
-        self.wait_until_protected()
 
     def follow_the_page(self):
         token, count = "TOKEN", len(self.hosts)
         for number, command in page_commands():
-            if not command.startswith("holdfast"):
+            if not command.startswith(self.programs):
                 continue
             command = command.replace("nfs://10.0.0.10/export/holdfast", self.statefile).replace("TOKEN", token)
             if command.startswith("holdfast pool"):
@@ -119,15 +129,12 @@ class Pair:
         expect(used, "the mirror is listed")
         return used[0]
 
-    def wait_for_state(self, state, on=None):
-        within(120, f"the mirror is {state}", lambda: expect((now := self.mirror(on))["state"] == state, now) or True, every=2)
-
     def wait_until_protected(self):
         """Afterwards `first` runs the guest, and `second` has the other copy."""
         def is_protected():
             assert all(host.is_on() for host in self.hosts), "no host is reset without need"
             return all(host.shell("holdfast status") for host in self.hosts)
-        within(240, "the pool is protected", is_protected, every=3)
+        within(self.patience, "the pool is protected", is_protected, every=3)
         self.web.wait_for_write()
         mirror = self.mirror()
         self.first, = (host for host in self.hosts if emulator_of(host, "web"))
@@ -179,3 +186,17 @@ class Pair:
             if not host.is_on():
                 host.power_on()
         self.wait_until_protected()
+
+
+class PackagedPair(Pair):
+    """Debian 13 under QEMU, on a `MachineSite`: our package, systemd, udev, AppArmor, a watchdog card and the gate."""
+
+    address, patience, programs = "10.0.0.10", 600, ("holdfast", "apt")
+
+    def make_hosts(self, disks):
+        self.at_switch(f"ip address add {self.address}/24 dev br-mgmt")
+        self.hosts = [DebianMachine(self.site, f"host{number}", number, "-drive", f"file={disk},format=raw,if=virtio")
+                      for number, disk in disks.items()]
+        for host in self.hosts:
+            host.shell("cd /root && vgcreate vg0 /dev/vdb")
+            host.make_key()

@@ -122,9 +122,9 @@ class CephSite(ContainerSite):
 class DebianMachine(Machine):
     """It boots from its own disk, and has a watchdog card. A reset ends the emulator."""
 
-    network, megabytes, boot_seconds = "10.0.0.", 1536, 1800
+    network, megabytes, boot_seconds, watchdog = "10.0.0.", 1536, 1800, "card"
 
-    def __init__(self, site, name, number):
+    def __init__(self, site, name, number, *options):
         disk, boot = site.work / f"{name}.qcow2", machine_system() / "boot"
         run("qemu-img", "create", "-f", "qcow2", "-F", "raw", "-b", site.work / "root.img", disk)
         self.hostname, self.kernel = name, next(boot.glob("vmlinuz-*"))
@@ -132,7 +132,11 @@ class DebianMachine(Machine):
                           f"systemd.setenv=ADDRESS={self.network}{number} systemd.default_device_timeout_sec=900 "
                           "systemd.default_timeout_start_sec=900 systemd.journald.forward_to_console=1")
         super().__init__(site, name, number, next(boot.glob("initrd.img-*")), "-cpu", "qemu64", "-uuid", uuid.uuid4(),
-                         "-drive", f"file={disk},if=virtio", "-device", "i6300esb", "-device", "virtio-rng-pci")
+                         "-drive", f"file={disk},if=virtio", "-device", "i6300esb", "-device", "virtio-rng-pci", *options)
+
+    def make_key(self):
+        self.shell("""ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key && systemctl reset-failed
+            && systemctl restart ssh && sync -f /""", seconds=1200)
 
 
 class MachineSite(Bench):
@@ -145,7 +149,7 @@ class MachineSite(Bench):
                        "ExecStart=ip address replace ${ADDRESS}/24 dev eth0\nExecStart=ip link set eth0 up",
         "lab-shell": "After=multi-user.target\n[Service]\nExecStart=/bin/sh /etc/lab-shell"}
 
-    def start(self, packages):
+    def make_image(self, packages):
         make_template(machine_system(), root := self.work / "template", packages)
         (root / "etc/hostname").unlink()
         (root / "etc/lab-shell").write_text(SHELL)
@@ -159,6 +163,9 @@ class MachineSite(Bench):
             systemctl mask getty.target ldconfig systemd-hwdb-update systemd-journal-catalog-update e2scrub_reap""")
         run("mke2fs", "-q", "-t", "ext4", "-d", root, self.work / "root.img", "6G", timeout=1800)
         remove(root)
+
+    def start(self, packages):
+        self.make_image(packages)
         self.server = DebianMachine(self, "server", 10)
         self.hosts = [DebianMachine(self, f"host{number}", number) for number in (1, 2, 3)]
         self.server.shell("""for folder in /export/holdfast /export/disks; do mkdir -p $folder;
@@ -167,8 +174,7 @@ class MachineSite(Bench):
         for host in self.hosts:
             host.shell("echo 10.0.0.10:/export/disks /srv nfs defaults >>/etc/fstab; systemctl daemon-reload")
             within(300, "the disks are mounted", lambda: host.run("mount", "/srv"))
-            host.shell("""ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key && systemctl reset-failed
-                && systemctl restart ssh && sync -f /""", seconds=1200)
+            host.make_key()
         make_vm(self.hosts[0], "web")
         return self
 

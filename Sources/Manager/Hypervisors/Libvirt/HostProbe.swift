@@ -131,7 +131,9 @@ struct HostProbe: Sendable {
 
     private func disk(_ path: String, isWritten: Bool, isRelabeled: Bool) -> Outcome {
         // Another check reports a missing disk, and a start activates a logical volume.
-        guard let status = try? FileStatus.of(path) else { return Outcome() }
+        guard let status = try? FileStatus.of(path), !DiskPlace.path(path).isExclusive else {
+            return Outcome()
+        }
         let flag = "/sys/dev/block/\(status.device.major):\(status.device.minor)/ro"
         let obstacle =
             isWritten && status.kind == .block && SmallFile.firstLine(of: flag) == "1"

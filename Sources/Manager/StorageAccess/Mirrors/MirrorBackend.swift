@@ -19,5 +19,7 @@ struct MirrorBackend: DiskBackend {
     /// A write waits for the peer, or goes to a copy from which no other host starts.
     var passage: GatePassage { .passes }
 
+    var isExclusive: Bool { true }
+
     var servers: [String] { [] }
 }

@@ -5,6 +5,17 @@ import Simulator
 /// Situations in which hosts have former lives ([INC-1], [DEAD-2], [DEAD-3], [JOIN-1]).
 extension Template {
     static let lives: [Template] = [
+        Template("old-life-replayed", "heartbeats of a former life come again") { stage in
+            guard let world = stage.pool(hosts: 2) else { return }
+            world.powerOff(1)
+            world.powerOn(1)
+            for _ in 0..<40 {
+                world.run(for: .milliseconds(500))
+                world.replayDatagrams(of: 1, to: 0, count: 8)
+            }
+            stage.expect(world.reached.contains(.inc1OldLife), "an old life is heard", in: world)
+            stage.mend(world)
+        },
         Template("late-datagrams", "datagrams of an earlier boot arrive late (H6)") { stage in
             let pool = stage.pool(hosts: 3) {
                 $0.network.delaysOneIn = 12

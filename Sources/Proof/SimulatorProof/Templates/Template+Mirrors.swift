@@ -1,0 +1,61 @@
+import PoolModel
+import Simulator
+
+/// What mirrors promise beyond safety: a VM goes on, or comes back, without the operator.
+extension Template {
+    static let mirrors: [Template] = [
+        withMirror("mirror-failover", "the VM restarts on the second copy") { stage, world, vm in
+            world.powerOff(0)
+            world.run(for: .seconds(30))
+            stage.expect(world.places(ofVM: vm) == [1], "it runs on the other host", in: world)
+        },
+        withMirror("mirror-old-copy", "the VM waits for the host that has written alone") {
+            stage,
+            world,
+            vm in
+            world.strike(.cutMirrors, on: 0)
+            world.run(for: .seconds(20))
+            world.powerOff(0)
+            world.run(for: .seconds(40))
+            stage.expect(world.places(ofVM: vm).isEmpty, "it does not run", in: world)
+        },
+        withMirror("mirror-no-links", "a host that is about to be removed does not write alone") {
+            stage,
+            world,
+            vm in
+            world.cutNetwork(of: 0)
+            world.run(for: .seconds(50))
+            stage.expect(world.places(ofVM: vm) == [1], "it runs on the other host", in: world)
+        },
+        withMirror("mirror-spared", "the host with the only current copy loses the statefile") {
+            stage,
+            world,
+            vm in
+            world.strike(.failVolumes, on: 1)
+            world.run(for: .seconds(15))
+            world.cutStorage(of: 0)
+            world.run(for: .seconds(30))
+            stage.expect(world.places(ofVM: vm) == [0], "its host is not reset", in: world)
+        },
+    ]
+
+    /// A pool of two; `faults` gets the number of a mirrored VM on the first host.
+    private static func withMirror(
+        _ name: String,
+        _ summary: String,
+        _ faults: @escaping @Sendable (Stage, World, Int) -> Void
+    ) -> Template {
+        Template(name, summary) { stage in
+            guard let world = stage.pool(hosts: 2, .fast, { $0.hosts.guests = 2 }) else { return }
+            world.run(for: .seconds(10))
+            world.strike(.mirrorDisks, on: 0)
+            world.run(for: .seconds(20))
+            stage.expect(Array(world.usedMirrors.values) == [true], "one VM is mirrored", in: world)
+            faults(stage, world, world.places(ofVM: 0) == [0] ? 0 : 1)
+            stage.mend(world)
+            world.run(for: .seconds(40))
+            stage.keeps(world)
+            stage.expect(world.areGuestsPlaced, "every VM runs, with two current copies", in: world)
+        }
+    }
+}

@@ -1,0 +1,102 @@
+import ManagerAPI
+import PoolModel
+import Testing
+
+@testable import ManagerCore
+@testable import StorageAccess
+
+@Suite("What the pool makes of the two sides of a mirror")
+struct MirrorTests {
+    private var pool = PoolFixture(hostCount: 3)
+    private var decider = RestartDecider()
+    private let path = "/dev/drbd123456"
+
+    private var status: MirrorStatus {
+        get throws {
+            MirrorStatus(
+                try #require(pool.record.mirror(path)),
+                reports: pool.reports,
+                hosts: ["lab1", "lab2", "lab3"]
+            )
+        }
+    }
+
+    init() throws {
+        var copy = DiskMove.Copy(device: "vda", from: "/local/db", to: path)
+        copy.bytes = 1 << 20
+        let layout = DiskMirror.Layout(partner: "lab2", volumeGroup: "vg0", network: nil)
+        pool.record.setMirror(path, DiskMirror(copy, vm: "db", origin: "lab1", layout: layout, port: 7400))
+        for host in 0..<2 {
+            try report(host, "Connected ro:Secondary/Secondary ds:UpToDate/UpToDate C r-----")
+        }
+        pool.decide(&decider)
+    }
+
+    /// `line` is as Linux 6.1 prints it in /proc/drbd.
+    private mutating func report(_ host: Int, _ line: String, _ claim: MirrorClaim = .shared) throws {
+        var (side, report) = (MirrorSide(claim: claim), HypervisorReport())
+        side.device = try #require(
+            DRBD.devices(in: "version: 8.4.11 (api:1/proto:86-101)\n\n123456: cs:" + line)[path]
+        )
+        report.mirrors = [path: side]
+        pool.reports[host]?.hypervisor = report
+    }
+
+    @Test("only its two hosts can start the VM")
+    func pair() throws {
+        #expect(try status.state == .current && status.obstacle(on: "lab2") == nil)
+        #expect(try status.obstacle(on: "lab3") == "has no copy of vda")
+    }
+
+    @Test(
+        "a copy that calls itself up to date is refused unless its peer has no claim",
+        arguments: [MirrorClaim.shared, .sole, .unknown]
+    )
+    mutating func cutOff(claim: MirrorClaim) throws {
+        try report(0, "StandAlone ro:Primary/Unknown ds:UpToDate/DUnknown   s-----", claim)
+        try report(1, "WFConnection ro:Secondary/Unknown ds:UpToDate/DUnknown C r-----")
+        #expect(try status.sides["lab1"]?.device.isFrozen == true && status.state == .degraded)
+        #expect(try (status.obstacle(on: "lab2") == nil) == (claim == .shared))
+    }
+
+    @Test("half a resync shows its progress, and cannot be chosen or grown")
+    mutating func resync() throws {
+        try report(0, "SyncSource ro:Primary/Secondary ds:UpToDate/Inconsistent C r-----", .sole)
+        try report(
+            1,
+            "SyncTarget ro:Secondary/Primary ds:Inconsistent/UpToDate C r-----\n\t[>....] sync'ed:  7.2% (9/10)K"
+        )
+        #expect(try status.words == "7 % done" && status.soleHost == "lab1")
+        let choice = pool.ask(
+            ChooseCopyRequest([path: .init(id: 1, host: "lab2", discardsOther: false)]),
+            with: &decider
+        )
+        #expect(choice?.text == "nothing was changed: lab2 has an incomplete copy of vda")
+        let growth = pool.ask(GrowMirrorRequest(path: path, bytes: 2 << 20), with: &decider)
+        #expect(growth?.isAccepted == false)
+    }
+
+    @Test("a choice overrules the other claim until both hosts have followed it [MIRROR-7]")
+    mutating func choice() throws {
+        try report(0, "Unconfigured", .sole)
+        try report(1, "WFConnection ro:Secondary/Unknown ds:UpToDate/DUnknown C r-----")
+        _ = pool.ask(
+            ChooseCopyRequest([path: .init(id: 1, host: "lab2", discardsOther: false)]),
+            with: &decider
+        )
+        for host in [1, 0] {
+            #expect(try status.soleHost == "lab2")
+            pool.reports[host]?.hypervisor?.mirrors?[path]?.choice = 1
+            pool.decide(&decider)
+        }
+        #expect(try status.mirror.choice == nil)
+    }
+
+    @Test("an import brings the mirrors of an export")
+    mutating func backup() {
+        let backup = PoolBackup(pool.record)
+        pool.record.mirrors = nil
+        _ = pool.ask(backup, with: &decider)
+        #expect(pool.record.mirror(path)?.port == 7400)
+    }
+}
