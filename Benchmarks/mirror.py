@@ -29,8 +29,7 @@ with Bench(sys.argv[1], "mirror") as site:
     (disk := site.work / "shared.img").write_bytes(boot_sector(3, reports=True).ljust(1 << 20, b"\0"))
     site.spawn("ip", "netns", "exec", site.switch, "qemu-nbd", "--persistent", "--shared=0", "-f", "raw", "-b", pair.address, disk)
     shared = ReportingGuest(site, "shared", pair.first, f"<source protocol='nbd'><host name='{pair.address}' port='10809'/></source>")
-    # The default would hold both VMs after their third host has died under them.
-    pair.first.shell("holdfast vm protect shared && holdfast pool set host-crash-window=0s")
+    pair.first.shell("holdfast vm protect shared")
     # Both guests die with the same host, and restart together.
     runs = [stalls(pair, pair.first, pair.web, shared) + stalls(pair, pair.second, pair.web) for _ in range(3)]
     medians = [statistics.median(column) for column in zip(*runs)]

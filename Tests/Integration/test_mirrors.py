@@ -114,6 +114,7 @@ def primary_loses_its_disk(pair, first, second):
     says(second, f"{first.name} cannot use its copy of vda")
     pair.web.wait_for_write()
     refuses(first, "has the only current copy", f"holdfast host maintenance on {second.name}")
+    first.shell("holdfast vm migrate web")
 
 
 def disk_is_replaced(pair, first, second):
@@ -258,6 +259,7 @@ def copy_of_unknown_age_is_chosen(pair, first, second):
 
 
 def maintenance_waits_for_the_resync(pair, first, second):
+    """After one migration, its resync is that of findings/drbd-skipped-sync-splits.sh."""
     first.shell(f"drbdsetup pause-sync {pair.minor}")
     second.shell(f"drbdsetup invalidate {pair.minor}")
     says(first, "is being resynced")
@@ -283,7 +285,16 @@ def work_by_hand_while_off(pair, first, second):
     pair.mend()
     first.shell("holdfast pool ha-enable")
     refuses(first, "migrate it with 'holdfast vm migrate'", f"virsh migrate --live web 'qemu+ssh://holdfast-ssh@{second.address}/system'")
+    refuses(first, "has a copy of a disk", f"holdfast pool remove {second.name} --yes")
     refuses(first, "only the pool opens", "holdfast vm release web")
+
+
+def new_statefile_and_key(pair, first, second):
+    (folder := pair.site.work / "export/second").mkdir()
+    first.shell(f"holdfast statefile move {pair.statefile}/{folder.name} --yes")
+    pair.wait_until_protected()
+    first.shell("holdfast pool key rotate --yes")
+    primary_dies(pair, first, second)
 
 
 def growth(pair, first, second):
@@ -308,7 +319,11 @@ def back_to_a_file_and_on(pair, first, second):
     assert [host.shell("lvs --noheadings 2>/dev/null") for host in (first, second)] == ["", ""]
     first.shell("holdfast vm stop web")
     within(60, "a stopped VM is mirrored", lambda: first.shell(f"{move} --mirror {second.name} --volume-group vg0"), every=3)
-    first.shell(f"holdfast vm start web --host {second.name}")
+    first.shell("holdfast mirror grow web --size 40MiB")
+    both_lose_power(pair, first, second)
+    says(first, "it grows when its VM runs", "mirror list")
+    first.shell(f"holdfast vm start web --host {second.name} --wait 90")
+    within(60, "the disk has grown", lambda: str(40 << 20) in second.shell("virsh domblkinfo web vda | grep Capacity"), every=3)
 
 
 def another_partner(pair, first, second):
@@ -320,10 +335,12 @@ def another_partner(pair, first, second):
 
 
 def distant_statefile(pair, first, second):
-    pair.strike("tc qdisc add dev br-mgmt root netem delay 100ms", "tc qdisc del dev br-mgmt root")
-    primary_dies(pair, first, second)
-    pair.wait_until_protected()
-    secondary_dies(pair, second, first)
+    for host in first, second:
+        host.shell(f"""tc qdisc add dev eth0 root handle 1: prio bands 4 && tc qdisc add dev eth0 parent 1:4 netem delay 100ms
+            && tc filter add dev eth0 parent 1: protocol ip u32 match ip dst {pair.address} match ip protocol 6 0xff flowid 1:4""")
+    time.sleep(20)
+    for trial in link_is_cut, primary_dies:
+        play(pair, trial)
 
 
 def switch_reboots(pair, first, second):
@@ -353,8 +370,8 @@ def test_two_faults(pool):
 
 
 def test_the_operators_commands(pool):
-    play(Pair(pool), growth, back_to_a_file_and_on, maintenance_waits_for_the_resync, work_by_hand_while_off, old_copy_is_chosen,
-         copy_of_unknown_age_is_chosen)
+    play(Pair(pool), migration, maintenance_waits_for_the_resync, growth, back_to_a_file_and_on, work_by_hand_while_off, old_copy_is_chosen,
+         copy_of_unknown_age_is_chosen, new_statefile_and_key)
 
 
 def test_a_pair_among_three_hosts(pool):

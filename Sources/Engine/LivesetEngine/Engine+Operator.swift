@@ -36,8 +36,7 @@ extension Engine {
             guard life == .surveying || life == .joining else { return .wrongPhase }
             (isFormerLifeCleared, isPlaceProved) = (true, true)
             return .accepted
-        case .confirmDead(let host):
-            return confirm(host, .operatorConfirmed)
+        case .confirmDead(let host): return confirm(host, .operatorConfirmed)
         case .leave:
             guard life == .member else { return .wrongPhase }
             guard !hasGuests else { return .guestsRun }
@@ -83,8 +82,7 @@ extension Engine {
             return stop(hasLostDisk ? .guestDiskLost : .guestWriteHung, now: now, into: &orders)
         case .shutDown: return stop(.operatorRequest, isShutdown: true, now: now, into: &orders)
         case .linksLost(let areLost): hasNoLinks = areLost
-        case .spare(let host, true): spared.insert(host)
-        case .spare(let host, false): spared = spared.without(host)
+        case .spare(let host, let isOn): spared = isOn ? spared.union(HostSet(host)) : spared.without(host)
         case .restart(let isWanted): wantsRestart = isWanted
         case .gate(let isProved): gate.proof = isProved ? .holds : .lacking
         }

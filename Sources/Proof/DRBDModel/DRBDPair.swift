@@ -1,6 +1,6 @@
 package import ManagerAPI
 
-/// A model of one resource of DRBD 8.4 with protocol C and `fencing resource-and-stonith`; its sides are 0 and 1.
+/// A model of one resource of DRBD 8.4 with protocol C and `fencing resource-and-stonith`.
 ///
 /// The complete search and the simulator share it. test_mirrors.py plays the same events on real kernels.
 package struct DRBDPair: Hashable, Sendable {
@@ -71,7 +71,7 @@ package struct DRBDPair: Hashable, Sendable {
         // The manager takes it down before a peer connects.
         if self[own].link == .connecting { self[own].link = .off }
         if self[own].link == .off { self[own].peerDisk = .unknown }
-        tellPeers()
+        exchangeStates()
     }
 
     package mutating func loseVolume(_ own: Int) {
@@ -83,7 +83,7 @@ package struct DRBDPair: Hashable, Sendable {
     package mutating func leave(_ own: Int) {
         guard isLinked, self[own].isInSync, self[own].isPeerPrimary, !self[own].isPrimary else { return }
         (self[own].disk, sides[1 - own].isNewer) = (.outdated, true)
-        tellPeers()
+        exchangeStates()
         cut()
         for side in 0..<2 { noticeCut(side) }
     }
@@ -116,7 +116,7 @@ package struct DRBDPair: Hashable, Sendable {
             (self[side].link, self[side].isFrozen) =
                 isLinked ? (.connected, false) : (.off, self[side].isFrozen)
         }
-        tellPeers()
+        exchangeStates()
     }
 
     /// Begins a resync if one is needed; false if DRBD refuses the connection.
@@ -135,10 +135,10 @@ package struct DRBDPair: Hashable, Sendable {
         guard isLinked, self[own].disk == .inconsistent, self[own].peerDisk == .upToDate else { return }
         (self[own].disk, sides[own].hasAllWrites) = (.upToDate, sides[1 - own].hasAllWrites)
         for side in 0..<2 { (sides[side].isNewer, sides[side].hasCrashedAsPrimary) = (false, false) }
-        tellPeers()
+        exchangeStates()
     }
 
-    private mutating func tellPeers() {
+    private mutating func exchangeStates() {
         for side in 0..<2 where isLinked {
             (self[side].peerDisk, self[side].isPeerPrimary) = (self[1 - side].disk, self[1 - side].isPrimary)
         }
@@ -167,7 +167,7 @@ package struct DRBDPair: Hashable, Sendable {
     /// Returns whether the action has worked; `isOpen` says that an emulator has the device.
     @discardableResult
     package mutating func perform(_ action: MirrorAction, on own: Int, isOpen: Bool = false) -> Bool {
-        defer { tellPeers() }
+        defer { exchangeStates() }
         switch action {
         case .attach(let mayCreate):
             guard self[own].disk == .diskless, isLinked || self[own].link == .off && !self[own].isPrimary,

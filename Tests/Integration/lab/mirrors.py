@@ -13,7 +13,7 @@ from lab.gated_machines import UserModeHost
 from lab.machines import start_ganesha
 from lab.sites import DebianMachine
 
-MODULES = "drbd dm-mod hmac sha256_generic"
+MODULES = "drbd dm-mod sch_prio sch_netem cls_u32 hmac sha256_generic"
 LISTENER = """import socket, time
 line = socket.socket(type=socket.SOCK_DGRAM)
 line.bind(("", %d))
@@ -80,7 +80,7 @@ class ReportingGuest:
 
 
 class Pair:
-    """The pool of docs/start/two-hosts.md, with all default settings. Its hosts are user-mode kernels."""
+    """The pool of docs/start/two-hosts.md. Its hosts are user-mode kernels."""
 
     address, patience, programs = ADDRESS, 120, ("holdfast",)
 
@@ -91,6 +91,8 @@ class Pair:
         self.make_hosts(disks)
         self.web = ReportingGuest(site, "web", self.hosts[0], address=self.address)
         self.follow_the_page()
+        # The trials pull one plug after the other, and the pool would blame the VM.
+        self.hosts[0].shell("holdfast pool set host-crash-window=off")
         self.wait_until_protected()
 
     def make_hosts(self, disks):

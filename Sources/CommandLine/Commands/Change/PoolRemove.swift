@@ -42,6 +42,15 @@ struct PoolRemove: ParsableCommand {
                     + " migrate or release it first"
             )
         }
+        let mirrors = (try? changing.connection.ask(.manager, VMListCommand()))?.mirrors ?? []
+        if let mirror = mirrors.first(where: {
+            $0.isUsed && $0.state != .degraded && $0.copies.map(\.host).contains(host)
+        }) {
+            throw CommandFailure(
+                .refused,
+                "\(host) has a copy of a disk of '\(mirror.vm)'; move that first, with 'holdfast vm move-disk'"
+            )
+        }
         let emptying = isMember ? "The VMs of \(host) migrate to other hosts, and it leaves. Then it" : host
         let fall = changing.connection.forecast(without: host).map { " Afterwards \($0)." }
         try changing.announce(

@@ -1,4 +1,5 @@
 import ArgumentParser
+import DaemonAPI
 import LinuxPlatform
 import ManagerAPI
 import PoolModel
@@ -100,6 +101,7 @@ struct MirrorChoose: RequestCommand {
 
     func run() throws {
         var (choices, losses) = ([String: DiskMirror.Choice](), [String]())
+        let members = try connection.ask(.daemon, StatusCommand()).members
         for mirror in try connection.mirrors(of: name) {
             guard let own = mirror.copies.first(where: { $0.host == host }),
                 let other = mirror.copies.first(where: { $0.host != host })
@@ -109,7 +111,10 @@ struct MirrorChoose: RequestCommand {
                     "\(host) has no copy of \(mirror.device); see 'holdfast mirror list'"
                 )
             }
-            guard mirror.state == .split || own.obstacle != nil else { continue }
+            // Its host may be unable to read what the other has said last.
+            let isOtherAway = !members.contains(other.host)
+            guard mirror.state == .split || own.obstacle != nil || mirror.state == .degraded && isOtherAway
+            else { continue }
             choices[mirror.path] = .init(
                 id: .random(in: 1 ... .max),
                 host: host,
@@ -119,8 +124,8 @@ struct MirrorChoose: RequestCommand {
                 mirror.state == .split
                     ? "The copy of \(mirror.device) on \(other.host) will be overwritten. It \(use(other)), and that on"
                         + " \(host) \(use(own))."
-                    : "The copy of \(mirror.device) on \(host) was last known to be current \(age(own.equalAt)). The VM"
-                        + " loses all that it has written since."
+                    : "The copy of \(mirror.device) on \(host) was last equal to the other \(age(own.equalAt)). The VM"
+                        + " loses all that it has written only on \(other.host) since."
             )
         }
         guard !choices.isEmpty else {

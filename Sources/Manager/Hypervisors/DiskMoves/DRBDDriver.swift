@@ -25,7 +25,10 @@ package final class DRBDDriver: MirrorDriver, Sendable {
 
     package func devices() -> [String: MirrorDevice]? {
         guard var all = DRBD.devices() else { return nil }
-        for (path, device) in all { all[path]?.isSplit = DRBDResource.isSplit(path, device) }
+        for (path, device) in all {
+            all[path]?.isSplit = DRBDResource.isSplit(path, device)
+            all[path]?.bytes = DRBD.bytes(of: path)
+        }
         return all
     }
 

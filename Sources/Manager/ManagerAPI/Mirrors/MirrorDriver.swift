@@ -77,6 +77,8 @@ package struct MirrorDevice: Codable, Hashable, Sendable {
     package var isSplit = false
     /// How much of a resync is done, from 0 to 100; nil without one.
     package var resyncPercent: Int?
+    /// Its present size; nil if that is not known.
+    package var bytes: Int?
 
     package init() {}
 

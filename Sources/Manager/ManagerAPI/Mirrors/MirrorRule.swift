@@ -108,7 +108,7 @@ package struct MirrorRule: Sendable {
         return !isStale && !device.isFrozen && mayPromote
     }
 
-    private var mayPromote: Bool { device.isInSync && mayStart || isWriter && isPermitted }
+    private var mayPromote: Bool { device.isInSync && mayStart || isPermitted && (isWriter || isConnected) }
 
     /// What to do, the most urgent first.
     package var actions: [MirrorAction] {

@@ -25,6 +25,13 @@ package enum DRBD {
         } catch { return error.name == "ENOENT" ? [:] : nil }
     }
 
+    /// The size of a device that has its disk.
+    package static func bytes(of path: String) -> Int? {
+        SmallFile.firstLine(of: "/sys/block/drbd\(minor(of: path) ?? 0)/size").flatMap { Int($0) }.map {
+            $0 * 512
+        }
+    }
+
     /// Reads the text of /proc/drbd.
     static func devices(in text: String) -> [String: MirrorDevice] {
         var (devices, path) = ([String: MirrorDevice](), "")
@@ -46,7 +53,7 @@ package enum DRBD {
     static func require() throws(ToolFailure) {
         guard SmallFile.exists(setup) else { throw ToolFailure("drbd-utils is not installed") }
         guard SmallFile.exists("/sbin/lvm") else { throw ToolFailure("lvm2 is not installed") }
-        // The manager's unit may not load modules. Elsewhere, systemctl could reach a machine around this one.
+        // The manager's unit may not load modules. Elsewhere, systemctl could reach the machine around us.
         if !SmallFile.exists(status), SmallFile.firstLine(of: "/proc/1/comm") == "systemd" {
             _ = try? ProgramRun.tool("/bin/systemctl", ["start", "modprobe@drbd.service"])
         }

@@ -20,7 +20,6 @@ package struct DRBDResource: Sendable {
     private var name: String { "holdfast-\(minor)" }
     private var folder: String { "\(DRBD.runFolder)/\(minor)" }
     private var volume: String { "/dev/\(mirror.layout.volumeGroup)/\(name)" }
-    private var size: String { "--size=\(mirror.bytes / 512)s" }
 
     private static let fencing = "--fencing=resource-and-stonith"
     /// DRBD's defaults slow a resync to 250 KiB a second while the guest works.
@@ -45,10 +44,11 @@ package struct DRBDResource: Sendable {
         try ProgramRun.tool(DRBD.setup, arguments + more)
     }
 
-    private func metadata(_ command: String) throws {
+    @discardableResult
+    private func metadata(_ command: String...) throws -> String {
         try ProgramRun.tool(
             "/sbin/drbdmeta",
-            [minor, "v08", volume + "-meta", "flex-external", command, "--force"]
+            [minor, "v08", volume + "-meta", "flex-external", "--force"] + command
         )
     }
 
@@ -91,7 +91,7 @@ package struct DRBDResource: Sendable {
         return group
     }
 
-    /// Makes both volumes large enough; new metadata comes first, so that no crash leaves old over blank data.
+    /// Makes both volumes large enough; new metadata comes first, so no crash leaves old over blank data.
     private func provide(_ bytes: Int, in group: VolumeGroup, isBlank: Bool) throws {
         // DRBD's bitmap has one bit for 4 KiB.
         let metaBytes = (bytes >> 35 + 2) << 20
@@ -109,7 +109,11 @@ package struct DRBDResource: Sendable {
 
     package func extend(to bytes: Int) throws { try provide(bytes, in: group(), isBlank: false) }
 
-    package func resize() throws { try setup("resize", minor, size) }
+    package func resize() throws {
+        if DRBD.bytes(of: mirror.path) ?? .max < mirror.bytes {
+            try setup("resize", minor, "--size=\(mirror.bytes / 512)s")
+        }
+    }
 
     package func attach(mayCreate: Bool, discards: Bool = false) throws {
         // DRBD takes no disk into a device that was abandoned.
@@ -126,7 +130,25 @@ package struct DRBDResource: Sendable {
             try setup("new-minor", name, minor, "0")
         }
         try metadata("apply-al")
-        try setup("attach", minor, volume, volume + "-meta", "flexible", size, with: Self.diskOptions)
+        // It prints "last agreed size: 8790 KB (17580 sectors)", unless it is blank.
+        let line = try metadata("show-gi").split(separator: "\n").first { $0.hasPrefix("last agreed size") }
+        let agreed = line?.split(separator: "(").last.flatMap { Int($0.prefix(while: \.isNumber)) } ?? 0
+        func attach(sectors: Int) throws {
+            try setup(
+                "attach",
+                minor,
+                volume,
+                volume + "-meta",
+                "flexible",
+                "--size=\(sectors)s",
+                with: Self.diskOptions
+            )
+        }
+        // DRBD would cut a disk down to the size in an old export.
+        // It refuses one that its bitmap does not cover yet.
+        do { try attach(sectors: max(agreed, mirror.bytes / 512)) } catch  where agreed > 0 {
+            try attach(sectors: agreed)
+        }
     }
 
     package func remove() throws {
@@ -161,7 +183,12 @@ package struct DRBDResource: Sendable {
         if try device()?.link ?? .off != .off { try setup("disconnect", with: link + ["--force"]) }
     }
 
-    package func skipFirstSync() throws { try setup("new-current-uuid", minor, "--clear-bitmap") }
+    package func skipFirstSync() throws {
+        try setup("new-current-uuid", minor, "--clear-bitmap")
+        // A resync on this connection would end in a false split brain
+        // (findings/drbd-skipped-sync-splits.sh).
+        try setup("disconnect", with: link)
+    }
 
     // MARK: Roles
 
@@ -193,8 +220,12 @@ package struct DRBDResource: Sendable {
     }
 
     package func force() throws {
-        // A resync may have begun, and DRBD would also force half a copy.
-        try disconnect()
-        if try [.consistent, .outdated].contains(device()?.disk) { try setup("primary", minor, "--force") }
+        // `primary --force` would also take half a copy, and begins two generations,
+        // which ends in a split brain.
+        try down()
+        try metadata("apply-al")
+        // This sets only the flags "was up to date" and "peer is outdated".
+        try metadata("set-gi", ":::::1::::1")
+        try attach(mayCreate: false)
     }
 }

@@ -13,7 +13,7 @@ package enum MirrorFaults: String, Sendable {
         switch self {
         case .migrations: [.dropDisk, .replaceDisk, .disconnectByHand, .loseArea, .restartManager]
         case .areas: [.dropDisk, .replaceDisk, .disconnectByHand, .orderMigration]
-        case .disks: [.orderMigration, .loseArea, .restartManager]
+        case .disks: [.loseArea, .restartManager]
         case .all: []
         }
     }

@@ -4,12 +4,12 @@ import PoolModel
 /// Has the driver do this host's part of each move of disks ([OWN-6]).
 final class DiskMover: LoopPart {
     let shared: LoopState
-    private let mirrors: MirrorKeeper
+    private let mirrors: MirrorController
     private let reporter: GuestReporter
     /// What the driver was last given.
     private var moves: [DiskMove] = []
 
-    init(_ shared: LoopState, mirrors: MirrorKeeper, reporter: GuestReporter) {
+    init(_ shared: LoopState, mirrors: MirrorController, reporter: GuestReporter) {
         self.mirrors = mirrors
         self.shared = shared
         self.reporter = reporter

@@ -30,7 +30,7 @@ package final class ManagerLoop: LoopPart {
     private let reporter: GuestReporter
     private let homes: HomeController
     private let protector: Protector
-    private let mirrors: MirrorKeeper
+    private let mirrors: MirrorController
     private let startGuard: StartGuard
     private let follower: DefinitionFollower
     private let stalls: StallMonitor
@@ -82,7 +82,7 @@ package final class ManagerLoop: LoopPart {
         reporter = GuestReporter(shared, reader: reader)
         homes = HomeController(shared, reader: reader)
         protector = Protector(shared, homes: homes, reporter: reporter)
-        mirrors = MirrorKeeper(shared, drbd: drbd, homes: homes, reporter: reporter)
+        mirrors = MirrorController(shared, drbd: drbd, homes: homes, reporter: reporter)
         startGuard = StartGuard(shared, homes: homes, mirrors: mirrors, reporter: reporter)
         follower = DefinitionFollower(shared, homes: homes, copies: copies)
         stalls = StallMonitor(shared, inherited: copies?.inherited)

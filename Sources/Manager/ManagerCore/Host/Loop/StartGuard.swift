@@ -37,13 +37,13 @@ struct HandStart {
 final class StartGuard: LoopPart {
     let shared: LoopState
     private let homes: HomeController
-    let mirrors: MirrorKeeper
+    let mirrors: MirrorController
     private let reporter: GuestReporter
     private(set) var handStarts: [HandStart] = []
     /// By order: the reading after which this host would know of a start by hand.
     private var lookouts: [StartOrderID: UInt64] = [:]
 
-    init(_ shared: LoopState, homes: HomeController, mirrors: MirrorKeeper, reporter: GuestReporter) {
+    init(_ shared: LoopState, homes: HomeController, mirrors: MirrorController, reporter: GuestReporter) {
         self.mirrors = mirrors
         self.shared = shared
         self.homes = homes

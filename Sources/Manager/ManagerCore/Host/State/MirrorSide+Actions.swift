@@ -8,7 +8,10 @@ extension MirrorSide {
     {
         if finished != mirror.stage { finished = nil }
         if let wanted = mirror.choice, choice != wanted.id, mirror.stage != .removing {
-            if let action = action(toFollow: wanted, on: host) { return [action] }
+            if let action = action(toFollow: wanted, on: host) {
+                // The chosen copy may have been lost since, so it must have shown itself in this boot.
+                return action != .discard || device.isSplit && rule.peerHasData ? [action] : rule.actions
+            }
             choice = wanted.id
         }
         switch mirror.stage {

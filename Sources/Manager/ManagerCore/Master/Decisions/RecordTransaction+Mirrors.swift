@@ -21,6 +21,8 @@ extension RecordTransaction {
         let sides = status(of: mirror).sides
         let finished = sides.values.count { $0.finished == mirror.stage }
         if sides.values.count(where: { $0.choice == mirror.choice?.id }) == 2 { mirror.choice = nil }
+        // An export may be older than the last growth.
+        mirror.bytes = sides.values.compactMap(\.device.bytes).reduce(mirror.bytes, max)
         switch mirror.stage {
         case .ready: break
         case .creating: if sides.values.count(where: \.device.isInSync) == 2 { mirror.stage = .ready }
@@ -28,7 +30,7 @@ extension RecordTransaction {
             if let refusal = refusal(ofStage: mirror) {
                 (mirror.stage, mirror.growthFailure) = (.ready, refusal)
             } else if finished == 2 {
-                (mirror.stage, mirror.bytes) = (.resizing, bytes)
+                (mirror.stage, mirror.bytes) = (.resizing, max(bytes, mirror.bytes))
             }
         case .resizing: if finished > 0 { mirror.stage = .ready }
         case .removing: if finished == mirror.hosts.count(where: input.liveset.hosts.contains) { return nil }

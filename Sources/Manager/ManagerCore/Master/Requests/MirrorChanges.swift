@@ -13,9 +13,13 @@ extension GrowMirrorRequest: MasterRequest {
             return "\(mirror.device) has \(mirror.bytes >> 20) MiB already, and a disk never shrinks"
         }
         let status = transaction.status(of: mirror)
-        let obstacle =
-            status.state == .current ? transaction.record.user(of: mirror)?.diskMoveObstacle : status.words
-        return obstacle.map { "\(mirror.device) keeps its size, because it is \(status.state) now: \($0)" }
+        let vm = transaction.record.user(of: mirror)
+        let obstacle: String? =
+            status.state != .current
+            ? "it is \(status.state) (\(status.words))"
+            : vm?.needs?.disks?[path] == .read
+                ? "a snapshot lies over it; merge that first" : vm?.diskMoveObstacle
+        return obstacle.map { "\(mirror.device) keeps its size: \($0)" }
     }
 
     func acceptance(_ transaction: RecordTransaction) -> String { "the disk grows to \(bytes >> 20) MiB" }

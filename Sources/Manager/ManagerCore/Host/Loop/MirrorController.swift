@@ -2,7 +2,7 @@ import ManagerAPI
 import PoolModel
 
 /// Gives `MirrorRule` its facts for each mirror of this host, and carries out what it decides.
-final class MirrorKeeper: LoopPart {
+final class MirrorController: LoopPart {
     /// What this run of the manager knows of one mirror, besides its report.
     private struct Memory {
         var rule: MirrorRule?
