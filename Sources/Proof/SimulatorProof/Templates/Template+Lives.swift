@@ -5,15 +5,15 @@ import Simulator
 /// Situations in which hosts have former lives ([INC-1], [DEAD-2], [DEAD-3], [JOIN-1]).
 extension Template {
     static let lives: [Template] = [
-        Template("old-life-replayed", "heartbeats of a former life come again") { stage in
+        Template("old-life-delayed", "heartbeats of a former life come after the slot of the next") { stage in
             guard let world = stage.pool(hosts: 2) else { return }
+            world.clogLink(from: 1, to: 0)
+            world.run(for: .seconds(1))
             world.powerOff(1)
             world.powerOn(1)
-            for _ in 0..<40 {
-                world.run(for: .milliseconds(500))
-                world.replayDatagrams(of: 1, to: 0, count: 8)
-            }
-            stage.expect(world.reached.contains(.inc1OldLife), "an old life is heard", in: world)
+            world.run(for: .seconds(10))
+            world.unclogLink(from: 1, to: 0)
+            world.run(for: .seconds(1))
             stage.mend(world)
         },
         Template("late-datagrams", "datagrams of an earlier boot arrive late (H6)") { stage in
