@@ -103,6 +103,7 @@ package struct LibvirtHome: Sendable {
         """
         stdio_handler = "file"
         cgroup_controllers = []
+        cgroup_device_acl = ["/dev/null", "/dev/full", "/dev/zero", "/dev/random", "/dev/urandom", "/dev/ptmx"]
         max_core = 0
         security_driver = "none"
         \(neighbours.isEmpty ? "migration_address = \"\(address)\"\nmigration_host = \"\(address)\"" : "")
@@ -139,6 +140,12 @@ package struct LibvirtHome: Sendable {
         cp /etc/hosts /run/libvirt/hosts
         echo '\(address) \(neighbours.joined(separator: " "))' >>/run/libvirt/hosts
         mount --bind /run/libvirt/hosts /etc/hosts
+        # The guests are emulated. With a /dev/kvm that only root may open, libvirt would probe QEMU again
+        # at each call, and a start would take 20 s. cgroup_device_acl leaves the hidden device out.
+        if [ -e /dev/kvm ]; then
+            touch /run/libvirt/no-kvm
+            mount --bind -o ro /run/libvirt/no-kvm /dev/kvm
+        fi
         hostname \(host)
         exec /usr/sbin/libvirtd --listen --config /etc/libvirt/libvirtd.conf --pid-file /run/libvirt/libvirtd.pid
 
