@@ -88,7 +88,7 @@ gzip -9n %{buildroot}%{_mandir}/man?/*
 packaging/licences.sh %{binaries} >third-party-notices
 for part in ceph cockpit; do sed 's|^|/|' packaging/debian/holdfast-$part.install >$part.files; done
 packaging/unclaimed.sh %{buildroot} packaging/debian/holdfast-*.install >unclaimed
-sed 's|^|/|; s|^/etc/ssh/|%%config(noreplace) &|; s|^/etc/holdfast/|%%config(noreplace) &|; s|/man/man.*|&*|' unclaimed >main.files
+sed 's|^|/|; s|^/etc/ssh/|%%config(noreplace) &|; s|^/etc/ufw/|%%config(noreplace) &|; s|^/etc/holdfast/|%%config(noreplace) &|; s|/man/man.*|&*|' unclaimed >main.files
 # The package also owns the folders that have its name.
 (cd %{buildroot} && find . -type d -path '*holdfast*' ! -path '*/cockpit/*' -printf '%%%%dir /%%P\n') >>main.files
 

@@ -19,9 +19,13 @@ units_folder=$destdir${UNIT_DIRECTORY:-$prefix/lib/systemd/system}
 install_program=(install -m 755)
 [ -n "${KEEP_SYMBOLS:-}" ] || install_program+=(-s)
 sample=$destdir$sysconfdir/holdfast/holdfast.toml.sample
-# libvirt and ssh look nowhere else, whatever SYSCONFDIR is.
+# libvirt, ssh and ufw look nowhere else, whatever SYSCONFDIR is.
 hook=$destdir/etc/libvirt/hooks/qemu.d/holdfast
 ssh_settings=$destdir/etc/ssh/ssh_config.d/holdfast.conf
+ufw_profile=$destdir/etc/ufw/applications.d/holdfast
+# firewalld reads only /usr/lib and /etc.
+firewalld_service=$destdir/etc/firewalld/services/holdfast.xml
+[ "$prefix" != /usr ] || firewalld_service=$root/lib/firewalld/services/holdfast.xml
 
 completion_path() {  # SHELL
     case $1 in
@@ -75,6 +79,8 @@ install_files() {
     install -D -m 755 integrations/libvirt/holdfast "$hook"
     install -D -m 644 integrations/ssh/holdfast.conf "$ssh_settings"
     install -D -m 755 -t "$root/libexec/holdfast" integrations/drbd/drbd-handler
+    install -D -m 644 integrations/firewall/holdfast.ufw "$ufw_profile"
+    install -D -m 644 integrations/firewall/holdfast.xml "$firewalld_service"
     install -D -m 755 packaging/package-step "$root/libexec/holdfast/package-step"
     install -D -m 644 systemd/sysusers.d/holdfast.conf "$root/lib/sysusers.d/holdfast.conf"
     # Every alert links to its section of alerts.md, wherever a distribution puts the other documents.
@@ -120,7 +126,7 @@ remove_files() {
     for file in docs/reference/man/*.[1-8]; do rm -f "$root/share/man/man${file##*.}/$(basename "$file")"; done
     rm -f "$root"/share/holdfast/{holdfast.rules.yml,holdfast.dashboard.json,alerts.md}
     rmdir "$root/share/holdfast" 2>/dev/null || true
-    rm -f "$sample" "$hook" "$ssh_settings"
+    rm -f "$sample" "$hook" "$ssh_settings" "$ufw_profile" "$firewalld_service"
 }
 
 case $verb in
