@@ -34,9 +34,9 @@ def test_rules_hold_through_a_failure_and_are_mended(pool):
     for words in ("status",), ("pool", "check", "--vms"), ("rule", "list"):
         pool.refuses("rule 'names' requires its VMs on different hosts", *words)
     within(30, "the broken rule is alerted", lambda: pool.alerted("rule-broken", "'names'"))
-    moves = pool.ask("pool", "rebalance", "--dry-run")["moves"]
+    moves = pool.ask("pool", "rebalance", "--mend-only", "--dry-run")["moves"]
     assert len(moves) == 1 and set(places(pool).values()) == {"lab1"}
-    pool.holdfast("pool", "rebalance", timeout=120)
+    pool.holdfast("pool", "rebalance", "--mend-only", timeout=120)
     pool.holdfast("rule", "list")
     pool.refuses("keeps them apart", "vm", "migrate", moves[0]["vms"][0], "--host", "lab1")
     pool.refuses("stays down", "host", "what-if", "south")

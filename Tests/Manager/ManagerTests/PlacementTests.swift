@@ -260,6 +260,27 @@ struct PlacementTests {
         #expect(lab.pool.place("a") == 0)
     }
 
+    @Test("rebalancing fills an empty host, unless that costs a rule or the room for a failure")
+    func eveningOut() throws {
+        func moves(_ lab: RunningPool, evensOut: Bool = true) throws -> [String] {
+            let plan = try PoolQuestion(lab.saved).rebalancing(failures: 0, evensOut: evensOut)
+            return plan.moves.map { "\($0.vms.joined()) \($0.host)" }
+        }
+        var lab = RunningPool([
+            "a": (0, 100), "b": (0, 100), "c": (0, 100), "d": (1, 100), "e": (1, 100), "f": (1, 100),
+        ])
+        #expect(try moves(lab) == ["a lab3", "d lab3"])
+        #expect(try moves(lab, evensOut: false).isEmpty)
+        lab.ask(
+            .rule(PlacementRule("near", .hosts, vms: ["a", "b", "c"], hosts: ["lab1": 0], isRequired: false))
+        )
+        #expect(try moves(lab) == ["d lab3"])
+        #expect(try moves(RunningPool(["a": (0, 100), "b": (1, 100)])).isEmpty)
+        // Only the empty host has room for the large VM.
+        lab = RunningPool(["big": (0, 600), "c": (2, 450), "d": (2, 450)])
+        #expect(try moves(lab).isEmpty)
+    }
+
     @Test("rebalancing finds the fewest migrations, also if one only makes room")
     func rebalancing() throws {
         func moves(_ lab: RunningPool, failures: Int = 0) throws -> [String] {

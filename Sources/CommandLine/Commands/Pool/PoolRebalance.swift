@@ -7,10 +7,11 @@ import ManagerAPI
 struct PoolRebalance: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "rebalance",
-        abstract: "Mend broken rules and restore the failures to tolerate, with the fewest migrations.",
+        abstract: "Migrate VMs to mend broken rules, to make room for failures, and to even out memory.",
         discussion: """
             Required rules come first, then dead uplinks, then the failures to tolerate, then preferred rules. \
-            The command does not even out the load. In a large pool it may make more migrations than needed.
+            Last, up to 200 migrations move VMs from full hosts to emptier ones, such as a repaired host. Those \
+            break no rule, and keep the room for failures. The load of the processors does not count.
 
             It migrates one VM or group at a time, and stops at the first failure. The pool goes on if this \
             command is interrupted; 'holdfast vm migrate --cancel' ends it. \
@@ -21,6 +22,7 @@ struct PoolRebalance: RequestCommand {
     )
 
     @Flag(help: "Show the migrations, and change nothing.") var dryRun = false
+    @Flag(help: "Only mend rules and the room for failures; do not even out memory.") var mendOnly = false
     @OptionGroup var asker: Operator
     @OptionGroup var waiting: Waiting
     @OptionGroup var connection: Connection
@@ -35,7 +37,10 @@ struct PoolRebalance: RequestCommand {
                 "the pool is not active, so no VM can migrate; see 'holdfast status'"
             )
         }
-        let plan = try PoolQuestion(report.pool).rebalancing(failures: report.failuresToTolerateNow ?? 0)
+        let plan = try PoolQuestion(report.pool).rebalancing(
+            failures: report.failuresToTolerateNow ?? 0,
+            evensOut: !mendOnly
+        )
         try output.show(plan) { ink in
             let moves = plan.moves.map {
                 "\(ink.strong($0.vms.joined(separator: ", "))) to \($0.host): \($0.reason)"

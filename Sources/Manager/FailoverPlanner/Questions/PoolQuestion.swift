@@ -32,15 +32,17 @@ package struct PoolQuestion {
     }
 
     /// The fewest migrations found that mend rules, leave dead uplinks and restore `failures`.
-    package func rebalancing(failures: Int) -> Rebalancing {
-        Rebalancer(now, failures: failures, budget: 1_500_000).plan()
+    ///
+    /// With `evensOut`, further migrations then even out the use of memory.
+    package func rebalancing(failures: Int, evensOut: Bool = true) -> Rebalancing {
+        Rebalancer(now, failures: failures, budget: 1_500_000).plan(evensOut: evensOut)
     }
 
     /// The first step of `rebalancing`, if only these VMs may migrate; nil if there is none.
     package func improvement(among vms: Set<String>, failures: Int) -> Rebalancing.Move? {
         var rebalancer = Rebalancer(now, failures: failures, budget: 200_000)
         (rebalancer.work, rebalancer.movable) = (600_000, vms)
-        return rebalancer.plan().moves.first
+        return rebalancer.plan(evensOut: false).moves.first
     }
 
     /// The answer, for `failures` more failures.

@@ -71,7 +71,8 @@ struct Rebalancer {
         return state
     }
 
-    func plan() -> Rebalancing {
+    /// With `evensOut`, further migrations then even out the use of memory.
+    func plan(evensOut: Bool) -> Rebalancing {
         let start = start
         var best = search(from: start)
         if best.score > Score() {
@@ -80,12 +81,17 @@ struct Rebalancer {
             if state.cost > 0 { state = search(from: state) }
             if (state.score, state.cost) < (best.score, best.cost) { best = state }
         }
+        var moves = moves(of: best, from: start)
+        if evensOut { best = evened(best) }
+        moves += best.steps.dropFirst(moves.count).map {
+            Rebalancing.Move(vms: $0.vms, host: pool.name($0.host), reason: "to even out memory")
+        }
         var remaining = rules.broken(usable: pool.load.alive) { place($0, best) }.map(\.text)
         remaining += cutOff(best).map { "\($0) has no uplink on its host" }
         if best.score.failures > 0 {
             remaining.append("the pool cannot tolerate \(PoolAnswer.Explanation.words(failures))")
         }
-        return Rebalancing(moves: moves(of: best, from: start), remaining: remaining)
+        return Rebalancing(moves: moves, remaining: remaining)
     }
 
     // MARK: Searching
@@ -154,6 +160,60 @@ struct Rebalancer {
         }
     }
 
+    // MARK: Evening out
+
+    /// Moves VMs off the fullest hosts, at most 200 times, and each VM at most once.
+    ///
+    /// An even pool has smaller gaps for large VMs. So a step must keep the room for the configured failures,
+    /// and for up to two failures if the pool has that room now.
+    private func evened(_ start: State) -> State {
+        var (state, work) = (start, 10 * work)
+        let wanted = max(failures, min(2, pool.load.alive.count - 1))
+        let kept = toleratedFailures(state, upTo: wanted, &work)
+        // A VM that waits for a host needs the room more.
+        guard kept >= 0 else { return state }
+        steps: for _ in 0..<200 {
+            let before = ruleScore(state)
+            for source in pool.load.alive.sorted(by: { share($0, state) > share($1, state) }) {
+                for next in reliefs(of: source, state) {
+                    work -= 100 + 30 * rules.rules.count
+                    guard work > 0 else { return state }
+                    let score = ruleScore(next)
+                    guard score.required <= before.required, score.uplinks <= before.uplinks,
+                        score.preferred <= before.preferred,
+                        toleratedFailures(next, upTo: kept, &work) == kept
+                    else { continue }
+                    state = next
+                    continue steps
+                }
+            }
+            break
+        }
+        return state
+    }
+
+    /// The states after one migration off `source`, the most even first.
+    ///
+    /// The destination must stay a tenth below the present share of `source`, or the gain is too small.
+    private func reliefs(of source: HostIndex, _ state: State) -> [State] {
+        let limit = 0.9 * share(source, state)
+        guard pool.load.alive.contains(where: { share($0, state) < limit }) else { return [] }
+        let names = vms.keys.filter { state.moved[$0] == nil && pool.places[$0] == source }
+        var found: [(state: State, peak: Double, target: Double)] = []
+        for name in names.sorted(by: isLarger) {
+            for next in successors(of: name, state) {
+                guard let host = next.steps.last?.host, share(host, next) < limit else { continue }
+                found.append((next, max(share(source, next), share(host, next)), share(host, next)))
+            }
+        }
+        return found.sorted { ($0.peak, $0.target) < ($1.peak, $1.target) }.map(\.state)
+    }
+
+    /// The part of a host's memory that is in use, from 0 to 1.
+    private func share(_ host: HostIndex, _ state: State) -> Double {
+        1 - Double(state.free[host.row]) / Double(max(1, pool.hosts[host.row].memoryTotalBytes))
+    }
+
     // MARK: Judging
 
     private func place(_ vm: String, _ state: State) -> HostIndex? { state.moved[vm] ?? pool.places[vm] }
@@ -191,15 +251,20 @@ struct Rebalancer {
 
     private func missingFailures(_ state: State, _ work: inout Int) -> Int {
         guard failures > 0 || !pool.load.homeless.isEmpty else { return 0 }
+        return failures - toleratedFailures(state, upTo: failures, &work)
+    }
+
+    /// Returns -1 if a VM has no host even without a failure.
+    private func toleratedFailures(_ state: State, upTo limit: Int, _ work: inout Int) -> Int {
         let load = pool.load(moving: state.moved, free: state.free)
         work -= 100 + 4 * load.vms.count
-        for wanted in (0...failures).reversed() {
+        for wanted in (0...limit).reversed() {
             var search = ToleranceSearch(budget: budget, mayFail: load.alive)
             let verdict = search.verdict(load, failures: wanted)
             work -= budget - search.budget
-            if verdict == .holds { return failures - wanted }
+            if verdict == .holds { return wanted }
         }
-        return failures + 1
+        return -1
     }
 
     private func moves(of goal: State, from start: State) -> [Rebalancing.Move] {
