@@ -120,6 +120,10 @@ package struct VMWhyReport: Codable, Sendable, Equatable {
     package var proofs: [CertificateReport] = []
     /// For each host, why it does or does not run the VM.
     package var hosts: [String: String] = [:]
+    /// The VM's disks, by path or network address; nil if they are not known.
+    package var disks: [String]?
+    /// The VM's bridges and libvirt networks; nil if they are not known.
+    package var networks: [String]?
     /// The ledger's lines about it, oldest first.
     package var ledger: [LedgerEntry] = []
 

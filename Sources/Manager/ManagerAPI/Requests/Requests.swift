@@ -20,6 +20,7 @@ extension AnyRequest {
         "register": Registration.self,
         "remove": RemoveRequest.self,
         "removeMirror": RemoveMirrorRequest.self,
+        "restart": RestartRequest.self,
         "restore": PoolBackup.self,
         "sequence": SequenceRequest.self,
         "set": VMSettingsChange.self,
@@ -62,6 +63,21 @@ package struct StopRequest: Request {
 
     package init(name: String, isForced: Bool = false) {
         self.name = name
+        self.isForced = isForced
+    }
+}
+
+/// Shuts a running VM down, and starts it again.
+package struct RestartRequest: Request {
+    package var name: String
+    /// The `VMReport.orderID` of the run that is to end, so that a late request cannot end a later one.
+    package var orderID: String?
+    /// The guest gets no time to shut down.
+    package var isForced: Bool
+
+    package init(name: String, orderID: String?, isForced: Bool = false) {
+        self.name = name
+        self.orderID = orderID
         self.isForced = isForced
     }
 }

@@ -49,8 +49,10 @@ package struct StartOrder: Codable, Hashable, Sendable {
     package var isRunning = false
     /// The incoming migration; nil for a normal start, and once the guest runs.
     package var arrival: Arrival?
-    /// Its host shuts down and the VM does not migrate, so the guest is stopped.
+    /// The guest is stopped and started again: for `vm restart`, or in place of a migration.
     package var mustStop: Bool?
+    /// Set beside `mustStop` if the operator has asked for the restart.
+    var restart: RestartManner?
     /// How long it may take to shut down then, in seconds; nil for the pool's `stop-grace`.
     package var graceSeconds: Int?
     /// When the operator last asked to start the VM while it had this order, in seconds since 1970.
@@ -116,4 +118,9 @@ extension GuestSpec {
         // Every earlier order is released, which takes the proof that its guest is gone.
         if vm.startOrders.count == 1, !order.isRunning { formerClients.ended = vm.diskClients ?? [] }
     }
+}
+
+/// How `vm restart` ends a guest.
+enum RestartManner: String, Codable, Sendable {
+    case graceful, forced
 }

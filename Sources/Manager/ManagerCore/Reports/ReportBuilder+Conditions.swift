@@ -183,6 +183,9 @@ extension ReportBuilder {
         var state = vm.note
         switch vm.startOrders.first.map({ transaction.evidence.standing(of: $0, on: vm) }) {
         case .running(let guest) where guest.state == .running || guest.state == .leaving: return nil
+        case .running(let guest)
+        where guest.state == .stopping && guest.error == nil && vm.startOrders[0].restart != nil:
+            return vm.condition(.vmInLine, ["state": "shuts down for a restart"])
         case .unknown(let reason): state = reason
         default: break
         }

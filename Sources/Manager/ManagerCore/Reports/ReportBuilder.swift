@@ -164,6 +164,8 @@ package struct ReportBuilder {
         guard let record, let entry = record.vm(name) else { return nil }
         var report = VMWhyReport()
         report.vm = vm(entry)
+        report.disks = entry.needs.map { $0.disks?.keys.sorted() ?? $0.storages }
+        report.networks = entry.needs?.networks
         report.sentences = sentences(entry, time) + warnings()
         report.proofs = entry.startOrders.first?.proofs ?? entry.release?.proofs ?? []
         for row in liveset.rows { report.hosts[self.name(row)] = place(entry, row, record) }

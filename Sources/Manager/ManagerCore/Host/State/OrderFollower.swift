@@ -185,12 +185,13 @@ package struct OrderFollower: Sendable {
             guard let vm = record.vm(of: listed.guest), let order = startOrder(on: vm),
                 !vm.isWantedOn || order.mustStop == true, listed.guest.orderID != nil || !hasEnded(order)
             else { return nil }
-            if vm.isStopForced {
+            if vm.isStopForced || order.restart == .forced {
                 return .kill(vm: listed.guest.id, why: "the operator stops it by force")
             }
             guard listed.guest.state != .stopping else { return nil }
             let grace = order.graceSeconds ?? record.settings.stopGraceSeconds
-            let why = vm.isWantedOn ? "this host is being emptied" : "the operator stops it"
+            let why =
+                vm.isWantedOn && order.restart == nil ? "this host is being emptied" : "the operator stops it"
             return .stop(vm: listed.guest.id, graceSeconds: grace, why: why)
         }
     }

@@ -134,7 +134,7 @@ extension RestartDecider {
             )
         case .stopped:
             var release = OrderRelease(cause: .requested, host: startOrder.host, text: text)
-            if startOrder.mustStop == true {
+            if startOrder.mustStop == true, startOrder.restart == nil {
                 // A host to which it could not migrate may well start it.
                 pacing.forgive(vm.name)
                 release.cause = .moved

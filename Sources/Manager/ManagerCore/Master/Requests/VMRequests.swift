@@ -196,6 +196,52 @@ extension StopRequest: MasterRequest {
     }
 }
 
+extension RestartRequest: MasterRequest {
+    var subject: String? { name }
+    var words: String { isForced ? "restart it by force" : "restart it" }
+
+    func refusal(_ transaction: RecordTransaction) -> String? {
+        guard transaction.isActive else {
+            return "the pool is \(transaction.input.liveset.poolState.rawValue), not active"
+        }
+        guard let vm = transaction.record.vm(name), vm.isWantedOn, let order = vm.startOrders.first,
+            order.isRunning
+        else { return "'\(name)' does not run; 'holdfast vm start \(name)' starts it" }
+        guard !vm.isMoving, vm.diskMove?.isOpen != true else {
+            return "'\(name)' or its disks are being moved; restart it when 'holdfast vm list' shows the end"
+        }
+        guard "\(order.orderID)" == orderID else {
+            return
+                "'\(name)' has restarted or migrated since you asked; ask again if it still needs a restart"
+        }
+        return vm.holds.reason.map { "'\(name)' keeps running, because it would not start again: \($0)" }
+    }
+
+    func acceptance(_ transaction: RecordTransaction) -> String {
+        if isForced { return "it is being stopped by force, and then starts again" }
+        let grace = transaction.record.settings.stopGraceSeconds
+        return "it is asked to stop, is stopped after \(grace) s, and then starts again"
+    }
+
+    /// The VM stays wanted, so no failure of a host or a terminal between stop and start can leave it off.
+    func apply(to record: inout PoolRecord, by _: String, wallSeconds: Int64) {
+        record.update(name) { entry in
+            guard let host = entry.startOrders.first?.host else { return }
+            entry.homeHost = host
+            entry.isStopForced = false
+            entry.startOrders[0].mustStop = true
+            entry.startOrders[0].restart = isForced ? .forced : .graceful
+        }
+    }
+
+    func progress(_ transaction: RecordTransaction) -> RequestProgress {
+        guard let order = transaction.record.vm(name)?.startOrders.first, "\(order.orderID)" == orderID else {
+            return StartRequest(name: name).progress(transaction)
+        }
+        return RequestProgress(.working, "shuts down on \(transaction.name(order.host))", of: 3)
+    }
+}
+
 extension RemoveRequest: MasterRequest {
     var subject: String? { name }
     var words: String { "take it out of the pool" }
