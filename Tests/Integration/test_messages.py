@@ -16,8 +16,8 @@ from lab.schemas import Schemas
 LINES = """
 status; status --verbose; why lab1; why web; events --last 3; metrics
 vm list; history; vm protect web; vm release none; vm test-failover web; vm set web order=0 --wait 2; vm start web --wait 2; vm stop none
-vm move-disk none --to /srv; vm move-disk web --cancel --wait 2
 mirror list; mirror grow web --size 1GiB; mirror choose web --host lab1; mirror remove /dev/drbd1
+vm show web; vm restart none; vm move-disk none --to /srv; vm move-disk web --cancel --wait 2
 vm migrate none; vm remove web; vm allow-start web; rule list; rule add apart none other --apart; rule remove none
 host list; host maintenance on --dry-run; host what-if lab1; host set lab1 rack= --wait 2
 host fence lab1; host confirm-dead lab1 --by test; host confirm-off lab1; host clear-hold-out
@@ -175,7 +175,7 @@ def test_every_command_in_every_state(pool):
     within(60, "its VM has migrated back", lambda: pool.vm("web")["note"] == "runs on lab3")
 
     pool.power_off("lab3")
-    walk.reach(r"lab3 +0 +off.*lab3 stopped answering .*at [\d:]{8} UTC. After \d+ s the pool went on without it. web restarted on lab", on="lab1")
+    walk.reach(r"lab3 +0 +off.*lab3 stopped answering .*at [\d:]{8} \S+\. After \d+ s the pool went on without it. web restarted on lab", on="lab1")
     pool.fault("cut-network", "lab3", "--silent")
     pool.power_on("lab3")
     walk.through("joining")

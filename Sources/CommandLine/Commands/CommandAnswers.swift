@@ -24,6 +24,8 @@ package enum CommandAnswers {
         add(WhyHost.Explanation.self, "why")
         add(VMWhyReport.self, "why")
         add(VMListReport.self, "vm list")
+        add(VMDetails.self, "vm show")
+        add(RequestStatus.self, "vm restart")
         add(HistoryReport.self, "history")
         add(PoolReboot.Plan.self, "pool reboot")
         add(RequestStatus.self, "pool reboot")

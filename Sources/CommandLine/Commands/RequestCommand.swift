@@ -48,8 +48,10 @@ extension RequestCommand {
     }
 
     /// Prints the request's status, and fails if it is still pending after the wait.
-    func conclude(_ status: RequestStatus) throws(CommandFailure) {
-        try output.show(status) { _ in status.message }
+    func conclude(_ status: RequestStatus, label: String = "") throws(CommandFailure) {
+        var shown = status
+        shown.message = label + status.message
+        try output.show(shown) { _ in shown.message }
         if waiting.wait > 0 { try status.requireAnswer() }
     }
 }
@@ -119,6 +121,7 @@ extension Connection {
         _ request: some Request,
         for limit: TimeSpan,
         _ output: Output,
+        label: String = "",
         advice: String,
         until isEnough: (RequestProgress) -> Bool = { _ in false }
     )
@@ -132,7 +135,7 @@ extension Connection {
                 progress = fresh
                 guard progress.state != .failed else { throw CommandFailure(.refused, progress.message) }
                 let parts = ProgressBar.bar(progress.doneCount, of: progress.partCount) + "  "
-                bar.show((progress.partCount > 0 ? parts : "") + progress.message)
+                bar.show((progress.partCount > 0 ? parts : "") + label + progress.message)
                 if progress.state == .done || isEnough(progress) { return }
                 if progress.state == .working { workedAt = elapsed }
             }

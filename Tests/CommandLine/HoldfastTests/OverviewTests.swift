@@ -152,12 +152,16 @@ struct OverviewTests {
         #expect(overview.headline == "Protection is reduced" && overview.hosts[0].state == "link down")
     }
 
+    private func clock(_ seconds: Int64) -> String {
+        "\(LocalTime(seconds).clock) \(LocalTime(seconds).zone)"
+    }
+
     @Test("the loss of a host is told as it goes on")
     mutating func incident() throws {
         #expect(overview.incident == nil)
         (report.hosts[2].isHeard, report.hosts[2].isStorageLive) = (false, false)
         report.hosts[2].heartbeatAgeMilliseconds = 29_000
-        let start = "lab3 stopped answering at 10:46:11 UTC."
+        let start = "lab3 stopped answering at \(clock(38_771))."
         #expect(overview.incident == start + " Its VMs wait until it is fenced.")
         #expect(overview.vms.hasPrefix("0 of 1") && overview.tolerance == nil)
 
@@ -193,14 +197,14 @@ struct OverviewTests {
         pool.ledger?.outages = [outage]
         #expect(
             overview.incident
-                == "web was down for 4 s, beginning at 10:46:12 UTC: it crashed on lab3; restarted on lab3."
+                == "web was down for 4 s, beginning at \(clock(38_772)): it crashed on lab3; restarted on lab3."
         )
     }
 
     @Test("a host tells of its own failure, although it ran no VM")
     mutating func ownFailure() {
         pool.events[0].name = "former-life"
-        #expect(overview.incident == "lab1 came back from its latest failure at 10:45:00 UTC.")
+        #expect(overview.incident == "lab1 came back from its latest failure at \(clock(38_700)).")
     }
 
     @Test("clause ids go, and names and addresses stay")

@@ -88,6 +88,15 @@ struct PoolAuditTests {
         #expect(found(mixed) == ["mixed-versions"])
     }
 
+    @Test("a host with one cable is not also warned of its one network")
+    func oneWarning() {
+        var report = AuditReport()
+        let networks = ["lab1", "lab2"].map { Condition(.oneNetwork, .host($0)) }
+        report.take(networks + [Condition(.oneCable, .host("lab1"), ["port": "eth0"])], ignoring: [])
+        #expect(report.findings.count == 2)
+        #expect(report.findings.first { $0.code == .oneNetwork }?.hosts == ["lab2"])
+    }
+
     @Test("networks and storage on one port are single points of failure, and a bond is not one cable")
     func cables() {
         let vlans = audit(results: { $0[0].networks[1].ports = ["eth0"] })

@@ -27,9 +27,34 @@ struct TextTests {
         #expect(Holdfast.nearestCommand(to: ["banana"]) == nil)
     }
 
-    @Test("a point in time is shown in UTC with milliseconds")
-    func instants() {
-        #expect(TimeText.instant(wallMilliseconds: 1_767_225_601_250) == "2026-01-01 00:00:01.250Z")
+    @Test("a point in time is shown in the local zone, in which a day begins too")
+    func instants() throws {
+        let midnight = try SinceOption.seconds("2026-01-01", now: 0)
+        let local = LocalTime(midnight)
+        #expect(midnight + local.offsetSeconds == 1_767_225_600)
+        #expect(
+            TimeText.instant(wallMilliseconds: midnight * 1000 + 1050)
+                == "2026-01-01 00:00:01.050 \(local.zone)"
+        )
+        #expect(try SinceOption.seconds("today", now: midnight + 86_399) == midnight)
+        #expect(try SinceOption.seconds("yesterday", now: midnight + 86_400) == midnight)
+        #expect(TimeText.localized("at 2026-01-01T00:00:00Z: Z") == "at \(TimeText.second(1_767_225_600)): Z")
+    }
+
+    @Test("a step is shown once, although its figures change")
+    func steps() throws {
+        var bar = ProgressBar(try Output.parse(["--json"]))
+        let texts = ["waits for 0.9 s", "waits for 1 s", "joins", "waits for 12.1 s"]
+        let shown = texts.filter { bar.show(step: $0, done: 1, of: 4) }
+        #expect(shown == ["waits for 0.9 s", "joins"])
+    }
+
+    @Test("vm set takes names, and then settings")
+    func namesAndSettings() {
+        #expect((try? VMSet.parse(["a", "b", "order=1", "ready="])) != nil)
+        for words in [["a", "b"], ["order=1"], ["a", "order=1", "b"]] {
+            #expect((try? VMSet.parse(words)) == nil)
+        }
     }
 
     @Test("columns are as wide as their widest cell, and the last one has no blanks behind it")

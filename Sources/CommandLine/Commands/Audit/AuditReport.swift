@@ -19,7 +19,11 @@ struct AuditReport: Codable {
 
     /// Takes the conditions as findings, and leaves out those with these codes.
     mutating func take(_ conditions: [Condition], ignoring codes: [Condition.Code]) {
-        let all = ConditionReport.all(of: conditions)
+        // One cable for everything includes one heartbeat network, and has the same remedy.
+        let cabled = conditions.filter { $0.code == .oneCable }.map(\.subject)
+        let all = ConditionReport.all(
+            of: conditions.filter { $0.code != .oneNetwork || !cabled.contains($0.subject) }
+        )
         findings = all.filter { !codes.contains($0.code) }
         ignoredCount = all.count - findings.count
     }

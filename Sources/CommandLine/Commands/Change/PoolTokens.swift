@@ -44,7 +44,7 @@ struct PoolTokens: ParsableCommand {
                 )
             }
             try output.show(CommandAnswers.Tokens(tokens: entries)) { ink in
-                var table = TextTable(["ID", "STATE", "EXPIRES (UTC)", "USES", "USED BY"])
+                var table = TextTable(["ID", "STATE", "EXPIRES", "USES", "USED BY"])
                 for entry in entries {
                     let cells = [
                         entry.id, entry.state.rawValue, TimeText.minute(entry.expiresAtUnixSeconds),
@@ -160,7 +160,7 @@ struct NewToken {
         ) { _ in
             let hosts = record.limit == 1 ? "the next host" : "up to \(record.limit ?? 0) further hosts"
             return "\n'holdfast pool tokens new' makes another token. Run this on \(hosts), before"
-                + " \(TimeText.minute(record.expiresAt)) UTC:\n\(command)"
+                + " \(TimeText.minute(record.expiresAt)):\n\(command)"
         }
     }
 }

@@ -68,8 +68,8 @@ struct PoolPoller {
         daemon = connection.client(of: .daemon)
         manager = connection.client(of: .manager)
         lists = slow?.client(of: .manager) ?? manager
-        daemonEvents = EventStream(of: .daemon, connection, from: 0)
-        managerEvents = EventStream(of: .manager, connection, from: 0)
+        daemonEvents = EventStream(of: .daemon, connection)
+        managerEvents = EventStream(of: .manager, connection)
     }
 
     mutating func refreshManager() {

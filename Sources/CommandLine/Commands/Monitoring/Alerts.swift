@@ -45,7 +45,7 @@ struct AlertsStatus: ParsableCommand {
         var table = TextTable(["RECEIVER", "TYPE", "SENT", "FAILED", "WAITING", "LAST SENT", "TROUBLE"])
         for receiver in report.receivers {
             let last =
-                receiver.lastSentWallSeconds.map { TimeText.instant(wallMilliseconds: $0 * 1000) } ?? "never"
+                receiver.lastSentWallSeconds.map { TimeText.second($0) } ?? "never"
             let cells = [
                 receiver.name, receiver.kind, "\(receiver.sentCount)", "\(receiver.failedCount)",
                 "\(receiver.waitingCount)", last,

@@ -13,6 +13,9 @@ import Statefile
 
 /// Makes this host a host of a pool: checks it, writes its files and starts its services.
 struct HostSetup {
+    /// The steps are asking the pool, starting the daemon, joining, and starting the manager.
+    static let stepCount = 4
+
     private let options: HostOptions
     private var tree: ConfigTree
     /// This host's own settings, without a pool configuration.
@@ -236,7 +239,7 @@ struct HostSetup {
     {
         let clock = BootClock()
         let deadline = clock.now() + .seconds(300)
-        var step = "waiting for holdfastd to start"
+        var (step, done) = ("waiting for holdfastd to start", 1)
         while clock.now() < deadline {
             if let status = try? connection.ask(.daemon, StatusCommand()) {
                 let isOff = status.joinObstacle?.obstacle == .poolDisabled
@@ -247,16 +250,17 @@ struct HostSetup {
                     if hosts?.first(where: { $0.name == status.host })?.facts != nil {
                         return isOff ? "is ready for 'holdfast pool ha-enable'" : "is armed"
                     }
-                    step = "waiting for holdfast-manager"
+                    (step, done) = ("waiting for holdfast-manager", 3)
                 } else {
                     // Only an obstacle that lasts is worth telling.
                     let lasts = status.daemonAgeMilliseconds > 5000 && status.secondsToJoin == nil
                     step =
                         (lasts ? status.statefile.error ?? status.joinObstacle?.sentence : nil)
                         ?? "joining the pool"
+                    done = 2
                 }
             }
-            progress.show(step)
+            progress.show(step: step, done: done, of: Self.stepCount)
             clock.sleep(until: clock.now() + .milliseconds(100))
         }
         throw CommandFailure(

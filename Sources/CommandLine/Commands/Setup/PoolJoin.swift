@@ -103,7 +103,7 @@ struct PoolJoin: ParsableCommand {
                     : "High availability stays off."
                 try confirmation.ask(proposal + "\n" + effect)
                 try setup.writeKey()
-                progress.show("asking the pool")
+                progress.show(step: "asking the pool", done: 0, of: HostSetup.stepCount)
                 try session.ask(request)
             }
             pool = session.pool

@@ -5,23 +5,17 @@ import DaemonAPI
 struct EventStream {
     private let server: Server
     private let client: AdminClient
-    private var next: UInt64?
+    private var next: UInt64 = 0
     private var remarks: [String] = []
     private var isThere = true
 
-    /// Starts at sequence number `first`, or with future events if it is nil.
-    init(of server: Server, _ connection: Connection, from first: UInt64?) {
+    init(of server: Server, _ connection: Connection) {
         self.server = server
-        next = first
         client = connection.client(of: server)
     }
 
     /// What is new since the last call.
     mutating func take() throws(CommandFailure) -> [EventReport] {
-        guard let next else {
-            self.next = try client.ask(server, EventsCommand(since: .max / 2)).next
-            return []
-        }
         var report = try client.ask(server, EventsCommand(since: next))
         if report.next < next {
             remarks.append("\(server.rawValue) was restarted")
@@ -29,7 +23,7 @@ struct EventStream {
         } else if next > 0, report.oldestKept > next {
             remarks.append("\(report.oldestKept - next) events were dropped before they were shown")
         }
-        self.next = report.next
+        next = report.next
         return report.events
     }
 

@@ -1,30 +1,36 @@
 import ArgumentParser
 import DaemonAPI
 import Glibc
+import LinuxPlatform
 
 /// `holdfast events`: what happened on this host since its daemon started, and the pool's alerts.
 struct Events: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Show what this host noticed and decided, and the alerts of its pool.",
         discussion: """
-            The daemon reports events of this host and its liveset. The manager adds the pool's alerts: lost \
+            The daemon reports events of this host and its peers. The manager adds the pool's alerts: lost \
             or fenced hosts, VMs that cannot start, and too little capacity for the configured failures. Both \
             keep a limited history since their last start. For older events, run 'journalctl -u holdfastd -u \
             holdfast-manager'. Alerts are in the master's journal.
 
             EXAMPLE: holdfast events --follow
-            EXAMPLE: holdfast events --last 200 --level warning
+            EXAMPLE: holdfast events --since yesterday --level warning
             """
     )
 
     @Flag(name: .shortAndLong, help: "Keep printing new events until interrupted.")
     var follow = false
 
-    @Option(name: .shortAndLong, help: ArgumentHelp("Show this many recent events.", valueName: "count"))
-    var last = 50
+    @Option(
+        name: .shortAndLong,
+        help: ArgumentHelp(
+            "Show this many recent events. (default: 50, or all with --since)",
+            valueName: "count"
+        )
+    )
+    var last: Int?
 
-    @Option(help: ArgumentHelp("Show events from this sequence number on.", valueName: "number"))
-    var since: UInt64?
+    @Option(help: SinceOption.help) var since: String?
 
     @Option(help: "The lowest level to show: debug, info, notice, warning, error or critical.")
     var level = EventLevelOption.debug
@@ -33,16 +39,23 @@ struct Events: ParsableCommand {
     @OptionGroup var output: Output
 
     func validate() throws {
-        guard last >= 0 else { throw ValidationError("--last \(last) is negative") }
+        if let last, last < 0 { throw ValidationError("--last \(last) is negative") }
     }
 
     func run() throws {
-        var daemon = EventStream(of: .daemon, connection, from: since ?? 0)
-        // Sequence numbers belong to the daemon. With --since, skip the manager's earlier events.
-        var manager = EventStream(of: .manager, connection, from: since == nil ? 0 : nil)
+        let begin = try since.map { try SinceOption.seconds($0, now: WallClock.secondsSince1970) * 1000 }
+        var daemon = EventStream(of: .daemon, connection)
+        var manager = EventStream(of: .manager, connection)
         var events = try daemon.take() + manager.takeIfThere()
         events.sort { $0.atNanoseconds < $1.atNanoseconds }
-        try show(since == nil ? Array(wanted(events).suffix(last)) : wanted(events), [])
+        var remarks: [String] = []
+        if let begin {
+            if let oldest = events.first?.wallMilliseconds, oldest > begin {
+                remarks.append("the events before \(TimeText.second(oldest / 1000)) are only in the journal")
+            }
+            events.removeAll { $0.wallMilliseconds < begin }
+        }
+        try show(Array(wanted(events).suffix(last ?? (since == nil ? 50 : events.count))), remarks)
         if !follow {
             output.note(output.ink.faint("-- for outages and changes of VMs, run 'holdfast history'"))
         }

@@ -13,7 +13,7 @@ struct History: ParsableCommand {
         discussion: """
             An outage is a time in which a VM was to work, and was off, paused, cut off or without its disk. \
             The guest's own boot comes on top. The failures of hosts are listed with their causes. A time \
-            that is not known within 3 s is shown as a range. All times are in UTC. Nothing is recorded while \
+            that is not known within 3 s is shown as a range. All times are local. Nothing is recorded while \
             high availability is off, so that time counts as available.
 
             The pool keeps outages for a year: 2,048 of them, or one for each 512 bytes of a smaller record area. \
@@ -27,41 +27,15 @@ struct History: ParsableCommand {
 
     @Argument(help: "Only this VM, or else this host.")
     var name: String?
-    @Option(
-        help: ArgumentHelp(
-            "today, yesterday, a date, or an age such as 90min, 12h or 30d.",
-            valueName: "time"
-        )
-    )
-    var since = "30d"
+    @Option(help: SinceOption.help) var since = "30d"
     @Flag(help: "Add each start, stop and migration, with its proof.") var steps = false
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
-    func validate() throws {
-        guard Self.instant(since, now: 0) != nil else {
-            throw ValidationError(
-                "--since '\(since)' is not today, yesterday, a date such as 2026-03-01, or an age such as 12h"
-            )
-        }
-    }
-
-    /// In seconds since 1970; a day begins at midnight UTC.
-    static func instant(_ text: String, now: Int64) -> Int64? {
-        if let days: Int64 = ["today": 0, "yesterday": 1][text] { return (now / 86_400 - days) * 86_400 }
-        let digits = text.prefix { $0.isASCII && $0.isNumber }
-        let units: [Substring: Int64] = ["s": 1, "min": 60, "h": 3600, "d": 86_400]
-        if let count = Int32(digits), let unit = units[text.dropFirst(digits.count)] {
-            return now - Int64(count) * unit
-        }
-        let date = try? Date(text + "T00:00:00Z", strategy: .iso8601)
-        return date.flatMap { $0.ISO8601Format().hasPrefix(text) ? Int64($0.timeIntervalSince1970) : nil }
-    }
-
     func run() throws {
         let now = WallClock.secondsSince1970
         var command = LedgerCommand()
-        (command.vm, command.sinceWallSeconds) = (name, Self.instant(since, now: now))
+        (command.vm, command.sinceWallSeconds) = (name, try SinceOption.seconds(since, now: now))
         var ledger = try connection.ask(.manager, command)
         if let name, ledger.recordedSince?.isEmpty != false, ledger.outages.isEmpty, ledger.entries.isEmpty {
             if !ledger.hosts.contains(name), !ledger.failures.contains(where: { $0.host == name }) {
@@ -177,7 +151,7 @@ struct HistoryReport: Codable, Equatable {
 
     func text(_ ink: Ink, hosts: [String]) -> String {
         var (list, sums) = (
-            TextTable(["BEGAN (UTC)", "VM", "DOWN FOR", "WHAT HAPPENED"]),
+            TextTable(["BEGAN", "VM", "DOWN FOR", "WHAT HAPPENED"]),
             TextTable(["VM", "AVAILABLE", "OUTAGES", "DOWN FOR", "SINCE"])
         )
         for outage in outages {
@@ -193,11 +167,11 @@ struct HistoryReport: Codable, Equatable {
             sums.add(cells.map { TextTable.Cell($0) })
         }
         let changed = changes.map {
-            "\(ink.faint(Self.second($0.wallSeconds)))  \($0.vm.map { $0 + ": " } ?? "")\($0.text)"
+            "\(ink.faint(TimeText.second($0.wallSeconds)))  \($0.vm.map { $0 + ": " } ?? "")\($0.text)"
         }
         let lines = steps?.flatMap { LedgerText.lines($0, hosts: hosts, ink) } ?? changed
         let parts: [String?] = [
-            outages.isEmpty ? "No outage is on record since \(TimeText.minute(since)) UTC." : list.text(ink),
+            outages.isEmpty ? "No outage is on record since \(TimeText.minute(since))." : list.text(ink),
             failures.isEmpty
                 ? nil : ([ink.faint("FAILURES OF HOSTS")] + failures.map(\.story)).joined(separator: "\n"),
             vms.isEmpty ? nil : sums.text(ink),
@@ -207,14 +181,14 @@ struct HistoryReport: Codable, Equatable {
         return parts.compactMap(\.self).joined(separator: "\n\n")
     }
 
-    private static func second(_ seconds: Int64) -> String {
-        String(TimeText.instant(wallMilliseconds: seconds * 1000).prefix(19))
-    }
-
     static func time(_ range: TimeRange) -> String {
-        guard range.latest - range.earliest > 6 else { return second((range.earliest + range.latest) / 2) }
-        let (first, last) = (second(range.earliest), second(range.latest))
-        return first + " to " + (first.prefix(10) == last.prefix(10) ? String(last.dropFirst(11)) : last)
+        guard range.latest - range.earliest > 6 else {
+            return TimeText.second((range.earliest + range.latest) / 2)
+        }
+        let (first, last) = (LocalTime(range.earliest), LocalTime(range.latest))
+        return first.day == last.day && first.zone == last.zone
+            ? "\(first.day) \(first.clock) to \(last.clock) \(last.zone)"
+            : "\(TimeText.second(range.earliest)) to \(TimeText.second(range.latest))"
     }
 
     static func length(_ seconds: ClosedRange<Int64>) -> String {
@@ -294,7 +268,7 @@ extension LedgerReport {
 enum LedgerText {
     static func lines(_ entry: LedgerEntry, hosts: [String], _ ink: Ink) -> [String] {
         let host = entry.host.flatMap { hosts.indices.contains($0) ? hosts[$0] : nil }
-        let time = ink.faint(TimeText.instant(wallMilliseconds: entry.wallSeconds * 1000))
+        let time = ink.faint(TimeText.second(entry.wallSeconds))
         let place = host.map { " on \($0)" } ?? ""
         let head = "\(time)  \(ink.strong(entry.vm)) \(entry.kind.rawValue)\(place): \(entry.text)"
         // A restart's text already includes its proof. List only the other proofs.

@@ -177,8 +177,8 @@ struct IncidentStory {
 
     /// `at 10:46:11 UTC`, with the date unless that is today's.
     private func time(_ wallMilliseconds: Int64) -> String {
-        let text = TimeText.instant(wallMilliseconds: wallMilliseconds)
-        let isToday = wall(report.takenAtNanoseconds).map { $0 / 86_400_000 } == wallMilliseconds / 86_400_000
-        return (isToday ? "" : "on \(text.prefix(10)) ") + "at \(text.dropFirst(11).prefix(8)) UTC"
+        let time = LocalTime(wallMilliseconds / 1000)
+        let isToday = wall(report.takenAtNanoseconds).map { LocalTime($0 / 1000).day } == time.day
+        return (isToday ? "" : "on \(time.day) ") + "at \(time.clock) \(time.zone)"
     }
 }

@@ -101,7 +101,7 @@ struct WhyHost {
             "  VM \($0.name): \($0.state)" + ($0.note.isEmpty ? "" : ", \($0.note)")
         }
         if !found.failures.isEmpty {
-            lines += ["", ink.faint("Its last failures, in UTC; 'holdfast history \(host.name)' has all:")]
+            lines += ["", ink.faint("Its last failures; 'holdfast history \(host.name)' has all:")]
             lines += found.failures.suffix(5).map { "  " + $0.story }
         }
         if isVerbose, !found.ledger.isEmpty {

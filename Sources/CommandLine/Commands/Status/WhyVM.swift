@@ -9,6 +9,7 @@ struct WhyVM {
 
     func show(_ connection: Connection, _ output: Output) throws(CommandFailure) {
         var report = try connection.ask(.manager, VMWhyCommand(vm: name))
+        report.sentences = report.sentences.map(TimeText.localized)
         if let blindness = connection.blindness {
             report.hosts = [:]
             report.sentences.append(blindness)

@@ -4,12 +4,21 @@ import Glibc
 struct ProgressBar {
     private let isSilent: Bool
     private var shown = ""
+    private var steps: Set<String> = []
 
     init(_ output: Output) { isSilent = output.json }
 
     static func bar(_ done: Int, of total: Int) -> String {
         let filled = total == 0 ? 20 : done * 20 / total
         return "[" + String(repeating: "#", count: filled) + String(repeating: "-", count: 20 - filled) + "]"
+    }
+
+    /// Shows a step once; a text that differs from an earlier one only in its figures is the same step.
+    @discardableResult
+    mutating func show(step text: String, done: Int, of total: Int) -> Bool {
+        guard steps.insert(text.filter(\.isLetter)).inserted else { return false }
+        show(Self.bar(done, of: total) + "  " + text)
+        return true
     }
 
     mutating func show(_ line: String) {

@@ -16,15 +16,32 @@ enum TimeText {
 
     static func span(nanoseconds: Int64) -> String { span(Int(nanoseconds / 1_000_000)) }
 
-    /// The date and the minute, in UTC, of a time in seconds since 1970.
+    /// `2026-03-01 12:00 CET`, from seconds since 1970.
     static func minute(_ seconds: Int64) -> String {
-        String(instant(wallMilliseconds: seconds * 1000).prefix(16))
+        let time = LocalTime(seconds)
+        return "\(time.day) \(time.clock.prefix(5)) \(time.zone)"
     }
 
-    /// A point in time in UTC: `2026-03-01 12:00:01.250Z`.
+    /// `2026-03-01 12:00:01 CET`, from seconds since 1970.
+    static func second(_ seconds: Int64) -> String {
+        let time = LocalTime(seconds)
+        return "\(time.day) \(time.clock) \(time.zone)"
+    }
+
+    /// `2026-03-01 12:00:01.250 CET`.
     static func instant(wallMilliseconds: Int64) -> String {
-        let date = Date(timeIntervalSince1970: Double(wallMilliseconds) / 1000)
-        let style = Date.ISO8601FormatStyle(dateTimeSeparator: .space, includingFractionalSeconds: true)
-        return date.formatted(style)
+        let time = LocalTime(wallMilliseconds / 1000)
+        return "\(time.day) \(time.clock).\(String(1000 + wallMilliseconds % 1000).suffix(3)) \(time.zone)"
+    }
+
+    /// Makes each time like `2026-03-01T11:00:01Z` local; the manager does not know the reader's zone.
+    static func localized(_ sentence: String) -> String {
+        sentence.split(separator: " ", omittingEmptySubsequences: false).map { word -> String in
+            let stamp = String(word.prefix(20))
+            guard stamp.hasSuffix("Z"), let date = try? Date(stamp, strategy: .iso8601) else {
+                return String(word)
+            }
+            return second(Int64(date.timeIntervalSince1970)) + String(word.dropFirst(20))
+        }.joined(separator: " ")
     }
 }

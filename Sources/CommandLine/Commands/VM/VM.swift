@@ -9,8 +9,8 @@ struct VM: ParsableCommand {
             CommandGroup(
                 name: "Daily",
                 subcommands: [
-                    VMList.self, VMProtect.self, VMRelease.self, VMSet.self, VMStart.self, VMStop.self,
-                    VMMove.self,
+                    VMList.self, VMShow.self, VMProtect.self, VMRelease.self, VMSet.self, VMStart.self,
+                    VMStop.self, VMRestart.self, VMMove.self,
                 ]
             ),
             CommandGroup(

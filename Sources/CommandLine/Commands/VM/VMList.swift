@@ -55,12 +55,12 @@ enum VMListText {
     }
 
     /// The other hosts that have started a stand-in, and the oldest of their times.
-    private static func proofs(of vm: VMReport) -> String {
+    static func proofs(of vm: VMReport) -> String {
         let proofs = (vm.provedOn ?? [:]).filter { $0.key != vm.host }
         guard let oldest = proofs.values.min() else { return "-" }
         let hosts = proofs.keys.sorted()
         return
-            "\(hosts.prefix(3).joined(separator: ","))\(hosts.count > 3 ? ",..." : "") \(TimeText.minute(oldest))Z"
+            "\(hosts.prefix(3).joined(separator: ","))\(hosts.count > 3 ? ",..." : "") \(TimeText.minute(oldest))"
     }
 
     private static func paint(_ text: String, _ vm: VMReport, _ ink: Ink) -> String {

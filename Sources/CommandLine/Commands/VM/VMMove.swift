@@ -5,7 +5,7 @@ import PoolModel
 struct VMMove: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "migrate",
-        abstract: "Migrate a VM to another host.",
+        abstract: "Migrate VMs to other hosts.",
         discussion: """
             The master picks the host unless you name one. The VM keeps running during the migration. If the \
             migration is interrupted, the VM stays on its current host. A busy guest is slowed down until the \
@@ -17,8 +17,7 @@ struct VMMove: RequestCommand {
             """
     )
 
-    @Argument(help: "The VM.")
-    var name: String
+    @OptionGroup var vms: VMNames
 
     @Option(help: "The destination host.")
     var host: String?
@@ -33,12 +32,15 @@ struct VMMove: RequestCommand {
     @OptionGroup var output: Output
 
     func run() throws {
-        guard !cancel else { return try request(CancelMigrationRequest(name: name)) }
-        let source = try connection.ask(.manager, VMListCommand()).vms.first { $0.name == name }?.host
-        let migration = MigrateRequest(name: name, host: try connection.row(host), source: source)
-        try request(migration)
-        guard !noWait, waiting.wait > 0 else { return }
-        let advice = "'holdfast history \(name) --steps' says why. The request stands until you pass --cancel"
-        try connection.follow(migration, for: .seconds(900), output, advice: advice)
+        guard !cancel else { return try request(forEach: vms.names, { CancelMigrationRequest(name: $0) }) }
+        let all = try connection.ask(.manager, VMListCommand()).vms
+        let row = try connection.row(host)
+        try request(
+            forEach: vms.names,
+            { name in MigrateRequest(name: name, host: row, source: all.first { $0.name == name }?.host) },
+            advice: noWait
+                ? nil
+                : { "'holdfast history \($0) --steps' says why. The request stands until you pass --cancel" }
+        )
     }
 }

@@ -4,17 +4,16 @@ import ManagerAPI
 struct VMRemove: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove",
-        abstract: "Remove a stopped VM from the pool.",
+        abstract: "Remove stopped VMs from the pool.",
         discussion: """
-            Its disks are not touched. It stays defined on its home. Unlike 'holdfast vm release', this needs \
+            No disk is touched, and each VM stays defined on its host. Unlike 'holdfast vm release', this needs \
             no answer from that host.
 
             EXAMPLE: holdfast vm remove scratch
             """
     )
 
-    @Argument(help: "The VM.")
-    var name: String
+    @OptionGroup var vms: VMNames
 
     @OptionGroup var confirmation: Confirmation
     @OptionGroup var asker: Operator
@@ -23,7 +22,8 @@ struct VMRemove: RequestCommand {
     @OptionGroup var output: Output
 
     func run() throws {
-        try confirmation.ask("The pool will forget \(name): how to run it, and how it is protected.")
-        try request(RemoveRequest(name: name))
+        let names = vms.names.joined(separator: ", ")
+        try confirmation.ask("The pool will forget \(names), with all settings.")
+        try request(forEach: vms.names, { RemoveRequest(name: $0) })
     }
 }

@@ -5,14 +5,13 @@ import PoolModel
 struct VMStart: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "start",
-        abstract: "Start a VM. The master picks the host unless you name one.",
+        abstract: "Start VMs. The master picks the host unless you name one.",
         discussion: "EXAMPLE: holdfast vm start database --host lab2"
     )
 
-    @Argument(help: "The VM.")
-    var name: String
+    @OptionGroup var vms: VMNames
 
-    @Option(help: "The host to run it on.")
+    @Option(help: "The host to run them on.")
     var host: String?
     @Flag(help: "Confirm that it runs nowhere else, and that its definition has the right disks.")
     var force = false
@@ -37,17 +36,19 @@ struct VMStart: RequestCommand {
     @OptionGroup var output: Output
 
     func run() throws {
-        var start = StartRequest(name: name, host: try connection.row(host))
+        let row = try connection.row(host)
+        var overrides: StartOverrides?
         if force || acceptStaleFirmware || !acceptOldDisk.isEmpty {
-            start.overrides = StartOverrides(trustsRecord: force, acceptsStaleFirmware: acceptStaleFirmware)
-            if !acceptOldDisk.isEmpty { start.overrides?.oldDisks = acceptOldDisk }
+            overrides = StartOverrides(trustsRecord: force, acceptsStaleFirmware: acceptStaleFirmware)
+            if !acceptOldDisk.isEmpty { overrides?.oldDisks = acceptOldDisk }
         }
-        if let fall = connection.forecast({ $0.start(name, on: host) }) {
-            output.note("once it runs, \(fall)")
+        if let fall = connection.forecast({ pool in for name in vms.names { pool.start(name, on: host) } }) {
+            output.note("once \(vms.names.count > 1 ? "they run" : "it runs"), \(fall)")
         }
-        try request(start)
-        guard !noWait, waiting.wait > 0 else { return }
-        let advice = "'\(name)' does not run yet, and the pool keeps trying"
-        try connection.follow(start, for: .seconds(900), output, advice: advice)
+        try request(
+            forEach: vms.names,
+            { StartRequest(name: $0, host: row, overrides: overrides) },
+            advice: noWait ? nil : { "'\($0)' does not run yet, and the pool keeps trying" }
+        )
     }
 }

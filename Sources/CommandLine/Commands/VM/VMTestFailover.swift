@@ -16,13 +16,24 @@ struct VMTestFailover: ParsableCommand {
             """
     )
 
-    @Argument(help: "The VM.") var name: String
+    @OptionGroup var vms: VMNames
     @Option(help: "Only on this host.") var host: String?
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
     func run() throws {
         _ = try connection.row(host)
+        try connection.requireVMs(vms.names)
+        var isProved = true
+        for name in vms.names {
+            if vms.names.count > 1 { output.note(output.ink.strong("\(name):")) }
+            if try !prove(name) { isProved = false }
+        }
+        if !isProved { throw ExitCode(ExitStatus.reduced.rawValue) }
+    }
+
+    /// Prints each host's result, and returns whether all could start the VM.
+    private func prove(_ name: String) throws -> Bool {
         let vm = try connection.ask(.manager, VMWhyCommand(vm: name)).vm
         // The manager ends the request after a minute.
         let status = try connection.submit(StandInRequest(uuid: vm.uuid, host: host), by: nil, wait: 70)
@@ -59,8 +70,6 @@ struct VMTestFailover: ParsableCommand {
             let untried = Set(outcomes.values.flatMap(\.untried)).sorted().joined(separator: ", ")
             return table.text(ink) + (untried.isEmpty ? "" : "\n\(ink.warning("~ "))not tried: \(untried)")
         }
-        if outcomes.values.contains(where: { $0.result != .proved }) {
-            throw ExitCode(ExitStatus.reduced.rawValue)
-        }
+        return outcomes.values.allSatisfy { $0.result == .proved }
     }
 }

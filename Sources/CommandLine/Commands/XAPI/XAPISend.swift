@@ -60,7 +60,7 @@ extension XAPIClient {
     private func send(_ message: XAPIMessage, pool: XAPIValue, _ labels: [String: String]) throws {
         var body = labels.reduce(message.text) { $0.replacing("Host \($1.key)", with: "Host \($1.value)") }
         if let seconds = message.wallSeconds {
-            body = "\(TimeText.instant(wallMilliseconds: seconds * 1000).prefix(19)) UTC: \(body)"
+            body = "\(TimeText.second(seconds)): \(body)"
         }
         // XAPI refuses a message about a host that has left the pool.
         let host = message.host.flatMap { labels[$0] == nil ? nil : $0 }
