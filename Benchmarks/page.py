@@ -37,7 +37,7 @@ def measure(page, pictures):
           f" of {RUNS} loads (bar: 1000 ms)")
     for name, control, selector, phrase in [
             ("overview", "Overview", "#hosts", "host64"), ("what-if", "What if: host02 dies", "dialog", "run again after"),
-            ("closed", "Close", "#hosts", "host64"), ("vms", "VMs", "#vms", "1–50 of 2,000")]:
+            ("closed", "Close", "#hosts", "host64"), ("vms", "VMs", "#vms", "1–100 of 2,000")]:
         page.click(control)
         began = time.monotonic()
         page.sees(selector, phrase)

@@ -227,6 +227,14 @@ def test_cockpit_machines(pool):
                 guest.wait_until_recorded(f">{(130 + step) * 1024}</currentMemory>")
                 page.click("Run")
                 page.sees("#vm-db-system-state", "Running")
+                # Holdfast's page leads back here.
+                page.page = "holdfast"
+                page.driver.get(f"{page.address}/holdfast")
+                page.enter_page()
+                page.click("Console: db")
+                page.page = "machines"
+                page.enter_page()
+                page.find("#vm-db-consoles")
             for child in bridge, bus:
                 child.terminate()
         guest.counts_on()

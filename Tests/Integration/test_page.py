@@ -3,13 +3,15 @@
 Screenshots go to the folder page-screenshots beside the folder of the programs.
 """
 
+import os
 import re
 import time
 
 import pytest
 
 from lab import TREE, expect, run
-from lab.guest import Guest, LocalGuest
+from lab.crowd import add_crowd
+from lab.guest import Guest, LocalGuest, disk_xml
 from lab.pool import EmptyPool
 
 Keys = pytest.importorskip("selenium.webdriver").Keys
@@ -291,6 +293,57 @@ def test_a_local_disk_is_moved(page, pool):
 
 
 @pytest.mark.pool(shared=False)
+def test_a_hundred_vms(page, pool):
+    """Problems come first, a move shows its progress, and an action takes the selected VMs that the search shows."""
+    def names():
+        return page.script("return [...document.querySelectorAll('#vms tbody tr')].map(row => row.dataset.name)")
+    local = LocalGuest(pool, "wiki", "lab2")
+    (pool.shared / "old").mkdir()
+    (pool.shared / "old/data").write_bytes(os.urandom(60 << 20))
+    local.xml = local.xml.replace("</devices>", disk_xml(pool.shared / "old/data", "vdc") + "</devices>")
+    pool.virsh("lab2", "start", local.define("lab2").uuid)
+    pool.protect(local)
+    add_crowd(pool, [f"app{number}" for number in range(1, 97)])
+    page.click("VMs")
+    page.sees("#vms .pages", "100 VMs")
+    wait(60, "the VM at risk is first", lambda: names()[:3] == ["wiki", "app1", "app2"] and len(names()) == 100)
+    link = page.find("[aria-label='Console: wiki']").get_attribute("href")
+    assert re.fullmatch(r"https://lab2:\d+/machines#/vm\?name=wiki&connection=system", link)
+    page.find("#vm-order").send_keys("Memory")
+    wait(10, "the largest follow", lambda: names()[:4] == ["wiki", "vm-batch", "vm-db", "vm-web"])
+
+    before = page.vms()
+    page.find("[aria-label='Select vm-db']").click()
+    page.find("#vm-search").send_keys("running w")
+    wait(10, "the search applies", lambda: names() == ["wiki", "vm-web"])
+    page.find("#vms thead input").click()
+    local.ask("move-disk", "--to", pool.shared, "--bandwidth", 1, "--no-wait")
+    wait(30, "the copy advances", lambda: page.script("return document.querySelector('#vms progress')?.value"))
+    page.look("selection")
+    page.click("Restart: selected VMs")
+    page.click("Kill it at once")
+    page.look("restart")
+    page.click("Restart")
+    page.sees("#notice", "accepted 1 of 2")
+    page.sees("dialog tbody tr", "its disks are being moved")
+    page.look("answers")
+    page.click("Close")
+    page.click("Dismiss")
+    wait(60, "vm-web has restarted", lambda: page.vms()["vm-web"].get("orderID") not in (None, before["vm-web"]["orderID"]))
+    assert page.vms()["vm-db"]["orderID"] == before["vm-db"]["orderID"]
+
+    page.find("#vm-search").send_keys(Keys.BACKSPACE * 9)
+    for style in "Dark", "Light":
+        page.choose_style(style)
+        for width in 500, 1500:
+            page.driver.set_window_size(width, 1300)
+            for tab, content in ("History", "#history .timeline"), ("VMs", "#vms tbody"):
+                page.find(f"//nav/a[.='{tab}']", "xpath").click()
+                page.find(content)
+                page.look(f"hundred-{tab}-{style}-{width}".lower())
+
+
+@pytest.mark.pool(shared=False)
 def test_rules_and_more_settings(page, pool):
     page.click("Rules")
     page.click("Add a rule")
@@ -377,6 +430,8 @@ def test_host_loss(page, pool):
     page.find("//nav/a[.='History']", "xpath").click()
     page.sees("#outages", f"{host} stopped answering; restarted on {foretold[names[0]][0]}")
     page.find(f"#history tr[data-name='{names[0]}'] rect.bad")
+    page.find(f"#history tr[data-name='{host}'] rect.bad")
+    page.find("#history .axis text")
     page.look("outage")
     pool.fault("power-on", host)
     page.sees("#verdict h2", "Protected", 120)

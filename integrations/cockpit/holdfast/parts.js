@@ -45,10 +45,10 @@ export function card(id, title, aside, ...content) {
         h("header", null, h("h2", { id: `${id}-title` }, title), aside), content);
 }
 
-/** A title that begins with `#` marks a column of numbers. The first cell of each row names it. */
+/** A title is an element or a text; a `#` before the text marks a column of numbers. The first cell of each row names it. */
 export function table(label, titles, rows) {
-    const kind = column => titles[column].startsWith("#") ? "number" : titles[column] === "Actions" ? "actions" : null;
-    const title = text => text === "Actions" ? unseen(text) : text.replace("#", "");
+    const kind = column => titles[column].startsWith?.("#") ? "number" : titles[column] === "Actions" ? "actions" : null;
+    const title = text => text.tag ? text : text === "Actions" ? unseen(text) : text.replace("#", "");
     return h("div", { class: "scroller", role: "group", "aria-label": label, tabindex: 0 },
         h("table", { "aria-label": label },
             h("thead", null, h("tr", null, titles.map((text, column) =>

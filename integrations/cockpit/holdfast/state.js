@@ -11,7 +11,9 @@ export const state = {
     user: "",
     /** The outcome of the last action. */
     notice: "",
-    vmFilter: { text: "", show: "all", page: 0 },
+    vmFilter: { text: "", show: "all", order: "name", page: 0 },
+    /** The keys of the ticked rows in the table of VMs. */
+    selection: new Set(),
     historyFilter: { text: "", period: "24h" },
     eventFilter: { text: "", level: "notice" },
 };

@@ -66,11 +66,11 @@ export function judgeVM(vm, unsure) {
     let note = vm.situation === "plain" ? "" : vm.note;
     if (risk && !note.includes(risk) && !isDown(vm)) note = [note, risk].filter(Boolean).join("; ");
     if (unsure.has(vm.host)) {
-        return { word: "Unknown", tone: "warning", note: `${vm.host} does not answer, but may still run`, isOdd: true };
+        return { word: "Unknown", tone: "warning", note: `${vm.host} does not answer, but may still run`, isOdd: true, isDown: true };
     }
     const tones = { running: "good", off: "off", leaving: "info", starting: "info", stopping: "info", waiting: "bad" };
     const word = vm.state === "leaving" ? "Migrating" : capital(vm.state);
-    return { word, tone: tones[vm.state] ?? "warning", note, risk, isOdd: isDown(vm) || Boolean(risk) };
+    return { word, tone: tones[vm.state] ?? "warning", note, risk, isDown: isDown(vm), isOdd: isDown(vm) || Boolean(risk) };
 }
 
 /** The sentences of `holdfast status`. Good news is held back if the newer status contradicts it. */

@@ -4,9 +4,9 @@ import { open } from "./dialog.js";
 import { h } from "./dom.js";
 import { eventList } from "./events.js";
 import { openAnswer } from "./host-dialogs.js";
-import { checkbox, input, message, select, table } from "./parts.js";
+import { badge, checkbox, input, message, select, table } from "./parts.js";
 import { changed, state } from "./state.js";
-import { PRIORITIES, memory, sentence } from "./words.js";
+import { PRIORITIES, count, memory, sentence } from "./words.js";
 
 const MEANINGS = {
     "restart": "It restarts before all others, and the pool keeps room for it.",
@@ -25,13 +25,49 @@ export function explainVM(name) {
     ]);
 }
 
+async function protection(vm) {
+    const [verdict, obstacles] = await protect(vm);
+    return [verdict, ...obstacles.map(sentence)].join(" ");
+}
+
 export async function protectVM(vm) {
     state.notice = `Protecting ${vm.name}…`;
     changed();
-    state.notice = await protect(vm).then(
-        ([verdict, obstacles]) => [verdict, ...obstacles.map(sentence)].join(" "),
-        error => `Not done: ${reasonOf(error)}`);
+    state.notice = await protection(vm).catch(error => `Not done: ${reasonOf(error)}`);
     changed();
+}
+
+/** Opens the dialog of an action. For several VMs it calls `act` for one after the other, and shows each answer. */
+function openAction(label, vms, body, act, isDangerous = false) {
+    let answers = null;
+    const actOnAll = async () => {
+        answers = [];
+        for (const vm of vms) {
+            answers.push(await act(vm).then(text => ({ vm, text }), error => ({ vm, error, text: reasonOf(error) })));
+            changed();
+        }
+        state.selection.clear();
+        const failed = answers.filter(answer => answer.error).length;
+        state.notice = `${label}: the pool has accepted ${vms.length - failed} of ${count(vms.length, "request")}.`;
+    };
+    const outcome = error => !error ? badge("good", "Accepted") : error.exit_status === 75 ? badge("warning", "No answer yet") : badge("bad", "Not done");
+    const results = () => [
+        h("progress", { "aria-label": "Requests", max: vms.length, value: answers.length }),
+        answers.length < vms.length && h("p", { class: "faint" }, "Stay logged in until all have an answer. You can close this dialog."),
+        table("Answers", ["VM", "Request", "Answer"], [...answers].sort((one, two) => !one.error - !two.error).map(({ vm, error, text }) => ({
+            key: `${vm.name} ${vm.home}`, cells: [vm.name, h("span", { class: "whole" }, outcome(error)), message(sentence(text))],
+        }))),
+    ];
+    const isOne = vms.length === 1;
+    open(dialog => ({
+        title: `${label} ${isOne ? vms[0].name : count(vms.length, "VM")}`,
+        body: answers ? results() : [!isOne && h("p", null, h("strong", null, vms.map(vm => vm.name).join(", "))), body()],
+        action: !answers && { label, isDangerous, run: () => isOne ? dialog.conclude(act(vms[0])) : dialog.attempt("Not done", actOnAll()) },
+    }));
+}
+
+export function protectVMs(vms) {
+    openAction("Protect", vms, () => h("p", null, "The pool restarts a protected VM when its host fails. No VM starts or stops now."), protection);
 }
 
 export function editVM(vm) {
@@ -68,20 +104,17 @@ export function editVM(vm) {
     }));
 }
 
-function placeVM(vm, label, command) {
-    const options = ["--no-wait"];
+function placeVMs(vms, label, command) {
     let host = "";
-    const choices = (state.hosts?.hosts ?? []).filter(one => one.name !== vm.host)
+    const choices = (state.hosts?.hosts ?? []).filter(one => one.name && vms.some(vm => vm.host !== one.name))
         .map(one => [one.name, `${one.name} (${one.obstacle ?? `${memory(one.freeMiB)} free`})`]);
-    open(dialog => ({
-        title: `${label} ${vm.name}`,
-        body: select("target", "Host", host, [["", "Let the pool choose"], ...choices], choice => { host = choice; changed(); }),
-        action: { label, run: () => dialog.conclude(request(command, [vm.name], host ? [...options, `--host=${host}`] : options)) },
-    }));
+    openAction(label, vms,
+        () => select("target", "Host", host, [["", "Let the pool choose"], ...choices], choice => { host = choice; changed(); }),
+        vm => request(command, [vm.name], ["--no-wait", ...host ? [`--host=${host}`] : []]));
 }
 
-export const startVM = vm => placeVM(vm, "Start", "vm start");
-export const migrateVM = vm => placeVM(vm, "Migrate", "vm migrate");
+export const startVMs = vms => placeVMs(vms, "Start", "vm start");
+export const migrateVMs = vms => placeVMs(vms, "Migrate", "vm migrate");
 
 export function moveDisks(vm) {
     let target = "";
@@ -105,14 +138,15 @@ export function cancelDiskMove(vm) {
     }));
 }
 
-export function stopVM(vm) {
+function shutDownVMs(vms, label, command, options, afterwards) {
     let isForced = false;
-    open(dialog => ({
-        title: `Stop ${vm.name}`,
-        body: [
-            h("p", null, `The guest is asked to shut down, and is killed after ${state.vms.stopGraceSeconds} s. It stays off until you start it.`),
-            checkbox("Kill it at once; unsaved data is lost", isForced, checked => { isForced = checked; changed(); }),
-        ],
-        action: { label: "Stop", isDangerous: true, run: () => dialog.conclude(request("vm stop", [vm.name], isForced ? ["--force"] : [])) },
-    }));
+    const grace = state.vms.stopGraceSeconds;
+    const body = () => [
+        h("p", null, `${vms.length > 1 ? "Each" : "The"} guest is asked to shut down, and is killed after ${grace} s. ${afterwards}`),
+        checkbox("Kill it at once; unsaved data is lost", isForced, checked => { isForced = checked; changed(); }),
+    ];
+    openAction(label, vms, body, vm => request(command, [vm.name], isForced ? [...options, "--force"] : options), true);
 }
+
+export const stopVMs = vms => shutDownVMs(vms, "Stop", "vm stop", [], "It stays off until you start it.");
+export const restartVMs = vms => shutDownVMs(vms, "Restart", "vm restart", ["--no-wait"], "Then it starts again.");

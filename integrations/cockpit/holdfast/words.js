@@ -1,5 +1,8 @@
 // Numbers and names as people read them.
 
+/** Sorts vm2 before vm10. */
+export const byName = new Intl.Collator("en", { numeric: true }).compare;
+
 export function count(number, noun) {
     return `${number.toLocaleString("en")} ${noun}${number === 1 ? "" : "s"}`;
 }
