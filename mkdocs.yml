@@ -31,6 +31,7 @@ nav:
       - Quick start: index.md
       - start/how-it-works.md
       - start/two-hosts.md
+      - start/one-host-to-a-pool.md
       - start/production.md
       - start/comparison.md
       - start/evidence.md
@@ -53,7 +54,9 @@ nav:
           - how-to/ceph.md
           - how-to/xcp-ng.md
       - Run:
+          - how-to/manage-vms.md
           - how-to/page.md
+          - how-to/test-failures.md
           - how-to/review-an-outage.md
           - how-to/maintenance.md
           - how-to/placement.md

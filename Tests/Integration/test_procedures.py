@@ -15,7 +15,7 @@ import pytest
 from lab import TREE, expect, happens, run, wait_for, within
 from lab.bare import BarePool
 from lab.boards import IPMI, SECRET, toml
-from lab.guest import Guest
+from lab.guest import Guest, LocalGuest
 from lab.recovering import RecoveringPool
 
 def procedures():
@@ -52,6 +52,14 @@ def run_web(pool):
 def protect_web(pool):
     Guest(pool, "web").at_work("lab1")
     return {"/srv/vms": str(pool.shared)}
+
+
+def keep_web(pool):
+    """The lab's guests ignore the power button, so they get little time to shut down."""
+    if "web" not in pool.known():
+        protect_web(pool)
+        pool.set("stop-grace=2s")
+    within(60, "its host has defined it", lambda: not pool.vm("web").get("awaitsHome"))
 
 
 def name_receiver(pool):
@@ -120,6 +128,13 @@ def wire_board(pool):
 PLAYED = {
     "protect-vms: Reserve room for failures": (None, {}),
     "move-disks: Move the disks": (protect_web, {}),
+    "manage-vms: Look at a VM": (keep_web, {}),
+    "manage-vms: Start, stop, restart and migrate": (keep_web, {}),
+    "manage-vms: Set a VM aside": (keep_web, {}),
+    "manage-vms: Delete a VM": (keep_web, {}),
+    "test-failures: Ask first": (keep_web, {}),
+    "test-failures: Afterwards": (None, {}),
+    "placement: Rebalance": (None, {}),
     "networks: The gate": (None, {}),
     "ups: Shut down on a UPS": (None, {}),
     "placement: Rules": (define_examples, {}),
@@ -215,6 +230,8 @@ WALKS = {"reading": ["protect-vms: Prove a failover", "networks: The gate", "upg
          "changing": ["pool: rotate the key", "pool: change alerts.*, or a key without a section", "maintenance: The whole pool",
                       "pool: change heartbeat.*, policy.* or fencing.*", "configure: Change a host's configuration",
                       "pool: change an address", "pool: add a network", "move-statefile: Move the statefile", "pool: change the times"],
+         "managing": ["manage-vms: Look at a VM", "test-failures: Ask first", "manage-vms: Start, stop, restart and migrate",
+                      "manage-vms: Set a VM aside", "placement: Rebalance", "test-failures: Afterwards", "manage-vms: Delete a VM"],
          "placing": ["placement: Rules", "placement: Racks", "placement: Bound VMs"]}
 WALKS |= {name: [name] for name in PLAYED if name not in sum(WALKS.values(), [])}
 
@@ -284,6 +301,27 @@ def making_steps(pool, command):
             return pool.join_command(host, token, *force)
         return [(host, partial(join, host)) for host in ("lab2", "lab3")]
     return [("lab1", partial(words_of, pool, command, "lab1"))]
+
+
+@pytest.mark.pool(kind=BarePool, vms=0)
+def test_from_one_host_to_a_pool(pool):
+    """Holdfast's commands of that page. The lab brings its own export, shared folder and network."""
+    web = LocalGuest(pool, "web", "lab1").define("lab1")
+    pool.virsh("lab1", "start", "web")
+    pool.examples = {"/srv/vms": str(pool.shared), "host2": "lab2"}
+    for command in re.findall(r"^holdfast .*", (TREE / "docs/start/one-host-to-a-pool.md").read_text(), re.M):
+        for host, words in making_steps(pool, command):
+            result = run(*words(), check=False, timeout=300)
+            print(f"{host}$ {command}\n{result.stdout}")
+            assert result.returncode == (3 if "vm protect" in command else 0)
+        if "pool join" in command:
+            pool.hosts = list(pool.machines)
+            pool.wait_until_whole()
+    assert result.stdout.startswith("Protected")
+    web.disk, = pool.shared.glob("web-vd*")
+    pool.power_off("lab2")
+    web.wait_until_running(besides="lab2")
+    web.counts_on()
 
 
 def stop_services(pool):
