@@ -73,6 +73,13 @@ function moveProgress(vm) {
     return vm.isMoving && h("progress", { key: "memory", "aria-label": `Migration of ${vm.name}` });
 }
 
+function mirrors(vm) {
+    return (state.vms.mirrors ?? []).filter(mirror => mirror.isUsed && mirror.vm === vm.name && !vm.isOutside).map(mirror =>
+        h("div", { key: mirror.path, class: "faint" },
+            `Mirror of ${mirror.device} on ${mirror.copies.map(copy => copy.host).join(" and ")}: ${mirror.state}`,
+            mirror.resyncPercent !== undefined && h("progress", { "aria-label": `Resync of ${vm.name}`, max: 100, value: mirror.resyncPercent })));
+}
+
 function tickBox(label, text, vms) {
     const onchange = event => {
         for (const vm of vms) state.selection[event.target.checked ? "add" : "delete"](keyOf(vm));
@@ -99,7 +106,7 @@ function row({ vm, verdict }) {
             tickBox(`Select ${vm.name}`, vm.name, [vm]), [badge(verdict.tone, verdict.word), moveProgress(vm)], placeOf(vm) || "–",
             verdict.risk && vm.haRestartPriority ? badge("warning", "At risk")
                 : h("span", { class: vm.haRestartPriority ? "whole" : "whole faint" }, PRIORITIES[vm.haRestartPriority]),
-            vm.order === -1 ? "last" : vm.order, memory(vm.memoryMiB), h("div", { class: "note" }, message(verdict.note), proofs(vm)),
+            vm.order === -1 ? "last" : vm.order, memory(vm.memoryMiB), h("div", { class: "note" }, message(verdict.note), mirrors(vm), proofs(vm)),
             [consoleLink(vm), vm.isOutside ? adminButton("Protect", vm.name, () => protectVM(vm)) : [
                 button("Why", vm.name, () => explainVM(vm.name)),
                 adminButton("Edit", vm.name, () => editVM(vm)),
