@@ -47,6 +47,11 @@ def test_from_a_local_disk_to_a_failover(pool):
     off.stop()
     pool.refuses("is another folder than on lab1, lab2", "vm", "move-disk", "web", "--to", "/var/lib/libvirt")
     pool.refuses("there is no folder /nowhere", "vm", "move-disk", "web", "--to", "/nowhere", "--no-wait")
+    pool.refuses("name another host", "vm", "move-disk", "web", "--mirror", "lab3", "--volume-group", "holdfast-none")
+    # These hosts share a kernel, so test_mirrors.py has the mirrors that work.
+    if not os.path.exists("/proc/drbd"):
+        pool.refuses("'web' keeps its disks", "vm", "move-disk", "web", "--mirror", "lab1", "--volume-group", "holdfast-none")
+        within(30, "the mirror is forgotten", lambda: "no mirror" in pool.holdfast("mirror", "list").stdout)
     pool.refuses("writes no disk 'vdx'; it has vdb", "vm", "move-disk", "web", "--to", pool.shared, "--disk", "vdx")
     pool.refuses("no active storage pool 'images'", "vm", "move-disk", "off", "--to-pool", "images")
     for host in pool.hosts:

@@ -3,6 +3,7 @@
 Screenshots go to the folder page-screenshots beside the folder of the programs.
 """
 
+import json
 import os
 import re
 import time
@@ -290,6 +291,24 @@ def test_a_local_disk_is_moved(page, pool):
     page.closes()
     page.sees("#verdict", "No VM is left unprotected")
     assert guest.is_recorded("web-vdb")
+
+
+@pytest.mark.pool(kind=EmptyPool, shared=False)
+@pytest.mark.skipif(os.path.exists("/proc/drbd"), reason="the lab's hosts would use this machine's DRBD")
+def test_a_mirror_shows_its_state(page, pool):
+    """These hosts have no DRBD, so an import declares a file to be a mirror."""
+    guest = LocalGuest(pool, "web", "lab2").define("lab2")
+    pool.virsh("lab2", "start", "web")
+    pool.protect(guest)
+    pool.holdfast("pool", "export", file := pool.work / "backup.json")
+    backup = json.loads(file.read_text())
+    backup["mirrors"] = [{"path": min(backup["vms"][0]["needs"]["disks"]), "vm": "web", "device": "vdb", "origin": "lab2", "port": 7400,
+                          "layout": {"partner": "lab1", "volumeGroup": "holdfast-none"}, "bytes": 1 << 20, "stage": {"ready": {}}}]
+    file.write_text(json.dumps(backup))
+    pool.holdfast("pool", "import", file, "--yes")
+    page.click("VMs")
+    page.sees("#vms", "Mirror of vdb on lab2 and lab1: degraded")
+    page.look("mirror")
 
 
 @pytest.mark.pool(shared=False)
