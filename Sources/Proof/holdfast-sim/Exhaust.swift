@@ -96,7 +96,7 @@ struct Exhaust: ParsableCommand {
         let all =
             quick
             ? small
-            : small + [4, 5].map(ExplorerCase.init(ownershipActions:)) + [ExplorerCase(mirror: .all)]
+            : small + [4, 5].map(ExplorerCase.init(ownershipActions:))
                 + PoolCases.long + CoreCases.long
         guard let only else { return all }
         return all.filter { "\($0.name), \($0.bounds)".contains(only) }

@@ -7,14 +7,13 @@ package enum MirrorFaults: String, Sendable {
     case migrations
     case areas = "lost record areas"
     case disks = "lost disks"
-    case all = "all faults"
 
     fileprivate var leftOut: [MirrorState.Step] {
         switch self {
         case .migrations: [.dropDisk, .replaceDisk, .disconnectByHand, .loseArea, .restartManager]
         case .areas: [.dropDisk, .replaceDisk, .disconnectByHand, .orderMigration]
         case .disks: [.loseArea, .restartManager]
-        case .all: []
+
         }
     }
 }

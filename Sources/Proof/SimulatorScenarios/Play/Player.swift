@@ -154,10 +154,13 @@ struct Player {
         while world.runUntilWhole(atMost: limit - world.now), !world.areGuestsPlaced, world.now < limit {
             world.run(for: .milliseconds(100))
         }
-        if world.isWhole, world.areGuestsPlaced { world.checkHistory() }
         guard keepsPromises() else { return false }
         let judge = StateJudge(world: world, chronicle: result.chronicle)
-        guard let seen = judge.objection(to: .whole) ?? judge.objection(to: .vmsRun) else { return true }
+        guard let seen = judge.objection(to: .whole) ?? judge.objection(to: .vmsRun) else {
+            // This lets time pass, in which a host may change the view for its gate.
+            world.checkHistory()
+            return keepsPromises()
+        }
         fail("LIVE-1", isPromise: true, "[LIVE-1] the pool is not whole by \(limit): \(seen)")
         return false
     }

@@ -32,7 +32,11 @@ final class StallMonitor: LoopPart {
         let isolation = cutOff != knownCutOff || cutOff?.untilNanoseconds == nil ? cutOff : nil
         let isCalm = isolation == nil && missing.stalled.isEmpty && stalls.open.isEmpty
         for guest in guests where !isCalm || !guest.seemsToWork {
-            guard let index = guest.orderID.flatMap({ digest.ownIndex[$0] }) else { continue }
+            // A guest that was restarted by hand gets no order of its own while the statefile is away.
+            guard
+                let index = guest.orderID.map({ digest.ownIndex[$0] })
+                    ?? digest.own.firstIndex(where: { $0.vm.uuid == guest.uuid })
+            else { continue }
             watch(guest, digest.own[index], missing, isolation, now)
         }
         knownCutOff = cutOff

@@ -136,7 +136,10 @@ extension RecordTransaction {
         else { return nil }
         let cause: VMOutage.Cause =
             kind == .stopped || isShuttingDown(order.host)
-            ? .planned : isShutDown ? .shutDown : result?.mark == .heartbeat ? .hung : .crashed
+            ? .planned
+            : isShutDown
+                ? .shutDown
+                : result?.mark == .heartbeat ? .hung : result?.mark == .fenced ? .hostFailed : .crashed
         let silence = cause == .hung ? Int64(vm.spec.policy?.heartbeatSeconds ?? 0) : 0
         let latest = min(result?.wallSeconds ?? .max, input.wallSeconds) - silence
         let seen = result?.unwatchedSince ?? result?.lastSeenAt ?? order.wallSeconds
