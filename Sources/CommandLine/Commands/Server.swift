@@ -6,10 +6,10 @@ enum Server: String {
     case daemon = "holdfastd"
     case manager = "holdfast-manager"
 
-    /// The name of its systemd unit.
+    /// The name of the server's systemd unit.
     var unit: String { rawValue }
 
-    /// The name of its socket in the run directory.
+    /// The name of the server's socket in the run directory.
     var socketName: String {
         switch self {
         case .daemon: "holdfastd.sock"

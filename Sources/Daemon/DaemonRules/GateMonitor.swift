@@ -28,7 +28,7 @@ package protocol GateBarriers: GatePort {
 package struct GateMonitor {
     /// Whether the gate is in force, as far as the monitor can publish; nil while that is unknown.
     package private(set) var holds: Bool?
-    /// Why it is not.
+    /// Why the gate is not in force.
     package private(set) var obstacle: GateObstacle?
     /// Nil until the first look, because a former run may have left a seal.
     private var isSealed: Bool?

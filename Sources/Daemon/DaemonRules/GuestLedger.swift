@@ -21,7 +21,7 @@ package struct GuestLedger: Equatable, Sendable {
 
     /// The manager's latest word on the gate.
     package private(set) var passage = GatePassage.unknown
-    /// Its latest word that was not `unknown`: a VM does not start before its disks are examined.
+    /// The manager's latest word that was not `unknown`: a VM does not start before its disks are examined.
     package private(set) var settledPassage = GatePassage.unknown
 
     /// How long that word counts; the manager repeats it every 2 s.

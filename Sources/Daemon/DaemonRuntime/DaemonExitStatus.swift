@@ -1,6 +1,6 @@
 /// The daemon's exit statuses, as in sysexits(3); the unit does not restart it after `configuration`.
 enum DaemonExitStatus: Int32 {
-    /// It stopped when it was asked to, with nothing left to guard.
+    /// The daemon stopped when it was asked to, with nothing left to guard.
     case stopped = 0
     /// Only for `--check-config`: the file is valid but does not match this host or the pool.
     case unfit = 3

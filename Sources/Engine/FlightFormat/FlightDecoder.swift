@@ -8,14 +8,14 @@ public struct FlightEntry: Sendable {
     public var now: MonotonicInstant
     /// The engine's input.
     public var step: FlightStep
-    /// What it ordered, hashed.
+    /// What the step ordered, hashed.
     public var orders: Orders
 
     /// What is known of the orders of a step.
     public enum Orders: Sendable, Equatable {
-        /// It ordered nothing.
+        /// The step ordered nothing.
         case none
-        /// It ordered something with this hash.
+        /// The step ordered something with this hash.
         case hash(UInt64)
         /// The recording ends before the step's orders.
         case unknown

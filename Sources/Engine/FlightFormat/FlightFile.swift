@@ -11,7 +11,7 @@ public enum FlightReason: UInt8, Sendable, CaseIterable {
 
 /// The header of a recording: its host, time and version.
 public struct FlightHead: Sendable, Equatable {
-    /// Why it was saved.
+    /// Why the recording was saved.
     public var reason: FlightReason
     /// The host whose engine was recorded.
     public var own: HostIndex

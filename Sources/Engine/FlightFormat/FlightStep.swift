@@ -37,9 +37,9 @@ public struct RecordedRound: Sendable {
 
     /// The round's id.
     public var id: UInt64 { facts.id }
-    /// When its first write was issued.
+    /// When the round's first write was issued.
     public var issuedAt: MonotonicInstant { facts.issuedAt }
-    /// When its last read completed.
+    /// When the round's last read completed.
     public var completedAt: MonotonicInstant { facts.completedAt }
     /// How the slot write ended.
     public var slotWrite: WriteOutcome { facts.slotWrite }

@@ -7,33 +7,33 @@ public enum RejectionCause: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case tooShort = 0
     /// Longer than any heartbeat of this pool.
     case tooLong = 1
-    /// It is not a heartbeat.
+    /// The datagram is not a heartbeat.
     case wrongMagic = 2
-    /// It uses a newer format that this version must not read.
+    /// The datagram uses a newer format that this version must not read.
     case newerFormat = 3
-    /// It belongs to another generation or pool.
+    /// The datagram belongs to another generation or pool.
     case otherGeneration = 4
     /// The sender's row is not in the host table.
     case unknownSender = 5
-    /// It names this host as its sender.
+    /// The datagram names this host as its sender.
     case ownSender = 6
-    /// Its source address belongs to a host other than the stated sender.
+    /// The datagram's source address belongs to a host other than the stated sender.
     case otherAddress = 7
-    /// Its message code matches no valid key.
+    /// The datagram's message code matches no valid key.
     case wrongCode = 8
-    /// It is authentic but holds an invalid value.
+    /// The datagram is authentic but holds an invalid value.
     case wrongContent = 9
-    /// Its incarnation number is below the highest seen from that host ([INC-1]).
+    /// The datagram's incarnation number is below the highest seen from that host ([INC-1]).
     case lowerIncarnation = 10
-    /// It comes from a daemon run that a newer run of the same number has replaced.
+    /// The datagram comes from a daemon run that a newer run of the same number has replaced.
     case formerRun = 11
-    /// It comes from an unknown run, and no echo proves that run newer than the confirmed one.
+    /// The datagram comes from an unknown run, and no echo proves that run newer than the confirmed one.
     ///
     /// This applies to a restarted daemon's first heartbeats, and to replays from before this daemon started.
     case unconfirmedRun = 12
-    /// It is new, but a later heartbeat of the same run arrived first.
+    /// The datagram is new, but a later heartbeat of the same run arrived first.
     case overtaken = 13
-    /// It comes from a known run, but its sequence is older than the replay window.
+    /// The datagram comes from a known run, but its sequence is older than the replay window.
     case replayed = 14
 }
 

@@ -226,7 +226,7 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case gate1Cleared
     /// A host waits behind its gate.
     case gate2Isolated
-    /// It has waited for its limit.
+    /// The host has waited for its limit.
     case gate2Limit
     /// A round has given it a lease again.
     case gate3ByStorage

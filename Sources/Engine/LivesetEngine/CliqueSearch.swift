@@ -4,7 +4,7 @@ import PoolModel
 struct PartitionHost: BitwiseCopyable {
     /// The hosts that it is connected with in both directions.
     var connected = HostSet()
-    /// Its links are healthy.
+    /// The host's links are healthy.
     var netOK = false
     var weight: UInt16 = 0
 }

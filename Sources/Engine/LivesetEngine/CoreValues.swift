@@ -21,15 +21,15 @@ package struct VictimLease: BitwiseCopyable {
 
 /// What decides whether a voucher grants.
 package struct VoucherState: BitwiseCopyable {
-    /// Its newest good round is younger than Ts.
+    /// The voucher's newest good round is younger than Ts.
     package var isStorageLive: Bool
     /// Writes of its former lives can no longer land.
     package var isQuarantineOver: Bool
-    /// It has adopted the view that leaves the victim out.
+    /// The voucher has adopted the view that leaves the victim out.
     package var hasAdoptedRemoval: Bool
-    /// It granted the newest sequence that it received.
+    /// The voucher granted the newest sequence that it received.
     package var hasGrantedSequence: Bool
-    /// Its newest acknowledged slot vouches for the victim.
+    /// The voucher's newest acknowledged slot vouches for the victim.
     package var isVouchAcknowledged: Bool
     /// Whether the slot that it is writing vouches for the victim; nil when it is writing none.
     package var slotUnderWayVouches: Bool?
@@ -55,7 +55,7 @@ package struct VoucherState: BitwiseCopyable {
 package struct VoucherSlot: BitwiseCopyable {
     /// The version of the slot, also used as the fingerprint of its bytes.
     package var sequence: UInt64
-    /// It shows the epoch that leaves the victim out.
+    /// The slot shows the epoch that leaves the victim out.
     package var showsRemoval: Bool
     /// The stated age of the newest promise to the victim.
     package var age: GrantAge
@@ -69,11 +69,11 @@ package struct VoucherSlot: BitwiseCopyable {
 
 /// The part of the certifier's state that affects its decision about the victim.
 package struct CertifierMemory: BitwiseCopyable {
-    /// When it first saw the current version of the victim's slot.
+    /// When the certifier first saw the current version of the victim's slot.
     package var victimSeenAt: MonotonicInstant
     /// That version of the victim's slot.
     package var victimContent: UInt64
-    /// When it first saw the current version of the voucher's slot.
+    /// When the certifier first saw the current version of the voucher's slot.
     package var voucherSeenAt: MonotonicInstant
     /// That version of the voucher's slot.
     package var voucherContent: UInt64
@@ -81,9 +81,9 @@ package struct CertifierMemory: BitwiseCopyable {
     package var voucherSlot: VoucherSlot
     /// The voucher's term of E once it is known; `distantFuture` before.
     package var departure: MonotonicInstant
-    /// When it last composed a promise to the victim itself.
+    /// When the certifier last composed a promise to the victim itself.
     package var promisedAt: MonotonicInstant
-    /// When it adopted the view that leaves the victim out; nil before.
+    /// When the certifier adopted the view that leaves the victim out; nil before.
     package var removalLearntAt: MonotonicInstant?
     /// The end of the last gap over Ts between its good rounds.
     package var gapEndedAt: MonotonicInstant

@@ -6,11 +6,11 @@ extension Engine {
     enum FormerLife: BitwiseCopyable, Equatable {
         /// There was none, it left cleanly, or it was an earlier run of this boot that gave its number up.
         case over
-        /// Its tombstone shows that it fenced itself.
+        /// The former life's tombstone shows that it fenced itself.
         case fenced
-        /// It ran on this machine, in an earlier boot.
+        /// The former life ran on this machine, in an earlier boot.
         case earlierBoot
-        /// It may have run in this boot under an unknown number (decision 0008).
+        /// The former life may have run in this boot under an unknown number (decision 0008).
         case presentBoot
         /// It is unknown which machine it ran on, and whether it is over.
         case unknown

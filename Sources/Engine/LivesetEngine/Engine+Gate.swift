@@ -30,7 +30,7 @@ struct GateState: BitwiseCopyable, StateCodable {
 }
 
 extension Slot {
-    /// Its owner's gate was in force when it was written; a slot states no other age for its owner.
+    /// The owner's gate was in force when the slot was written; a slot states no other age for its owner.
     var isGateInForce: Bool {
         get { grantAges[owner] != .none }
         set { grantAges[owner] = newValue ? GrantAge(milliseconds: 0) : .none }

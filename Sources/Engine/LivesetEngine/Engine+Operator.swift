@@ -139,7 +139,7 @@ extension Engine {
     {
         switch life {
         case .member where gate.isolatedSince != nil:
-            // Its VMs may run elsewhere by now, and a disarmed host has no gate.
+            // The host's VMs may run elsewhere by now, and a disarmed host has no gate.
             return .wrongPhase
         case .member, .resuming:
             // The host stays a member with a lease until its peers know. Before that, they could restart its

@@ -258,9 +258,9 @@ struct RoundState: BitwiseCopyable {
     var hasSurveyed = false
     /// Issue time of the newest good round; `distantPast` before the first.
     var lastGood = MonotonicInstant.distantPast
-    /// When it completed.
+    /// When the last good round completed.
     var lastGoodCompleted = MonotonicInstant.distantPast
-    /// When its read was issued.
+    /// When the last good round's read was issued.
     var lastGoodReadIssued = MonotonicInstant.distantPast
     /// End of the last gap over Ts between good rounds.
     var gapEndedAt = MonotonicInstant.distantPast
@@ -292,9 +292,9 @@ struct RoundState: BitwiseCopyable {
     var wentBackAt = MonotonicInstant.distantPast
     /// When the newest round ended, good or not; for the last words.
     var lastEndedAt = MonotonicInstant.distantPast
-    /// How its slot write ended.
+    /// How the round's slot write ended.
     var lastWrite = WriteOutcome.notAsked
-    /// Whether its slots were read.
+    /// Whether the round's slots were read.
     var lastRead = false
 }
 

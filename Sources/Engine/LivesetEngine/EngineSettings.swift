@@ -44,7 +44,7 @@ public struct EngineSettings: BitwiseCopyable, Sendable {
     public var restartAllowance = Timing.standardRestartAllowance
     /// How long this host may wait behind its closed gate ([GATE-2]).
     public var isolationLimit = Timing.standardIsolationLimit
-    /// How long it then waits for the other gated hosts ([GATE-5]).
+    /// How long the host then waits for the other gated hosts ([GATE-5]).
     public var returnWait = Timing.standardReturnWait
     /// A path below the statefile may execute a write twice: multipath retry, NFS retransmission ([DEAD-1]).
     public var pathMayRepeatWrites = false

@@ -18,13 +18,13 @@ public enum LeaseGround: UInt8, BitwiseCopyable, Sendable {
 public struct PeerStatus: BitwiseCopyable, Sendable {
     /// The newest incarnation seen.
     public var incarnation = Incarnation.none
-    /// What it says it is doing.
+    /// What the peer says it is doing.
     public var phase = HostPhase.empty
     /// The epoch that it shows.
     public var epoch = Epoch.zero
-    /// When its last heartbeat arrived; nil for never.
+    /// When the peer's last heartbeat arrived; nil for never.
     public var lastHeartbeat: MonotonicInstant?
-    /// When its slot was last seen changed; nil for never.
+    /// When the peer's slot was last seen changed; nil for never.
     public var lastSlotChange: MonotonicInstant?
     /// Heartbeat within Tn.
     public var isHeard = false
@@ -32,13 +32,13 @@ public struct PeerStatus: BitwiseCopyable, Sendable {
     public var isStorageLive = false
     /// The netOK that it reports.
     public var netOK = false
-    /// Whether it reports running guests.
+    /// Whether the peer reports running guests.
     public var hasGuests = false
-    /// Whether its newest life ever said *unguarded*, in its slot or in a heartbeat.
+    /// Whether the peer's newest life ever said *unguarded*, in its slot or in a heartbeat.
     public var wasUnguarded = false
-    /// Its newest run said that it fences itself ([FAULT-10]).
+    /// The peer's newest run said that it fences itself ([FAULT-10]).
     public var gaveNotice = false
-    /// Its slot says that none of its heartbeat ports has a carrier ([FAULT-11]).
+    /// The peer's slot says that none of its heartbeat ports has a carrier ([FAULT-11]).
     public var hasNoLinks = false
     /// The hosts that it reports hearing.
     public var hears = HostSet()
@@ -48,33 +48,34 @@ public struct PeerStatus: BitwiseCopyable, Sendable {
     public var slotVerdict = SlotReading.Verdict.torn
     /// This host's death certificate for its current removal, if any.
     public var certificate: DeathCertificate?
-    /// When it can be certified at the latest; nil unless it may live on in a majority ([DEAD-1] (d)).
+    /// When the peer can be certified at the latest; nil unless it may live on in a majority ([DEAD-1] (d)).
     public var majorityWaitEnd: MonotonicInstant?
-    /// Its slot says that it has no VM of the pool, so it may withdraw and keep running ([LEAVE-5]).
+    /// The peer's slot says that it has no VM of the pool, so it may withdraw and keep running ([LEAVE-5]).
     public var mayWithdraw = false
-    /// Its slot says that it would wait behind its gate, if a view marks it ([GATE-1]).
+    /// The peer's slot says that it would wait behind its gate, if a view marks it ([GATE-1]).
     public var isGateInForce = false
-    /// It is unheard, and no write shows that it has lived since.
+    /// The peer is unheard, and no write shows that it has lived since.
     public var mayBeOff = false
     /// Removals within the last hour, as its slot says.
     public var recentRemovals: UInt8 = 0
     /// Self-fences in a row, as its slot says.
     public var selfFences: UInt8 = 0
-    /// Why its last life fenced itself.
+    /// Why the peer's last life fenced itself.
     public var lastFence: SelfFenceReason?
-    /// Its run is older than G and still in quarantine, so it neither gives nor takes promises ([VIEW-3]).
+    /// The peer's run is older than G and still in quarantine, so it neither gives nor takes promises
+    /// ([VIEW-3]).
     public var cannotPromise = false
-    /// Its last words.
+    /// The peer's last words.
     public var lastWords = LastWords()
     /// The machine that wrote its slot.
     public var origin = SlotOrigin.unknown
     /// The newest feature level that it supports; nil if it never wrote its slot.
     public var featureLevel: UInt16?
-    /// Its version of Holdfast.
+    /// The peer's version of Holdfast.
     public var release = Release.unknown
     /// The id of the pool configuration that is fully in force there.
     public var configuration: UInt32 = 0
-    /// It is a member with the adopted view's configuration in force and its watchdog open ([CONF-3]).
+    /// The peer is a member with the adopted view's configuration in force and its watchdog open ([CONF-3]).
     public var hasSettled = false
 
     /// Creates the status of an unknown host.
@@ -133,7 +134,7 @@ public struct EngineStatus: BitwiseCopyable, Sendable {
     public var isolatedSince: MonotonicInstant?
     /// When the outage began that ended at `returnedAt`.
     public var cutOffAt = MonotonicInstant.distantPast
-    /// When its last isolation ended; `distantPast` for never.
+    /// When the host's last isolation ended; `distantPast` for never.
     public var returnedAt = MonotonicInstant.distantPast
     /// How long a member may lack the storage that others have ([FAULT-4]).
     public var storageLossLimit = TimeSpan.forever

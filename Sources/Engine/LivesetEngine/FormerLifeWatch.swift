@@ -2,9 +2,9 @@ public import PoolModel
 
 /// Another life under this host's name, as its slot showed it ([INC-2]).
 public struct OtherLife: BitwiseCopyable, Equatable, Sendable {
-    /// Its number, boot and run.
+    /// The other life's number, boot and run.
     public var incarnation: Incarnation
-    /// Where it runs.
+    /// Where the other life runs.
     public var origin: SlotOrigin
 
     /// Creates the description of another life.
@@ -28,7 +28,7 @@ struct FormerLifeWatch: BitwiseCopyable {
     var majorityAt = MonotonicInstant.distantPast
     /// Since when the row has not changed.
     private(set) var quietSince = MonotonicInstant.distantPast
-    /// How often it changed, up to 255.
+    /// How often the row changed, up to 255.
     ///
     /// A single change can be a late write of a run that is over.
     private var changeCount: UInt8 = 0

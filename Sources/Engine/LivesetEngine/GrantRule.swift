@@ -6,21 +6,22 @@ import PoolModel
 struct GrantRule {
     /// The giver's state in the step in which it composes the heartbeat ([TIME-4]).
     struct Giver: BitwiseCopyable {
-        /// It has adopted a view, and neither leaves nor fences itself.
+        /// The host has adopted a view, and neither leaves nor fences itself.
         var isMember: Bool
-        /// Its newest good round is younger than Ts.
+        /// The host's newest good round is younger than Ts.
         var isStorageLive: Bool
-        /// It knows no view newer than its own, and has decided none that is not published and binds it.
+        /// The host knows no view newer than its own, and has decided none that is not published and binds
+        /// it.
         var hasNewestView: Bool
         /// Writes of its former lives can no longer land ([VIEW-3]).
         var isQuarantineOver: Bool
         /// This run itself completed a good round after the quarantine.
         var hadGoodAfterQuarantine: Bool
 
-        /// Whether it may grant at all.
+        /// Whether the host may grant at all.
         var mayGrant: Bool { isMember && isStorageLive && hasNewestView && isQuarantineOver }
 
-        /// Whether it may say all-lost.
+        /// Whether the host may say all-lost.
         var maySayAllLost: Bool {
             isMember && !isStorageLive && hasNewestView && hadGoodAfterQuarantine
         }
@@ -29,9 +30,9 @@ struct GrantRule {
     /// Whether a peer gets a grant, or why not.
     enum Answer: UInt8, BitwiseCopyable {
         case granted
-        /// It does not ask, or not in this epoch.
+        /// The peer does not ask, or not in this epoch.
         case notAsked
-        /// Its newest sequence was answered already.
+        /// The peer's newest sequence was answered already.
         case oldSequence
         /// This host's newest acknowledged slot does not vouch for it.
         case vouchUnwritten

@@ -18,7 +18,7 @@ struct PartitionRule: BitwiseCopyable {
     struct Picture: BitwiseCopyable {
         /// All members of the adopted view.
         var members = HostSet()
-        /// Those that are storage-live, this host included.
+        /// The members that are storage-live, this host included.
         var live = HostSet()
         /// Per host: links, weight and whom it hears, as its row says (only of live hosts).
         var hosts = PerHost<PartitionHost>(repeating: PartitionHost())
@@ -34,7 +34,7 @@ struct PartitionRule: BitwiseCopyable {
         var master: HostIndex?
         /// How long a host may be outside the best clique.
         var limit = TimeSpan.zero
-        /// The same for a host without links ([FAULT-11]).
+        /// The limit for a host without links ([FAULT-11]).
         var limitWithoutLinks = TimeSpan.zero
     }
 

@@ -39,7 +39,7 @@ struct PeerRecord: BitwiseCopyable {
     var joiningSince = MonotonicInstant.distantPast
     /// The last announcement reported the slot as stale.
     var wasReportedStale = false
-    /// Whether it reads and writes the same copy of the statefile.
+    /// Whether the peer reads and writes the same copy of the statefile.
     var copy: CopyRule
 
     // Network
@@ -49,11 +49,11 @@ struct PeerRecord: BitwiseCopyable {
     var lastSequence: UInt64 = 0
     var heartbeatPhase = HostPhase.empty
     var heartbeatEpoch = Epoch.zero
-    /// Its newest good round was older than 2r.
+    /// The peer's newest good round was older than 2r.
     var isRoundOld = false
-    /// It asked for a grant.
+    /// The peer asked for a grant.
     var wantsGrant = false
-    /// It said that it is storage-lost.
+    /// The peer said that it is storage-lost.
     var saysStorageLost = false
     var netOK = false
     /// The last announcement reported the peer as unheard.
@@ -62,7 +62,7 @@ struct PeerRecord: BitwiseCopyable {
     // Notice
     /// Its newest run said that it fences itself, and has shown no tombstone ([FAULT-10]).
     var gaveNotice = false
-    /// Since when its heartbeats say that it is isolated ([GATE-5]).
+    /// Since when the peer's heartbeats say that it is isolated ([GATE-5]).
     var isolatedSince: MonotonicInstant?
 
     // Proofs received from it (issue times on this host's clock)
@@ -86,7 +86,7 @@ struct PeerRecord: BitwiseCopyable {
     var unguarded = IncarnationNumber.none
     /// When that was last seen; `distantPast` if only the own file says so.
     var unguardedSeenAt = MonotonicInstant.distantPast
-    /// It has confirmed the emergency disable of this host ([LEAVE-4]).
+    /// The peer has confirmed the emergency disable of this host ([LEAVE-4]).
     var hasConfirmedUnguarded = false
     /// The number that a fence agent or the operator confirmed as off or dead ([DEAD-4], [DEAD-5]).
     var confirmed = IncarnationNumber.none
@@ -104,7 +104,7 @@ struct PeerRecord: BitwiseCopyable {
         copy = CopyRule(peer: host)
     }
 
-    /// Whether it was heard within Tn, or within the shorter time that follows a notice.
+    /// Whether the peer was heard within Tn, or within the shorter time that follows a notice.
     func isHeard(at now: MonotonicInstant, _ timing: Timing) -> Bool {
         now - heardAt < silenceLimit(at: now, timing)
     }
@@ -137,7 +137,7 @@ struct PeerRecord: BitwiseCopyable {
         return verdict == .valid ? nil : 1
     }
 
-    /// Whether it runs VMs under `number` and no watchdog is armed: silence proves nothing then (0039).
+    /// Whether the peer runs VMs under `number` and no watchdog is armed: silence proves nothing then (0039).
     func runsGuestsUnarmed(_ number: IncarnationNumber) -> Bool {
         slot.incarnation.number == number && slot.runsGuestsUnarmed
     }

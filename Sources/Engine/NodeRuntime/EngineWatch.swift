@@ -5,9 +5,9 @@ public import PoolModel
 public struct HostLoss: BitwiseCopyable, Sendable {
     /// The lost life; `none` if this run has seen no loss of the host.
     public var number = IncarnationNumber.none
-    /// The view that removed it.
+    /// The view that removed the host.
     public var removedIn = Epoch.zero
-    /// Its last sign of life on the channel that failed.
+    /// The host's last sign of life on the channel that failed.
     public var lastSignAt = MonotonicInstant.distantPast
     /// When this host noticed the silence.
     public var noticedAt = MonotonicInstant.distantPast
@@ -15,11 +15,11 @@ public struct HostLoss: BitwiseCopyable, Sendable {
     public var removedAt = MonotonicInstant.distantPast
     /// When this host knew that it was dead; `distantFuture` until then.
     public var certifiedAt = MonotonicInstant.distantFuture
-    /// Its next life was heard in the same boot: it has withdrawn, and was never off ([LEAVE-5]).
+    /// The host's next life was heard in the same boot: it has withdrawn, and was never off ([LEAVE-5]).
     public var hasStayedUp = false
     /// Why the view left it out; nil if its next life has taken its place.
     public var removal: RemovalReason?
-    /// Why it has fenced itself, if one of its last heartbeats said so.
+    /// Why the host has fenced itself, if one of its last heartbeats said so.
     public var fence: SelfFenceReason?
     /// When the first such heartbeat came; `distantFuture` without one.
     public var fencedAt = MonotonicInstant.distantFuture
@@ -38,7 +38,7 @@ public struct EngineFigures: BitwiseCopyable, Sendable {
     public var heartbeatDelays = InlineArray<4, LatencyHistogram>(repeating: LatencyHistogram())
     /// The least lease that was left at a renewal in this run; `forever` before the second renewal.
     public var lowestLease = TimeSpan.forever
-    /// The same for the last one to two minutes.
+    /// The least lease at a renewal in the last one to two minutes.
     public var recentLowestLease = TimeSpan.forever
     /// The newest loss of each host.
     ///
@@ -65,11 +65,11 @@ struct EngineWatch {
         var heardSince = MonotonicInstant.distantFuture
         var unheard: Silence?
         var stale: Silence?
-        /// Its number in the adopted view; `none` unless it is a member.
+        /// The peer's number in the adopted view; `none` unless it is a member.
         var memberNumber = IncarnationNumber.none
-        /// Its newest life that another one has followed in the same boot.
+        /// The peer's newest life that another one has followed in the same boot.
         var outlived = IncarnationNumber.none
-        /// Its newest life that has said that it fences itself.
+        /// The peer's newest life that has said that it fences itself.
         var fence: (number: IncarnationNumber, reason: SelfFenceReason, at: MonotonicInstant)?
         /// By network: its newest sequence, and which of its last 64 heartbeats came after a gap.
         var arrivals = InlineArray<4, (sequence: UInt64, gaps: UInt64)>(repeating: (0, 0))

@@ -18,7 +18,7 @@ public enum SendOutcome: UInt8, BitwiseCopyable, Sendable, CaseIterable {
 
 /// A datagram that was received into the loop's buffer.
 public struct ReceivedDatagram: BitwiseCopyable, Sendable {
-    /// Its length; a truncated datagram exceeds the buffer's size and is not a heartbeat.
+    /// The datagram's length; a truncated datagram exceeds the buffer's size and is not a heartbeat.
     public var byteCount: Int
     /// The network that it arrived on.
     public var network: Int

@@ -8,9 +8,9 @@ public import PoolModel
 public protocol OrderSink: ~Copyable {
     /// The fence loop may feed until then.
     mutating func renewLease(until end: MonotonicInstant)
-    /// Until then it may feed without a lease, while nothing can leave the host.
+    /// Until then the fence loop may feed without a lease, while nothing can leave the host.
     mutating func permitIsolation(until end: MonotonicInstant)
-    /// Until then it feeds and keeps the gate open without a lease, because the host is empty.
+    /// Until then the fence loop feeds and keeps the gate open without a lease, because the host is empty.
     mutating func keepGateOpen(until end: MonotonicInstant)
     /// Write this to the host's own file, sync, and answer; false if the request could not be queued.
     mutating func persist(_ record: PersistedIncarnation) -> Bool

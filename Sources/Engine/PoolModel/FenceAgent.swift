@@ -16,7 +16,7 @@ package struct FenceAgent: Hashable, Sendable {
     package var secretFiles: [String: String] = [:]
     /// How long one run of the program may take.
     package var timeout = TimeSpan.seconds(10)
-    /// Whether it switches the host on again after the death certificate.
+    /// Whether the agent switches the host on again after the death certificate.
     package var powersOn = false
 
     package init(host: String, program: String) { (self.host, self.program) = (host, program) }

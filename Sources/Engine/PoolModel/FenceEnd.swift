@@ -1,7 +1,7 @@
 /// The last step of a self-fence.
 public enum FenceEnd: UInt8, BitwiseCopyable, Sendable, CaseIterable {
-    /// It resets and boots again.
+    /// The host resets and boots again.
     case reset = 0
-    /// It powers off once every guest is proved stopped; without that proof it resets.
+    /// The host powers off once every guest is proved stopped; without that proof it resets.
     case powerOff = 1
 }

@@ -12,7 +12,7 @@ public enum EchoKind: UInt8, BitwiseCopyable, Sendable {
 
 /// A heartbeat's reply to one peer.
 public struct Echo: BitwiseCopyable, Hashable, Sendable {
-    /// What it promises.
+    /// What the echo promises.
     public var kind: EchoKind
     /// The peer's incarnation number that the echo refers to.
     public var number: IncarnationNumber

@@ -22,11 +22,11 @@ public enum SelfFenceReason: UInt8, BitwiseCopyable, Sendable, CaseIterable {
 
 /// Which clause certified a host dead (section 7).
 public enum CertificateClause: UInt8, BitwiseCopyable, Sendable, CaseIterable {
-    /// Its lease must have run out: [DEAD-1].
+    /// The host's lease must have run out: [DEAD-1].
     case leaseExpiry = 1
-    /// Its own last record says so: [DEAD-2].
+    /// The host's own last record says so: [DEAD-2].
     case tombstone = 2
-    /// It rebooted: [DEAD-3].
+    /// The host rebooted: [DEAD-3].
     case newBoot = 3
     /// A fence agent or the storage target confirmed it: [DEAD-4].
     case confirmedOff = 4
@@ -44,7 +44,7 @@ public struct DeathCertificate: BitwiseCopyable, Equatable, Sendable {
     public var number: IncarnationNumber
     /// The clause.
     public var clause: CertificateClause
-    /// When it was issued, on the certifier's clock.
+    /// When the certificate was issued, on the certifier's clock.
     public var issuedAt: MonotonicInstant
     /// [DEAD-1]: the E from which D was counted, on the certifier's clock; else `issuedAt`.
     public var evidenceFrom: MonotonicInstant

@@ -94,7 +94,7 @@ public struct SlotReading: BitwiseCopyable, Sendable {
 public struct SlotMark: BitwiseCopyable, Sendable, Equatable {
     /// The life that wrote it.
     public var incarnation: Incarnation
-    /// Its sequence.
+    /// The slot's sequence.
     public var sequence: UInt64
     /// What the host said it was doing.
     public var phase: HostPhase

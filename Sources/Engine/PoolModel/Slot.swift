@@ -157,7 +157,7 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
     public var epoch: Epoch
     /// D of this host, in force or announced ([LEASE-G]).
     public var certainlyDead: TimeSpan
-    /// G of this host.
+    /// The grace time G of this host.
     public var grace: TimeSpan
     /// W of this host.
     public var watchdog: TimeSpan

@@ -33,15 +33,15 @@ public enum PoolState: UInt8, BitwiseCopyable, Sendable {
 public enum RemovalReason: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     /// Nobody heard it, its slot did not change, and nobody vouched for it ([FAULT-1]).
     case silent = 1
-    /// It was on the wrong side of a network partition ([FAULT-2], [FAULT-3]).
+    /// The host was on the wrong side of a network partition ([FAULT-2], [FAULT-3]).
     case partitioned = 2
-    /// It was without storage for longer than `storage-loss-limit` ([FAULT-4]).
+    /// The host was without storage for longer than `storage-loss-limit` ([FAULT-4]).
     case storageLost = 3
     /// The operator fenced it ([FAULT-6]).
     case askedOut = 4
-    /// It left cleanly ([LEAVE-1]).
+    /// The host left cleanly ([LEAVE-1]).
     case left = 5
-    /// It was known dead already: tombstone, new boot, confirmed ([FAULT-9]).
+    /// The host was known dead already: tombstone, new boot, confirmed ([FAULT-9]).
     case knownDead = 6
     /// The pool formed again without it after a full outage ([JOIN-4]).
     case formedWithout = 7
@@ -63,7 +63,7 @@ public struct ViewEntry: BitwiseCopyable, Hashable, Sendable {
     public var number: IncarnationNumber
     /// The status of that incarnation.
     public var standing: HostStanding
-    /// Why it was left out; set while `standing` is `removed`, and kept afterwards for information.
+    /// Why the host was left out; set while `standing` is `removed`, and kept afterwards for information.
     public var reason: RemovalReason?
     /// The epoch of the view that left it out; meaningful with `reason`.
     public var removedIn: Epoch

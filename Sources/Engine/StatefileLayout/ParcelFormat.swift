@@ -13,9 +13,10 @@ public enum ParcelPlace: Int, BitwiseCopyable, Sendable {
 
 /// An intact parcel of this statefile.
 public struct Parcel: Sendable {
-    /// Its content.
+    /// The parcel's content.
     public var payload: [UInt8]
-    /// Whether it is signed with one of the reader's keys; a host that missed a rotation has none of them.
+    /// Whether the parcel is signed with one of the reader's keys; a host that missed a rotation has none of
+    /// them.
     public var isAuthentic: Bool
 }
 

@@ -20,9 +20,9 @@ public struct RecordHead: Equatable, Sendable {
     public struct Segment: Equatable, Sendable {
         /// The first half of their SHA-256; the head's message code covers them through it.
         public var digest: UInt128
-        /// Their number.
+        /// The number of bytes in the segment.
         public var byteCount: Int
-        /// Where they are, in order.
+        /// Where the segment's bytes are, in order.
         public var pages: [Int]
 
         /// Creates the segment from its fields.
@@ -33,7 +33,7 @@ public struct RecordHead: Equatable, Sendable {
 
     /// Changes, oldest first.
     public struct Log: Equatable, Sendable {
-        /// Those that have pages of their own.
+        /// The segments that have pages of their own.
         public var segments: [Segment]
         /// The newest, which stand in the head itself.
         public var tail: [UInt8]

@@ -16,13 +16,13 @@ public enum RecordRejection: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case wrongPadding = 4
     /// Written by a newer Holdfast that this one must not read.
     case newerFormat = 5
-    /// It belongs to another generation or pool.
+    /// The record belongs to another generation or pool.
     case otherGeneration = 6
-    /// Its message code matches no valid key.
+    /// The record's message code matches no valid key.
     case wrongCode = 7
     /// Another host's record, or another sub-block's: it was moved.
     case wrongOwner = 8
-    /// It is authentic but holds an invalid value.
+    /// The record is authentic but holds an invalid value.
     case wrongContent = 9
 
     /// The verdict that a round reports for the row.

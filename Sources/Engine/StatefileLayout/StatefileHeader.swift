@@ -14,7 +14,8 @@ public struct StatefileHeader: Equatable, Sendable {
     public private(set) var majorityLease: TimeSpan
     /// The timing that the pool's hosts should choose.
     public private(set) var timing: TimingChoice
-    /// When it was formatted, in seconds since 1970 by the formatting host's clock; for display only.
+    /// When the statefile was formatted, in seconds since 1970 by the formatting host's clock; for display
+    /// only.
     public let createdAtUnixSeconds: Int64
     /// The layout of the statefile.
     public let geometry: StatefileGeometry

@@ -4,7 +4,7 @@ package import ManagerAPI
 package protocol DriverGround: AnyObject {
     /// Creates a fresh driver for host 0 or 1; a second one for the same host models a manager restart.
     func makeDriver(host: Int) throws -> any HypervisorDriver
-    /// That of every sample guest.
+    /// The UUID of every sample guest.
     var uuid: String { get }
     func definition(_ sample: SampleGuest) -> String
     /// Whether the guest executes on that host at this moment, asked of the system and not of the driver.

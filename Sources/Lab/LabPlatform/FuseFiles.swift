@@ -1,11 +1,11 @@
 /// One file or folder that a FUSE volume shows.
 package struct FuseNode: Sendable {
-    /// Its number; the root folder is 1.
+    /// The node's number; the root folder is 1.
     package var number: UInt64
-    /// Its name in its folder.
+    /// The node's name in its folder.
     package var name: String
     package var isFolder: Bool
-    /// Its size in bytes.
+    /// The node's size in bytes.
     package var size: Int64
     package var permissions: UInt32
 

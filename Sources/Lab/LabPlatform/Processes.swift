@@ -5,17 +5,17 @@ import Glibc
 package struct ProgramStart: Sendable {
     /// The program, absolute.
     package var path: String
-    /// Its arguments, without its own name.
+    /// The program's arguments, without its own name.
     package var arguments: [String]
-    /// Its whole environment, `NAME=value`; nil for this process's own.
+    /// The program's whole environment, `NAME=value`; nil for this process's own.
     package var environment: [String]?
     /// The cgroup.procs file that it enters before it runs.
     package var cgroupProcesses: String?
-    /// Its working directory.
+    /// The program's working directory.
     package var directory: String?
     /// A session of its own: signals from the terminal do not reach it.
     package var hasOwnSession = false
-    /// It ends when the thread that started it ends.
+    /// The program ends when the thread that started it ends.
     package var diesWithParent = true
 
     package init(_ path: String, _ arguments: [String]) {
@@ -26,7 +26,7 @@ package struct ProgramStart: Sendable {
 
 /// How a process ended.
 package enum ProcessEnd: Equatable, Sendable {
-    /// It returned this exit status.
+    /// The process returned this exit status.
     case exited(Int32)
     /// This signal ended it.
     case signalled(Int32)

@@ -21,7 +21,7 @@ package struct CheckReport: Codable, Sendable {
     /// This is false if no VM ever wrote.
     package var isInDoubt: Bool { !findings.isEmpty || unreadableLineCount > 0 }
 
-    /// Those of the given VMs that never wrote.
+    /// Which of the given VMs that never wrote.
     package func silent(of vms: [String]) -> [String] {
         vms.filter { vm in !runs.contains { $0.vm == vm } }
     }

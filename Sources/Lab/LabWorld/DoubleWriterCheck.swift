@@ -7,13 +7,13 @@ package struct VMRun: Equatable, Sendable, Codable {
     package var boot: String
     /// The run's unique id.
     package var run: String
-    /// Its process on that host.
+    /// The run's process on that host.
     package var pid: Int32
-    /// When its first write was issued.
+    /// When the run's first write was issued.
     package var firstIssued: Int64
-    /// When its last write was issued.
+    /// When the run's last write was issued.
     package var lastIssued: Int64
-    /// When its last write landed.
+    /// When the run's last write landed.
     package var lastLanded: Int64
     package var writeCount: Int
     /// The number in its first record.

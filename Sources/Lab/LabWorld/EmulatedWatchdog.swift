@@ -10,9 +10,9 @@ package struct EmulatedWatchdog: Sendable {
     package private(set) var timeoutSeconds = 60
     package private(set) var isArmed = false
     package private(set) var isOpen = false
-    /// When it will fire; nil while it is not counting.
+    /// When the watchdog will fire; nil while it is not counting.
     package private(set) var deadline: Int64?
-    /// Once it is armed, only a reset stops it.
+    /// Once the watchdog is armed, only a reset stops it.
     package var hasNoWayOut = false
     private var expectsClose = false
     private var lastBootWasByCard = false
@@ -24,9 +24,9 @@ package struct EmulatedWatchdog: Sendable {
 
     /// The result of an ioctl.
     package enum Answer: Equatable, Sendable {
-        /// It worked and gives these bytes back.
+        /// The call worked and gives these bytes back.
         case output([UInt8])
-        /// It failed with this error number.
+        /// The call failed with this error number.
         case failure(Int32)
     }
 
@@ -110,7 +110,7 @@ package struct EmulatedWatchdog: Sendable {
         deadline = now + left
     }
 
-    /// Whether it fires now.
+    /// Whether the watchdog fires now.
     ///
     /// It then stops counting, because the host is being reset.
     package mutating func fires(at now: Int64) -> Bool {

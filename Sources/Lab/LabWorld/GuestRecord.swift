@@ -7,7 +7,7 @@ package struct GuestRecord: Equatable, Sendable {
     package var boot: String
     /// The unique id of this run of the VM.
     package var run: String
-    /// Its process in the host's namespace.
+    /// The guest's process in the host's namespace.
     package var pid: Int32
     /// Rises by one with each record, over all runs of the VM.
     package var counter: UInt64

@@ -1,6 +1,6 @@
 /// One program that a host's first process keeps running.
 package struct HostService: Codable, Sendable, Equatable {
-    /// Its name in logs and faults: `holdfastd`, `holdfast-manager`.
+    /// The service's name in logs and faults: `holdfastd`, `holdfast-manager`.
     package var name: String
     package var path: String
     package var arguments: [String]

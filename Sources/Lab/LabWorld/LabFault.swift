@@ -184,7 +184,7 @@ package struct LabHostStatus: Codable, Sendable {
     package var lastEnd: String?
     /// The lab time of `lastEnd`.
     package var lastEndAt: Int64?
-    /// Its path to the storage: `healthy`, `stalled`, `failing`, ...
+    /// The host's path to the storage: `healthy`, `stalled`, `failing`, ...
     package var storage: String
     package var isFrozen: Bool
 }

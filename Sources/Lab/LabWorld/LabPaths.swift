@@ -45,7 +45,7 @@ package struct HostPaths: Sendable {
     package let root: String
     package let lab: LabPaths
 
-    /// Its boot id file, renewed by each boot.
+    /// The host's boot id file, renewed by each boot.
     package var bootId: String { root + "/boot_id" }
     /// The hardware id, which stays the same across boots.
     package var hardwareId: String { root + "/hardware_id" }
@@ -67,7 +67,7 @@ package struct HostPaths: Sendable {
     package var statefile: String { shared + "/statefile" }
     /// A link to the loop device over that path, if the lab has them.
     package var statefileDevice: String { root + "/statefile-device" }
-    /// How its boot clock runs (`SkewedClock`).
+    /// How the host's boot clock runs (`SkewedClock`).
     package var clock: String { root + "/clock" }
     /// Kept across boots.
     package var state: String { root + "/state" }

@@ -9,7 +9,7 @@ package struct LabPort: Hashable, Codable, Sendable, Comparable, CustomStringCon
         self.link = link
     }
 
-    /// Its name at the switch.
+    /// The port's name at the switch.
     package var description: String { link.port(host) }
 
     package static func < (left: LabPort, right: LabPort) -> Bool { left.description < right.description }

@@ -8,7 +8,7 @@ package struct PlannerHost: Hashable, Sendable {
     package var name: String
     /// Memory not taken by any VM that runs or may run there, in MiB; below zero when overcommitted.
     package var freeMiB: Int
-    /// It is a member and not in maintenance, so later failures and restarts can concern it.
+    /// The host is a member and not in maintenance, so later failures and restarts can concern it.
     package var isInService = true
 
     /// The host with this much memory left.
@@ -21,17 +21,17 @@ package struct PlannerHost: Hashable, Sendable {
 
 /// A VM that needs a host.
 package struct PlannerVM: Hashable, Sendable {
-    /// Its name, unique in the pool.
+    /// The VM's name, unique in the pool.
     package var name: String
-    /// The memory it takes where it runs, in MiB.
+    /// The memory the VM takes where it runs, in MiB.
     package var memoryMiB: Int
-    /// Its class and order: lower ranks get scarce memory first.
+    /// The VM's class and order: lower ranks get scarce memory first.
     package var rank: PlannerRank
     /// The first choice: the host that the operator named for this start, or the VM's previous host.
     package var preferred: HostIndex?
     /// The last choice: hosts on which one of its networks has lost its cable.
     package var avoided = HostSet()
-    /// Hosts it must not go to for now, each with the reason in words.
+    /// Hosts the VM must not go to for now, each with the reason in words.
     package var barred: [HostIndex: String]
 
     /// The VM with these needs.

@@ -2,15 +2,15 @@ package import PoolModel
 
 /// A protected VM, as the tolerance search sees it.
 package struct LoadedVM: Hashable, Sendable {
-    /// Its name, unique in the pool.
+    /// The VM's name, unique in the pool.
     package var name: String
-    /// Its memory including overhead, in the same unit as `PoolLoad.free`.
+    /// The VM's memory including overhead, in the same unit as `PoolLoad.free`.
     package var size: Int
-    /// Where it is accounted for; nil: it must be placed first.
+    /// Where the VM is accounted for; nil: it must be placed first.
     package var home: HostIndex?
     /// The hosts that have its storage, its networks and enough CPUs.
     package var allowed: HostSet
-    /// Its restart group, which decides who gets scarce memory.
+    /// The VM's restart group, which decides who gets scarce memory.
     var order = 0
     /// By row, how much it dislikes each host; it may be empty.
     var penalties: [Int] = []

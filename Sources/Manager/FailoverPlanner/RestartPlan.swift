@@ -19,7 +19,7 @@ package enum HostRefusal: Hashable, Sendable {
 /// A VM for which no host was found, with the reason of each.
 package struct UnplacedVM: Hashable, Sendable {
     package var name: String
-    /// What it needs, in MiB.
+    /// What the VM needs, in MiB.
     package var memoryMiB: Int
     /// One reason for each host that was looked at.
     package var refusals: [HostRefusal]

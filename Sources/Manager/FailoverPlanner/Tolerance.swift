@@ -24,7 +24,7 @@ package struct Breach: Hashable, Sendable {
     package let witness: [HostIndex]
     /// The VMs without a place if the witness hosts fail together; empty if only a sequence breaks the plan.
     package let vms: [String]
-    /// They would have a place without the rules that keep VMs together or apart.
+    /// The VMs would have a place without the rules that keep VMs together or apart.
     package let isByRule: Bool
     /// The total missing memory if the witness hosts fail together; zero if memory is only too fragmented.
     package let missing: Int

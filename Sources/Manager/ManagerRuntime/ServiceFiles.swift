@@ -6,7 +6,7 @@ import Synchronization
 /// Reads and writes what the services keep for the manager's next run.
 package final class ServiceFiles: Sendable {
     private let trust: OwnFile
-    /// It is in the run directory, where a hanging disk cannot block it.
+    /// The file is in the run directory, where a hanging disk cannot block it.
     private let incident: OwnFile
     /// A worker and the control socket both write it.
     private let rearming: Mutex<OwnFile>

@@ -18,7 +18,7 @@ package protocol DiskBackend: Sendable {
     func activate() throws(DiskError)
     /// Gives the disk up after its VM has left. The call throws, and changes nothing, while the disk is open.
     func deactivate() throws(DiskError)
-    /// Whether it can be opened only on the host that is about to run its VM.
+    /// Whether the disk can be opened only on the host that is about to run its VM.
     var isExclusive: Bool { get }
 
     /// What makes a failover unsafe there; nil if nothing is known.
@@ -57,7 +57,7 @@ package struct DiskError: Error, CustomStringConvertible {
 }
 
 extension DiskPlace {
-    /// Its backend, also while the disk is not active here.
+    /// The disk's backend, also while the disk is not active here.
     ///
     /// The list of logical volumes may be `listAge` old.
     package func backend(listAge: TimeSpan = .seconds(10)) throws(DiskError) -> any DiskBackend {

@@ -15,7 +15,7 @@ package enum OwnMounts {
         .compactMap { SmallFile.firstLine(of: $0) }.first { !$0.isEmpty && $0 != "(null)" }
     }
 
-    /// Nil if it has none.
+    /// Nil if the host has none.
     package static func read() -> [NFSMount]? {
         guard let table = try? MountTable(), let name = SmallFile.firstLine(of: "/proc/sys/kernel/hostname")
         else { return nil }

@@ -14,7 +14,7 @@ package enum SearchPlan: Hashable, Sendable {
 
 /// One search, and what is expected of it.
 package struct ExplorerCase: Hashable, Sendable {
-    /// What it shows, in a few words.
+    /// What the case shows, in a few words.
     package var name: String
     package var plan: SearchPlan
     /// The expected result; cases that expect a violation prove that the search can find one.
@@ -63,7 +63,7 @@ package struct ExplorerCase: Hashable, Sendable {
 package struct ExplorerRow: Sendable {
     package var tried: ExplorerCase
     package var report: SearchReport
-    /// How long it took.
+    /// How long the case took.
     package var time: Duration
 
     package var isAsExpected: Bool { report.end == tried.expected }

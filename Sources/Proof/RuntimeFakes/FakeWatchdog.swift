@@ -11,9 +11,9 @@ public final class FencingHardware {
     public internal(set) var isOpen = false
     /// The timeout in force.
     public internal(set) var timeout = TimeSpan.zero
-    /// When it was last fed; opening feeds.
+    /// When the watchdog was last fed; opening feeds.
     public internal(set) var lastFeed: MonotonicInstant?
-    /// How often it was fed, openings not counted.
+    /// How often the watchdog was fed, openings not counted.
     public internal(set) var feedCount = 0
     /// How often `fire` was called.
     public internal(set) var fireCount = 0

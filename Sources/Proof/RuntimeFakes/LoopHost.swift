@@ -13,7 +13,7 @@ public final class LoopHost<Authenticator: MessageAuthenticator & ~Copyable> {
     public let engineLink: EngineLink
     /// The fence loop's shared state.
     public let fenceLink: FenceLink
-    /// Its watchdog and trigger.
+    /// The host's watchdog and trigger.
     public let hardware: FencingHardware
     /// The recording of the engine's inputs; nil if recording is off.
     public let flight: FlightRing?

@@ -30,7 +30,7 @@ final class DaemonRun {
     var isStoppedAtOrder = false
     /// The fence loop has checked the lease but has not acted yet.
     var hasLooked = false
-    /// When it last checked, and the lease that it saw.
+    /// When the fence loop last checked, and the lease that it saw.
     var lookedAt = MonotonicInstant.distantPast
     var leaseSeen: MonotonicInstant?
     /// The latch reason that is already in the trace.
@@ -142,11 +142,11 @@ final class DaemonRun {
 
 /// The scheduling state of a loop's thread.
 struct ThreadStanding: BitwiseCopyable, Sendable {
-    /// When its next turn is due, in simulated nanoseconds; that event is in the queue.
+    /// When the thread's next turn is due, in simulated nanoseconds; that event is in the queue.
     var dueAt: Int64?
     /// A turn came due while it was frozen.
     var isDue = false
-    /// Until when it is frozen, in simulated nanoseconds.
+    /// Until when the thread is frozen, in simulated nanoseconds.
     var frozenUntil: Int64 = 0
 }
 
@@ -177,6 +177,6 @@ struct StorageStanding: BitwiseCopyable, Sendable {
     var waitingAnswer: Bool?
     /// The deadline came while it was frozen.
     var hasWaitingDeadline = false
-    /// Until when it is frozen, in simulated nanoseconds.
+    /// Until when the thread is frozen, in simulated nanoseconds.
     var frozenUntil: Int64 = 0
 }

@@ -3,9 +3,9 @@ package import PoolModel
 
 /// Why a host was reset.
 package enum ResetCause: UInt8, BitwiseCopyable, Sendable {
-    /// Its watchdog was not fed.
+    /// The host's watchdog was not fed.
     case watchdog
-    /// It fenced itself by sysrq.
+    /// The host fenced itself by sysrq.
     case sysrq
     /// The test, or a person, rebooted it.
     case person
@@ -25,7 +25,7 @@ package enum Happening: BitwiseCopyable, Sendable {
     case daemonCrashed
     /// Threads of the daemon are frozen for the given time.
     case frozen(HostThreads, TimeSpan)
-    /// They run again.
+    /// The threads run again.
     case thawed
     /// A fault began or ended.
     case fault(FaultWord, HostIndex?)
@@ -53,11 +53,11 @@ package enum Happening: BitwiseCopyable, Sendable {
     case storageLost
     /// Good rounds again.
     case storageBack
-    /// It lives on vouches.
+    /// The host lives on vouches.
     case livingOnVouches
-    /// It lives because all have lost their storage.
+    /// The host lives because all have lost their storage.
     case livingOnAllLost
-    /// It lives because it is part of a majority.
+    /// The host lives because it is part of a majority.
     case livingOnMajority
     /// A hold began or ended.
     case holdChanged(Bool)
@@ -65,13 +65,13 @@ package enum Happening: BitwiseCopyable, Sendable {
     case netOKChanged(Bool)
     /// The host starts or stops acting as master.
     case mastership(Bool, Epoch)
-    /// It waits to join.
+    /// The host waits to join.
     case waitingToJoin(JoinObstacle, HostSet)
     /// The host must fence itself.
     case selfFence(SelfFenceReason)
     /// The figures behind a self-fence, as announced.
     case selfFenceFigures(SelfFenceReason, Epoch, heard: HostSet, members: HostSet)
-    /// Its fence loop found no lease.
+    /// The host's fence loop found no lease.
     case leaseRanOut
     /// The stop of its guests is proved, or not.
     case guestsStopped(proven: Bool)
@@ -97,7 +97,7 @@ package enum Happening: BitwiseCopyable, Sendable {
     case withdrawing(SelfFenceReason)
     /// The host waits behind its closed gate.
     case isolated
-    /// It has a lease again.
+    /// The host has a lease again.
     case isolationEnded
     /// The statefile is not, or no longer, what the pool wrote.
     case readBackMismatch(StatefileDoubt)

@@ -37,7 +37,7 @@ package struct Interruption: Sendable {
         case crashDaemon
         /// The host loses power.
         case powerOff
-        /// Its storage path hangs; the host itself continues.
+        /// The host's storage path hangs; the host itself continues.
         case stallStorage
         /// Its storage path hangs as soon as the next slot write is acknowledged: the reads after it fail.
         case stallAfterSlot

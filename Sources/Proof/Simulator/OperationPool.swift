@@ -18,22 +18,22 @@ struct StorageOperation: BitwiseCopyable, Sendable {
     var client: UInt32 = 0
     /// How many bytes it writes.
     var byteCount = 0
-    /// It reached the medium; only its answer is in flight.
+    /// The operation reached the medium; only its answer is in flight.
     var hasLanded = false
-    /// It hangs in the path of its host.
+    /// The operation hangs in the path of its host.
     var isHeld = false
     /// The writer no longer waits: gave up, crashed, lost power.
     var isAbandoned = false
-    /// Its late landing was decided already.
+    /// The operation's late landing was decided already.
     var isDelayed = false
-    /// It tears: a part of it reaches the medium, the rest later or never.
+    /// The operation tears: a part of it reaches the medium, the rest later or never.
     var tears = false
     /// The array has forgotten it during a restore, or its client is blocklisted.
     var isDropped = false
     var isInUse = true
 
     var isWrite: Bool { kind == .ballotWrite || kind == .slotWrite }
-    /// Whether it may still change the medium.
+    /// Whether the operation may still change the medium.
     var mayLand: Bool { isInUse && isWrite && !hasLanded && !isDropped }
 }
 

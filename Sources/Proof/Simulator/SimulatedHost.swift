@@ -30,9 +30,9 @@ struct SimulatedWatchdog: BitwiseCopyable, Sendable {
     var isArmed = false
     /// W, as it was set.
     var timeout = TimeSpan.zero
-    /// When it times out, in simulated nanoseconds.
+    /// When the watchdog times out, in simulated nanoseconds.
     var deadline: Int64 = 0
-    /// When it really resets: the deadline and the driver's delay.
+    /// When the watchdog really resets: the deadline and the driver's delay.
     var firesAt: Int64 = 0
     /// An event for it is in the queue.
     var isScheduled = false
@@ -64,7 +64,7 @@ final class SimulatedHost {
     var path = PathState.healthy
     var cable = PathState.healthy
     var portals = PortalState()
-    /// Its part in a created pool; nil if it has none.
+    /// The host's part in a created pool; nil if it has none.
     var changes: SimulatedChangePort?
     /// The copy of the statefile that this host sees instead of the original, if any.
     var copy: SharedDisk?
@@ -114,15 +114,15 @@ final class SimulatedHost {
     var hasBadVolumes = false
     var hasCutMirrors = false
     var manager: ManagerRun?
-    /// What its managers' services have saved, by name.
+    /// What the host's managers' services have saved, by name.
     var serviceFiles: [String: ServiceFile] = [:]
     let localCopy = SimulatedCopyFile()
-    /// What its hypervisor keeps on the host's disk, by VM.
+    /// What the host's hypervisor keeps on the host's disk, by VM.
     var libvirt = LibvirtFiles()
 
     /// Counts the runs of the manager, so that the events of an earlier run are dropped.
     var managerRun: UInt32 = 0
-    /// What its daemon has woken its manager for.
+    /// What the host's daemon has woken its manager for.
     var wakeUp: Set<Int>?
     /// By the instant at which they land; a path that answers with errors leaves thousands.
     var lateRecordWrites: [Int64: [RecordWrite]] = [:]

@@ -40,7 +40,7 @@ package struct ReceiverSettings: Sendable, Equatable {
     /// Mail only: nothing is sent unless the connection is encrypted.
     package var requiresTLS = false
 
-    /// The protocols that its URL may name.
+    /// The protocols that the receiver's URL may name.
     package var schemes: [String] { kind == .mail ? ["smtp", "smtps"] : ["http", "https"] }
 }
 

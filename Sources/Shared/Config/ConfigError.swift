@@ -1,6 +1,7 @@
 /// One mistake in a configuration file, described so that the operator can fix it.
 package struct ConfigMistake: Error, Equatable, Sendable, CustomStringConvertible {
-    /// Where it is: `heartbeat.port`, `heartbeat.network[2].peers.lab3`; empty for the file as a whole.
+    /// Where the mistake is: `heartbeat.port`, `heartbeat.network[2].peers.lab3`; empty for the file as a
+    /// whole.
     package var key: String
     /// The value as written; nil if there is none.
     package var value: String?

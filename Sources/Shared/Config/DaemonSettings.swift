@@ -34,9 +34,9 @@ package struct DaemonSettings: Sendable, Equatable {
 }
 
 package struct HostSettings: Sendable, Equatable {
-    /// Its name in the header's host table.
+    /// The host's name in the header's host table.
     package var name = ""
-    /// Its weight in partitions and elections.
+    /// The host's weight in partitions and elections.
     package var weight: UInt16 = 100
     /// Where the kernel's boot id is read.
     package var bootIDFile = "/proc/sys/kernel/random/boot_id"
@@ -67,11 +67,11 @@ package struct HeartbeatSettings: Sendable, Equatable {
 
 /// One network that carries heartbeats.
 package struct HeartbeatNetwork: Sendable, Equatable {
-    /// Its name, for messages.
+    /// The network's name, for messages.
     package var name = ""
     /// This host's address on the network.
     package var bind: AddressAndPort
-    /// The physical ports below it that the operator has named; their carrier determines netOK.
+    /// The physical ports below the network that the operator has named; their carrier determines netOK.
     package var interfaces: [String] = []
     /// No ports are named, so those count that are below the address at the moment.
     package var findsPorts = false

@@ -140,7 +140,7 @@ extension NetworkAddress {
         isLinkLocal && zone == nil ? behind(other?.zone) : self
     }
 
-    /// Why no socket could be bound to it, or send to it; nil when one could.
+    /// Why no socket could be bound to the address, or send to it; nil when one could.
     var obstacle: String? {
         if isGroup { return "is a multicast or broadcast address; each host needs its own" }
         if let plain = mappedVersion4 { return "is an IPv4 address: write \"\(plain)\"" }

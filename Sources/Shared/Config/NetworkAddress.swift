@@ -5,16 +5,16 @@ package struct NetworkAddress: Hashable, Sendable, CustomStringConvertible {
     /// The local interface of a link-local address: `eth0` in `fe80::1%eth0` (RFC 4007).
     package private(set) var zone: String?
 
-    /// Whether it is an IPv6 address.
+    /// Whether the address is an IPv6 address.
     package var isIPv6: Bool { bytes.count == 16 }
 
-    /// Whether it is 0.0.0.0 or ::.
+    /// Whether the address is 0.0.0.0 or ::.
     package var isUnspecified: Bool { bytes.allSatisfy { $0 == 0 } }
 
-    /// Whether it is valid on one link only: fe80::/10.
+    /// Whether the address is valid on one link only: fe80::/10.
     package var isLinkLocal: Bool { isIPv6 && bytes[0] == 0xFE && bytes[1] & 0xC0 == 0x80 }
 
-    /// Whether it is multicast or broadcast: 224.0.0.0/4, ff00::/8, 255.255.255.255.
+    /// Whether the address is multicast or broadcast: 224.0.0.0/4, ff00::/8, 255.255.255.255.
     var isGroup: Bool {
         isIPv6 ? bytes[0] == 0xFF : bytes[0] & 0xF0 == 0xE0 || bytes == [255, 255, 255, 255]
     }

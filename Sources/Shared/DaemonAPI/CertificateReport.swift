@@ -9,9 +9,9 @@ package struct CertificateReport: Codable, Hashable, Sendable {
     package var number: UInt32
     /// The kind of proof.
     package var clause: CertificateWord
-    /// The host that issued it.
+    /// The host that issued the certificate.
     package var by: String?
-    /// When it was issued, nanoseconds of `by`'s boot clock; 0 where the kind has no time.
+    /// When the certificate was issued, nanoseconds of `by`'s boot clock; 0 where the kind has no time.
     package var issuedAtNanoseconds: Int64 = 0
     /// [DEAD-1]: the evidence from which the bound was counted, on the same clock.
     package var evidenceFromNanoseconds: Int64 = 0

@@ -187,10 +187,10 @@ package struct FlightSaveCommand: AdminCommand {
 
 /// A flight recording that was saved.
 package struct FlightSaved: Codable, Sendable, Equatable {
-    /// Its path on the host that was asked.
+    /// The recording's path on the host that was asked.
     package var path: String
     package var byteCount: Int
-    /// How far back it reaches.
+    /// How far back the recording reaches.
     package var reachMilliseconds: Int
 
     package init(path: String, byteCount: Int, reachMilliseconds: Int) {

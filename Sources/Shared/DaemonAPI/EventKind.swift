@@ -73,7 +73,7 @@ package enum EventKind: String, Sendable, CaseIterable {
     case withdrawn
     /// This host has no lease, and waits behind its closed gate.
     case isolated
-    /// It has a lease again.
+    /// The host has a lease again.
     case isolationEnded = "isolation-ended"
     /// This host uses its gate, or says why not.
     case gate
@@ -97,7 +97,7 @@ package enum EventKind: String, Sendable, CaseIterable {
     case powerSwitched = "power-switched"
     /// A fence agent failed a check, or did not switch its host.
     case fenceAgentFailed = "fence-agent-failed"
-    /// That agent works again.
+    /// A failed fence agent works again.
     case fenceAgentBack = "fence-agent-back"
     /// A fence agent said *off* about a host that ran.
     case fenceAgentLied = "fence-agent-lied"
@@ -123,7 +123,7 @@ package enum EventKind: String, Sendable, CaseIterable {
     case mediumMissing = "medium-missing"
     /// A member's manager shows no sign of life.
     case managerSilent = "manager-silent"
-    /// That manager works again.
+    /// A silent manager works again.
     case managerBack = "manager-back"
     /// The pool cannot tolerate the configured failures.
     case overcommitted = "over-committed"
@@ -144,7 +144,7 @@ package enum EventKind: String, Sendable, CaseIterable {
     case masterChanged = "master-changed"
     /// The pool would not restart the VMs of a host that fails.
     case cannotFailOver = "cannot-fail-over"
-    /// It would again.
+    /// The pool would again restart the VMs of a host that fails.
     case canFailOver = "can-fail-over"
     /// Fence agents were seen to switch their host off, or did not pass that test.
     case fenceAgentVerified = "fence-agent-verified"

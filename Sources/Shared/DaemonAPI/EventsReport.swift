@@ -15,7 +15,7 @@ package struct EventsReport: Codable, Sendable, Equatable {
 
 /// One thing that happened, as it was logged.
 package struct EventReport: Codable, Sendable, Equatable {
-    /// Its place in this daemon run's history, from 1.
+    /// The event's place in this daemon run's history, from 1.
     package var sequence: UInt64
     /// When, in nanoseconds of the boot clock.
     package var atNanoseconds: Int64

@@ -22,7 +22,7 @@ package struct FiguresReport: Codable, Sendable, Equatable {
     package var heartbeatDelays: [HistogramReport] = []
     /// The least lease that was left at a renewal; nil before the second renewal.
     package var lowestLeaseMilliseconds: Int?
-    /// The same for the last one to two minutes; nil while this host is disarmed.
+    /// The least lease at a renewal in the last one to two minutes; nil while this host is disarmed.
     package var recentLowestLeaseMilliseconds: Int?
     /// Ticks of the engine that came more than one interval late.
     package var lateTickCount: UInt64 = 0
@@ -63,27 +63,27 @@ package struct LossReport: Codable, Hashable, Sendable {
     package var index = 0
     /// The lost incarnation.
     package var number: UInt32 = 0
-    /// The view that removed it.
+    /// The view that removed the host.
     package var removedIn: UInt64 = 0
-    /// Its last sign of life on the channel that failed.
+    /// The host's last sign of life on the channel that failed.
     package var lastSignAtNanoseconds: Int64 = 0
     /// When this host noticed the silence.
     package var noticedAtNanoseconds: Int64 = 0
-    /// When this host adopted the view without it.
+    /// When this host adopted the view without the lost host.
     package var removedAtNanoseconds: Int64 = 0
-    /// When this host knew that it was dead.
+    /// When this host knew that the lost host was dead.
     package var certifiedAtNanoseconds: Int64 = 0
-    /// It has come back without a boot.
+    /// The host has come back without a boot.
     package var hasStayedUp = false
-    /// Why it was left out; nil if its next life has taken its place.
+    /// Why the host was left out; nil if its next life has taken its place.
     package var removal: RemovalWord?
-    /// Why it has fenced itself; nil unless a heartbeat or its slot has said so.
+    /// Why the host has fenced itself; nil unless a heartbeat or its slot has said so.
     package var fence: SelfFenceWord?
     /// When a heartbeat said so.
     package var fencedAtNanoseconds: Int64?
-    /// Its last write to the statefile; nil unless it lived on without that.
+    /// The host's last write to the statefile; nil unless it lived on without that.
     package var storageLostAtNanoseconds: Int64?
-    /// Those in its slot, which can be from an earlier life; nil if there are none.
+    /// The last words in the host's slot, which can be from an earlier life; nil if there are none.
     package var lastWords: String?
 
     package init() {}

@@ -64,11 +64,11 @@ package enum GatePassage: Codable, Hashable, Sendable {
 
 /// The state of a host's gate.
 package struct GateReport: Codable, Equatable, Sendable {
-    /// Why it has none; nil if it has one, or that is not known yet.
+    /// Why the host has none; nil if it has one, or that is not known yet.
     package var obstacle: GateObstacle?
     /// For how long the host has been cut off; nil unless it waits behind its closed gate.
     package var isolatedMilliseconds: Int?
-    /// It is cut off, but runs no VM of the pool, so its gate is open; nil for false.
+    /// The host is cut off, but runs no VM of the pool, so its gate is open; nil for false.
     package var isOpen: Bool?
     /// The last such time of this run of the daemon that has ended.
     package var lastIsolation: Isolation?
@@ -76,7 +76,7 @@ package struct GateReport: Codable, Equatable, Sendable {
     /// A time for which a host was cut off, and after which its VMs went on.
     package struct Isolation: Codable, Equatable, Sendable {
         package var lengthMilliseconds: Int
-        /// How long ago it ended.
+        /// How long ago the isolation ended.
         package var ageMilliseconds: Int
 
         package init(lengthMilliseconds: Int, ageMilliseconds: Int) {

@@ -17,13 +17,13 @@ package struct IncarnationsReport: Codable, Sendable, Equatable {
         /// The highest number that was seen in its slot or heartbeats.
         package var newestNumber: UInt32 = 0
         package var isMember = false
-        /// Why a view removed it; nil for a member, and for a host that was never admitted.
+        /// Why a view removed the host; nil for a member, and for a host that was never admitted.
         package var reason: RemovalWord?
-        /// The view that removed it; meaningful with `reason`.
+        /// The view that removed the host; meaningful with `reason`.
         package var removedIn: UInt64 = 0
         /// Whether the life `number` is certified dead.
         package var isCertified = false
-        /// What its newest life last said it was doing.
+        /// What the host's newest life last said it was doing.
         package var phase = PhaseWord.empty
         /// Whether a heartbeat arrived within Tn.
         package var isHeard = false
@@ -32,7 +32,7 @@ package struct IncarnationsReport: Codable, Sendable, Equatable {
         /// The boot id of its newest life, and its self-fences in a row.
         package var boot: String?
         package var selfFences: Int?
-        /// It had no VM of the pool, so it may be running on with others ([LEAVE-5]).
+        /// The host had no VM of the pool, so it may be running on with others ([LEAVE-5]).
         package var mayHaveWithdrawn = false
 
         package init(name: String, row: Int) { (self.name, self.row) = (name, row) }
@@ -79,7 +79,7 @@ package struct ConfirmRemovedOffCommand: AdminCommand, Equatable {
     package static let name = "confirm-removed-off"
     /// The host, by its name in the host table.
     package var host: String
-    /// The view that removed it, before the agents were started.
+    /// The view that removed the host, before the agents were started.
     package var removedIn: UInt64
     /// The agents, for the log.
     package var by: String

@@ -77,7 +77,7 @@ package struct FailedLife: Codable, Hashable, Sendable {
     package var number: UInt32
     /// The view that removed it.
     package var removedIn: UInt64
-    /// It was removed for a partition, so it may still write to the statefile.
+    /// The host was removed for a partition, so it may still write to the statefile.
     package var isPartitioned: Bool
 
     package init(row: Int, number: UInt32, removedIn: UInt64, isPartitioned: Bool = false) {

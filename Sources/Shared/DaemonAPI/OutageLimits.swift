@@ -1,14 +1,14 @@
 /// The longest outages that a host with VMs survives, in whole seconds.
 package struct OutageLimits: Codable, Equatable, Sendable {
-    /// Of its heartbeats and its storage together.
+    /// The limit for a loss of the host's heartbeats and its storage together.
     package var bothSeconds: Int
-    /// Of its heartbeats alone, with and without a carrier.
+    /// The limit for a loss of the host's heartbeats alone, with and without a carrier.
     package var heartbeatSeconds: Int
     package var cableSeconds: Int
-    /// Of its storage alone; nil for no limit.
+    /// The limit for a loss of the host's storage alone; nil for no limit.
     package var storageSeconds: Int?
 
-    /// The same for a host with the gate.
+    /// The limits for a host with the gate.
     package var gated: Gated?
 
     package struct Gated: Codable, Equatable, Sendable {

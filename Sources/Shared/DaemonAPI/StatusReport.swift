@@ -81,7 +81,7 @@ package struct IncarnationReport: Codable, Sendable, Equatable {
 
 /// A host's right to run.
 package struct LeaseReport: Codable, Sendable, Equatable {
-    /// Which rule carries it.
+    /// Which rule carries the lease.
     package var ground = LeaseGroundWord.none
     /// The end in nanoseconds of the boot clock; nil without a lease.
     package var untilNanoseconds: Int64?
@@ -109,15 +109,15 @@ package struct StatefileReport: Codable, Sendable, Equatable {
     package var isLive = false
     /// Age of the newest good round by its issue time; nil before the first.
     package var lastGoodRoundAgeMilliseconds: Int?
-    /// What went wrong when it was opened or used last; nil when nothing did.
+    /// What went wrong when the statefile was opened or used last; nil when nothing did.
     package var error: String?
-    /// How it is reached: file, block, iscsi or nfs; nil before it was opened.
+    /// How the statefile is reached: file, block, iscsi or nfs; nil before it was opened.
     package var transport: String?
-    /// The paths to it: one per portal of a target, otherwise a single one.
+    /// The paths to the statefile: one per portal of a target, otherwise a single one.
     package var paths: [StatefilePathReport] = []
     /// What the storage thread is doing now; nil while it waits for the next round.
     package var activity: String?
-    /// For how long it has been doing that.
+    /// For how long the storage thread has been doing that.
     package var activityAgeMilliseconds: Int?
     /// The activity has exceeded the pool's I/O deadline: a kernel call or a server hangs.
     package var isHanging = false
@@ -132,16 +132,16 @@ package struct StatefilePathReport: Codable, Sendable, Equatable {
         case untried, connecting, active, standby, failed
     }
 
-    /// Where it leads.
+    /// Where the path leads.
     package var name = ""
     package var state = State.untried
-    /// How long it has been in that state.
+    /// How long the path has been in that state.
     package var stateAgeMilliseconds: Int?
-    /// How long its newest request took; nil before the first.
+    /// How long the path's newest request took; nil before the first.
     package var lastLatencyMicroseconds: Int?
-    /// How long its longest request took; nil before the first.
+    /// How long the path's longest request took; nil before the first.
     package var longestLatencyMicroseconds: Int?
-    /// How often it failed since the daemon's start.
+    /// How often the path failed since the daemon's start.
     package var failureCount: UInt64 = 0
 
     package init() {}
@@ -151,7 +151,7 @@ package struct NetworkReport: Codable, Sendable, Equatable {
     package var name = ""
     /// The local address it is bound to.
     package var bind = ""
-    /// Whether its socket is open.
+    /// Whether the network's socket is open.
     package var isOpen = false
     /// Each physical port and whether it has a carrier.
     package var interfaces: [String: Bool] = [:]
@@ -163,7 +163,7 @@ package struct NetworkReport: Codable, Sendable, Equatable {
     package var peers: [String: String]?
     /// Each peer: age of the last heartbeat over this network; peers never heard over it are missing.
     package var heartbeatAgesMilliseconds: [String: Int] = [:]
-    /// What is wrong with it; nil when nothing is.
+    /// What is wrong with the network; nil when nothing is.
     package var error: String?
     /// Heartbeats that did not leave this host since its daemon started, by cause; nil for none, and from
     /// daemons that do not report it.
@@ -193,15 +193,15 @@ package struct FencingReport: Codable, Sendable, Equatable {
     package var identity: String?
     /// W as read back from the device; nil while not open.
     package var timeoutMilliseconds: Int?
-    /// It is the kernel's software watchdog: a hung kernel does not trip it.
+    /// The watchdog is the kernel's software watchdog: a hung kernel does not trip it.
     package var isSoftdog = false
     /// Whether the descriptor came from systemd's store at the start.
     package var wasInherited = false
-    /// It was disarmed, but its driver does not stop (*nowayout*): it is fed without a lease.
+    /// The watchdog was disarmed, but its driver does not stop (*nowayout*): it is fed without a lease.
     ///
     /// nil for false, and from daemons that do not report it.
     package var isUnstoppable: Bool?
-    /// What went wrong when it was last opened; nil when nothing did.
+    /// What went wrong when the watchdog was last opened; nil when nothing did.
     package var error: String?
 
     package init() {}
@@ -237,7 +237,7 @@ package struct TimingReport: Codable, Sendable, Equatable {
 package struct JoinObstacleReport: Codable, Sendable, Equatable {
     package var obstacle: JoinObstacleWord
     package var hosts: [String]
-    /// What it is and what to do, for the operator.
+    /// What the obstacle is and what to do, for the operator.
     package var sentence: String
 
     package init(obstacle: JoinObstacleWord, hosts: [String], sentence: String) {

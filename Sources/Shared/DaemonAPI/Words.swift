@@ -77,19 +77,19 @@ package enum StandingWord: String, Codable, Sendable, CaseIterable {
 
 /// Why a view left a host out, as named on the wire.
 package enum RemovalWord: String, Codable, Sendable, CaseIterable {
-    /// Nobody heard it and its slot did not change.
+    /// Nobody heard the host and its slot did not change.
     case silent
     /// On the wrong side of a network partition.
     case partitioned
     /// Without storage for longer than the pool's limit.
     case storageLost = "storage-lost"
-    /// The operator fenced it.
+    /// The operator fenced the host.
     case askedOut = "asked-out"
-    /// It left cleanly.
+    /// The host left cleanly.
     case left
-    /// It was known dead already.
+    /// The host was known dead already.
     case knownDead = "known-dead"
-    /// The pool formed again without it.
+    /// The pool formed again without the host.
     case formedWithout = "formed-without"
 
     /// The wire name of `reason`.
@@ -110,7 +110,7 @@ package enum RemovalWord: String, Codable, Sendable, CaseIterable {
 package enum SelfFenceWord: String, Codable, Sendable, CaseIterable {
     /// No lease was left.
     case leaseExpired = "lease-expired"
-    /// A decided view leaves it out.
+    /// A decided view leaves the host out.
     case removedFromView = "removed-from-view"
     /// Too long between the check of the lease and the feed.
     case stalledFeed = "stalled-feed"
@@ -201,13 +201,13 @@ package enum CertificateWord: String, Codable, Sendable, CaseIterable {
 /// Which rule carries a host's lease, as named on the wire.
 package enum LeaseGroundWord: String, Codable, Sendable, CaseIterable {
     case none
-    /// Its own statefile rounds ([LEASE-S]).
+    /// The host's own statefile rounds ([LEASE-S]).
     case storage
     /// The peers' vouches ([LEASE-M]).
     case vouched
     /// Every member lost its storage ([LEASE-A]).
     case allLost = "all-lost"
-    /// It is part of a majority that has lost the storage ([LEASE-Q]).
+    /// The host is part of a majority that has lost the storage ([LEASE-Q]).
     case majority
 }
 

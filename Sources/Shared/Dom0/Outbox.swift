@@ -13,11 +13,11 @@ package struct XAPIMessage: Sendable {
     }
 
     package var name: Name
-    /// The UUID of the host that it is about; nil for the pool.
+    /// The UUID of the host that the message is about; nil for the pool.
     package var host: String?
-    /// It names hosts by their UUIDs.
+    /// The message names hosts by their UUIDs.
     package var text: String
-    /// When it happened, in seconds since 1970; nil for a state that several hosts can report.
+    /// When the event happened, in seconds since 1970; nil for a state that several hosts can report.
     package var wallSeconds: Int64?
 
     package init(_ name: Name, host: String? = nil, _ text: String, wallSeconds: Int64?) {

@@ -13,7 +13,7 @@ package enum StackSession {
     /// The weights of `ha_set_host_weight`, by class.
     package static let weights = OwnFile(directory: directory, name: "weights", kind: "holdfast-weights 1")
 
-    /// It exists while the session lasts.
+    /// The file exists while the session lasts.
     private static let start = OwnFile(directory: directory, name: "session", kind: "holdfast-session 1")
     private static let memory = OwnFile(directory: directory, name: "memory", kind: "holdfast-xapi-memory 1")
 

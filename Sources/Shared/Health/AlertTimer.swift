@@ -12,7 +12,7 @@ package struct AlertTimer: Sendable {
     private struct Entry {
         var condition: Condition
         var since: MonotonicInstant
-        /// Its place among the alerts; nil until it is reported.
+        /// The entry's place among the alerts; nil until it is reported.
         var number: Int?
         var goneSince: MonotonicInstant?
     }

@@ -41,7 +41,7 @@ extension Condition {
         fill((details["xapi"] == nil ? nil : kind.xapiRemedy) ?? kind.remedy, subject.name)
     }
 
-    /// Whether it says that one host's failure would keep its VM down.
+    /// Whether the condition says that one host's failure would keep its VM down.
     package var leavesVMUnprotected: Bool {
         [
             .vmAtRisk, .vmLocalDisk, .mirrorDegraded, .mirrorResync, .mirrorSplit, .vmSuspect,
@@ -51,14 +51,14 @@ extension Condition {
         )
     }
 
-    /// All of its words, for a message of XAPI.
+    /// All of the condition's words, for a message of XAPI.
     package var xapiText: String {
         let start = subject == .pool ? "In the pool, " : "Host \(subject.name): "
         return ["\(start)\(text(for: subject.name)).", kind.consequence, remedy].filter { !$0.isEmpty }
             .joined(separator: " ")
     }
 
-    /// All of its words, for the journal of the host that has found it.
+    /// All of the condition's words, for the journal of the host that has found it.
     package var journalText: String {
         let own = subject == .pool ? on("this host") : self
         return ["\(own.text()).", kind.consequence, own.remedy].filter { !$0.isEmpty }.joined(separator: " ")

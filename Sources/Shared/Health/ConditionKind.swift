@@ -8,15 +8,15 @@ extension Condition {
         package let severity: Severity
         /// A `MessageTemplate` for `Condition.text`.
         package let message: String
-        /// What follows from it, as whole sentences.
+        /// What follows from the condition, as whole sentences.
         package let consequence: String
         /// A `MessageTemplate` for `Condition.remedy`.
         package let remedy: String
-        /// It replaces `remedy` below XAPI.
+        /// This text replaces `remedy` below XAPI.
         package let xapiRemedy: String?
-        /// It replaces the usual headline if this is the gravest condition.
+        /// This headline replaces the usual headline if this is the gravest condition.
         package let headline: Headline?
-        /// Nil if it is not alerted; every critical condition is.
+        /// Nil if the condition is not alerted; every critical condition is.
         package let alert: Alert?
 
         init(
@@ -50,7 +50,8 @@ extension Condition {
         package let event: EventKind
         /// How long the condition must last.
         package let delay: TimeSpan
-        /// The event for its end, and a `MessageTemplate` for that event's sentence; nil if there is none.
+        /// The event for the condition's end, and a `MessageTemplate` for that event's sentence; nil if there
+        /// is none.
         package let end: (event: EventKind, message: String)?
         /// How long the condition must be gone before it counts as ended.
         package let endDelay: TimeSpan

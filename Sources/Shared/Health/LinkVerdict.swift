@@ -5,7 +5,7 @@ package import DaemonAPI
 /// `netOK` alone does not say it: that stays false for a while after the links have come up ([FAULT-3]).
 package enum LinkVerdict: String {
     case ok
-    /// They work, but have not done so for long enough to count in a partition.
+    /// The links work, but have not done so for long enough to count in a partition.
     case settling
     /// A peer's links work. They are settling, or its ping target does not answer.
     case unproved

@@ -4,10 +4,10 @@ package import PoolModel
 /// A configuration that this host proposes.
 struct Offer {
     let configuration: PoolConfiguration
-    /// The request that it begins; nil for a later step.
+    /// The request that the offer begins; nil for a later step.
     let request: ChangeRequest?
     let isUndo: Bool
-    /// When it is withdrawn unless every member has agreed.
+    /// When the offer is withdrawn unless every member has agreed.
     let until: MonotonicInstant
     /// The view in which every member agreed; from then on only the next view tells the outcome.
     var basis: Epoch?

@@ -27,7 +27,7 @@ package struct ChangeNote: Codable, Equatable, Sendable {
 /// A note as it was read.
 package struct FoundNote: Sendable {
     package var note: ChangeNote
-    /// Whether it is signed with one of the reader's keys; if not, only its epoch is used, as a hint.
+    /// Whether the note is signed with one of the reader's keys; if not, only its epoch is used, as a hint.
     package var isAuthentic: Bool
 
     package init(_ note: ChangeNote, isAuthentic: Bool) {
@@ -38,9 +38,9 @@ package struct FoundNote: Sendable {
 /// What a host finds when it reads another host's copy of a configuration.
 package enum Fetched: Sendable {
     case found(PoolConfiguration)
-    /// It is intact, and not sealed to the reader.
+    /// The copy is intact, and not sealed to the reader.
     case excluded(epoch: Int)
-    /// It cannot be read now.
+    /// The copy cannot be read now.
     case nothing
 }
 

@@ -20,7 +20,7 @@ package struct ChangeRequest: Codable, Equatable, Sendable {
     /// A random name for this request.
     package var ticket: String
     package var by: String
-    /// What it changes, for the history.
+    /// What the request changes, for the history.
     package var text: String
 
     package init(_ request: PoolChangeKind, ticket: String, by: String, text: String) {

@@ -2,9 +2,9 @@
 package struct JoinToken: Codable, Equatable, Sendable {
     /// The public key that is derived from the token, in hex digits.
     package var publicKey: String
-    /// The end of its validity, in seconds since 1970.
+    /// The end of the token's validity, in seconds since 1970.
     package var expiresAt: Int64
-    /// How many hosts may use it; nil for any number.
+    /// How many hosts may use the token; nil for any number.
     package var limit: Int?
     /// The names of the hosts that have used it.
     package var usedBy: [String] = []
@@ -16,7 +16,7 @@ package struct JoinToken: Codable, Equatable, Sendable {
         (self.publicKey, self.expiresAt, self.limit) = (publicKey, expiresAt, limit)
     }
 
-    /// The name by which operators refer to it.
+    /// The name by which operators refer to the token.
     package var id: String { String(publicKey.prefix(8)) }
 
     /// Whether a token can be used.
@@ -38,7 +38,7 @@ package struct JoinToken: Codable, Equatable, Sendable {
         }
     }
 
-    /// Its state at `now`, in seconds since 1970.
+    /// The token's state at `now`, in seconds since 1970.
     package func state(at now: Int64) -> State {
         if isRevoked { return .revoked }
         if let limit, usedBy.count >= limit { return .used }
@@ -50,15 +50,15 @@ package struct JoinToken: Codable, Equatable, Sendable {
 package struct JoinRequest: Codable, Equatable, Sendable {
     /// The host; the pool chooses its row.
     package var host: PoolHost
-    /// Its boot id, as a UUID.
+    /// The host's boot id, as a UUID.
     package var boot: String
-    /// Its address on each network, by the network's name.
+    /// The host's address on each network, by the network's name.
     package var addresses: [String: String]
     /// The public key of its token.
     package var token: String
-    /// It takes the place of the host that has its name.
+    /// The host takes the place of the host that has its name.
     package var replaces: Bool
-    /// The newest feature level that it supports; nil if it does not say.
+    /// The newest feature level that the host supports; nil if it does not say.
     package var featureLevel: UInt16?
 
     package init(host: PoolHost, boot: String, addresses: [String: String], token: String, replaces: Bool) {

@@ -92,7 +92,7 @@ package struct PoolHost: Codable, Equatable, Sendable {
     package var name: String
     /// The public half of its host key, in hex digits; each configuration is sealed to it.
     package var publicKey: String
-    /// A hash of its machine-id; 0 for unknown.
+    /// A hash of the host's machine-id; 0 for unknown.
     package var machine: UInt64
 
     package init(row: Int, name: String, publicKey: String, machine: UInt64) {
@@ -122,7 +122,7 @@ package enum PoolWork: Codable, Equatable, Sendable {
 
 /// One change in the history of a pool.
 package struct ChangeEntry: Codable, Equatable, Sendable {
-    /// The configuration epoch in which it began.
+    /// The configuration epoch in which the change began.
     package var epoch: Int
     /// Identifies the request, so that its command can follow it.
     package var ticket: String
@@ -131,7 +131,7 @@ package struct ChangeEntry: Codable, Equatable, Sendable {
     package var by: String
     /// When, in seconds since 1970.
     package var at: Int64
-    /// Why it was taken back; nil if it was not.
+    /// Why the change was taken back; nil if it was not.
     package var takenBack: String?
 
     package init(epoch: Int, ticket: String, text: String, by: String, at: Int64) {

@@ -44,11 +44,11 @@ package struct RecoveryOrder: Codable, Equatable, Sendable {
 
 /// What a host remembers of its statefile across boots.
 package struct StatefileMemory: Codable, Equatable, Sendable {
-    /// The epoch of the newest view that it has known.
+    /// The epoch of the newest view that the host has known.
     package var epoch: UInt64 = 0
     /// The highest admitted incarnation number of each row in that view.
     package var numbers: [UInt32] = []
-    /// The last recovery for which it has abandoned a statefile.
+    /// The last recovery for which the host has abandoned a statefile.
     package var order: RecoveryOrder?
     /// The room for one copy of the pool record, in bytes.
     package var recordBytes: Int?
@@ -80,18 +80,18 @@ package struct RecoveryAnswer: Codable, Equatable, Sendable {
     /// The command that this host works for, and the step that it has completed; nil before its first.
     package var attempt: UInt32?
     package var done: RecoveryOrder.Step?
-    /// Why it cannot take part.
+    /// Why the host cannot take part.
     package var obstacle: String?
     package var recoveryCount = 0
     package var configurationEpoch = 0
     package var statefile = ""
-    /// It is an armed member of an active pool, and has the statefile.
+    /// The host is an armed member of an active pool, and has the statefile.
     package var isWorking = false
-    /// It has abandoned its statefile, for any command.
+    /// The host has abandoned its statefile, for any command.
     package var hasAbandoned = false
-    /// The incarnation number that it holds in this boot; 0 for none.
+    /// The incarnation number that the host holds in this boot; 0 for none.
     package var heldNumber: UInt32 = 0
-    /// As in its `StatefileMemory`.
+    /// As in the host's `StatefileMemory`.
     package var epoch: UInt64 = 0
     package var numbers: [UInt32] = []
     package var recordBytes: Int?

@@ -38,7 +38,7 @@ package struct RBDInspection: CephRequest {
         package var address: String?
         /// The watchers that have an IP address of this host.
         package var local: Set<String> = []
-        /// Those of `living` that are blocklisted.
+        /// The clients in `living` that are blocklisted.
         package var blocklisted: Set<String> = []
 
         package init(findings: [Finding]) { self.findings = findings }

@@ -8,9 +8,9 @@ package enum PortState: UInt8, BitwiseCopyable, Sendable {
     ///
     /// For example, it has no cable or was never turned on.
     case unused
-    /// It had a carrier and has none now, or was turned off.
+    /// The port had a carrier and has none now, or was turned off.
     case down
-    /// It has a carrier.
+    /// The port has a carrier.
     case up
 }
 

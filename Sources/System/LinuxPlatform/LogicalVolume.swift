@@ -8,9 +8,9 @@ import Synchronization
 package struct LogicalVolume: Hashable, Sendable {
     /// As `lvchange` takes it: GROUP/VOLUME.
     package let name: String
-    /// Its names in /dev, whether or not it is active.
+    /// The volume's names in /dev, whether or not it is active.
     private let paths: [String]
-    /// Its group is under lvmlockd.
+    /// The volume's group is under lvmlockd.
     private let isShared: Bool
 
     private static let program = "/sbin/lvm"

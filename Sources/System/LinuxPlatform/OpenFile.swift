@@ -6,12 +6,12 @@ package struct OpenFile: Hashable, Sendable {
     package let path: String
     /// The link in /proc that leads to the file itself.
     package let link: String
-    /// It is open for reading and writing, as a disk image is.
+    /// The file is open for reading and writing, as a disk image is.
     ///
     /// A log is open only for writing.
     package let isReadWrite: Bool
 
-    /// Those of a process; empty if it has ended, or may not be looked at.
+    /// The open files of a process; empty if it has ended, or may not be looked at.
     package static func all(of pid: Int32) -> [OpenFile] {
         numbers(of: pid).compactMap { number in
             let link = "/proc/\(pid)/fd/\(number)"

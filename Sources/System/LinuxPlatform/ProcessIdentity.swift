@@ -3,7 +3,7 @@ import PoolModel
 /// Identifies a process by PID and start time, so that a reused PID is detected.
 package struct ProcessIdentity: Hashable, Sendable {
     package let pid: Int32
-    /// When it started, in clock ticks since boot; field 22 of /proc/PID/stat, see proc(5).
+    /// When the process started, in clock ticks since boot; field 22 of /proc/PID/stat, see proc(5).
     package let startTicks: UInt64
 
     package init(pid: Int32, startTicks: UInt64) {
@@ -58,7 +58,7 @@ package struct ProcessIdentity: Hashable, Sendable {
         return state.threadCount > 1
     }
 
-    /// Whether it was killed or has exited, but a thread of it is still in the kernel.
+    /// Whether the process was killed or has exited, but a thread of it is still in the kernel.
     package var isDying: Bool {
         guard let state = ProcessIdentity.state(of: pid), state.startTicks == startTicks else { return false }
         if state.letter == "Z" { return state.threadCount > 1 }

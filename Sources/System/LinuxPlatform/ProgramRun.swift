@@ -4,9 +4,9 @@ package import PoolModel
 
 /// One run of a program that reads a text and writes a text; neither reaches a disk or a command line.
 package struct ProgramRun: Sendable {
-    /// How it ended; nil if it was killed because it was late or no longer wanted.
+    /// How the program ended; nil if it was killed because it was late or no longer wanted.
     package let ending: ChildProcess.Ending?
-    /// Its standard output and standard error.
+    /// The program's standard output and standard error.
     package let output: String
 
     /// The program's writes fail beyond this many bytes.

@@ -24,7 +24,7 @@ package enum RealtimeGrant: Hashable, Sendable, CustomStringConvertible {
 /// A thread of the operating system, with its stack touched before it starts and all signals blocked.
 package struct PlatformThread: Sendable {
     private let handle: UInt64
-    /// Whether it has the priority it asked for.
+    /// Whether the thread has the priority it asked for.
     package let realtime: RealtimeGrant
 
     /// Starts `body` on a new thread.

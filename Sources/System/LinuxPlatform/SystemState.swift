@@ -2,7 +2,7 @@ import PoolModel
 
 /// What systemd says about the whole system.
 package enum SystemState {
-    /// Whether it shuts down or reboots; false without systemd.
+    /// Whether the system shuts down or reboots; false without systemd.
     ///
     /// It blocks for at most 3 s.
     package static var isStopping: Bool {

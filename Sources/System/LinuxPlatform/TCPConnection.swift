@@ -22,14 +22,14 @@ package struct TCPConnection {
         return text
     }
 
-    /// Its two addresses, as the table has them.
+    /// The connection's two addresses, as the table has them.
     var name: String { "\(words[1]) \(words[2])" }
     /// No process has it open any more.
     var isOrphan: Bool { words[9] == "0" }
     /// How many bytes the peer has not acknowledged; FIN counts as one.
     var unacknowledgedCount: Int { Int(words[4].prefix(8), radix: 16) ?? 0 }
 
-    /// It is established, and has data for which it has retransmitted or probed in vain.
+    /// The connection is established, and has data for which it has retransmitted or probed in vain.
     package var isBackedOff: Bool {
         words[3] == "01" && unacknowledgedCount > 0 && (Int(words[6], radix: 16) != 0 || words[8] != "0")
     }

@@ -5,7 +5,7 @@ import Synchronization
 
 /// One heartbeat network of this host.
 package struct NetworkEndpoint: Sendable {
-    /// Its name in the configuration.
+    /// The network's name in the configuration.
     package var name: String
     /// This host's address on it, and the port.
     package var bind: SocketAddress

@@ -4,7 +4,7 @@ package enum WatchdogError: Error, Hashable, Sendable, CustomStringConvertible {
     case cannotOpen(SystemError)
     /// Another process holds it.
     case busy(path: String)
-    /// It does not answer as a watchdog does.
+    /// The device does not answer as a watchdog does.
     case noWatchdog(SystemError)
     /// Closing it would disarm it: no MAGICCLOSE, and *nowayout* is not set.
     case closingDisarms(path: String, identity: String)

@@ -19,7 +19,7 @@ package struct WatchdogFacts: Hashable, Sendable {
     /// Whether the watchdog caused the last reset, as the driver says.
     package var causedLastReset: Bool
 
-    /// Whether it is the kernel's software watchdog.
+    /// Whether the watchdog is the kernel's software watchdog.
     package var isSoftdog: Bool { identity == WatchdogDriver.softdog.identities.first }
     /// What is known of its driver; nil for one that Holdfast does not know.
     package var driver: WatchdogDriver? { WatchdogDriver.of(identity) }

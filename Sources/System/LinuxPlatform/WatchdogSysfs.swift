@@ -7,7 +7,7 @@ package import PoolModel
 package struct WatchdogSysfs: Hashable, Sendable {
     /// The driver's name for it.
     package internal(set) var identity: String?
-    /// Whether it can never be disarmed.
+    /// Whether the watchdog can never be disarmed.
     package let hasNoWayOut: Bool?
     /// `active` or `inactive`.
     package let state: String?

@@ -20,7 +20,7 @@ package struct Mount: Sendable {
     /// Whether no other host can have this file system; any other one may be shared.
     package var isLocal: Bool { Mount.localTypes.contains(type) }
 
-    /// Whether it may be shared, and nobody knows what a second host does to a guest's image on it.
+    /// Whether the mount may be shared, and nobody knows what a second host does to a guest's image on it.
     ///
     /// On SMB, one read from another host makes the guest's writes fail.
     package var isUntried: Bool { !isLocal && !Mount.triedTypes.contains(type) }

@@ -14,7 +14,7 @@ package final class GateFilter: Sendable {
     /// The address of the program's state, which stays mapped for ever; 0 before `load` or `adopt`.
     private let address = Atomic<UInt>(0)
     private let program = Mutex<(descriptor: Int32, id: UInt32, owners: Int32)?>(nil)
-    /// What its map of owners holds; true stands for the host, and false for a guest.
+    /// What the filter's map of owners holds; true stands for the host, and false for a guest.
     private let owners = Mutex<[UInt128: Bool]>([:])
     private let newest = Atomic<Int64>(.min)
 
@@ -81,7 +81,7 @@ package final class GateFilter: Sendable {
         unsafe state?.pointee.test_end = BootClock().kernelTime(notAfter: end)
     }
 
-    /// It grows with each heartbeat that leaves in a way that a closed gate allows.
+    /// This count grows with each heartbeat that leaves in a way that a closed gate allows.
     package var heartbeatCount: UInt64 { unsafe state?.pointee.heartbeat_count ?? 0 }
 
     // MARK: Ports

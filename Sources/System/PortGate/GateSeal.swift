@@ -21,7 +21,7 @@ package enum GateSeal {
         "table \($0) \(table)\ndelete table \($0) \(table)\n"
     }.joined()
 
-    /// Whether all of its chains exist.
+    /// Whether all of the seal's chains exist.
     package static var isWhole: Bool { chains.allSatisfy { unsafe hf_has_chain($0.family, table, $0.name) } }
     package static var hasRemains: Bool { chains.contains { unsafe hf_has_chain($0.family, table, $0.name) } }
 

@@ -56,7 +56,7 @@ package struct Links {
 package struct PortAddress {
     /// As `SocketAddress.mapped`.
     package let bits: UInt128
-    /// It ends unless DHCP or a router renews it.
+    /// The address ends unless DHCP or a router renews it.
     package let isLeased: Bool
 
     package static func all() throws(SystemError) -> [PortAddress] {

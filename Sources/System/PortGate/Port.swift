@@ -3,7 +3,7 @@ package import LinuxPlatform
 
 /// A network interface through which packets leave this host or its network namespace.
 package struct Port: Hashable, Sendable {
-    /// It is never given to another interface soon.
+    /// The index is never given to another interface soon.
     package let index: Int32
     package let name: String
 
@@ -19,13 +19,13 @@ package struct Port: Hashable, Sendable {
         return try Links().ports(containers: &containers)
     }
 
-    /// Those of `ports` that have a queue which can hold packets back, behind the gate.
+    /// The `ports` that have a queue which can hold packets back, behind the gate.
     package static func shaping(among ports: [Port]) throws(SystemError) -> [Port] {
         let queues = try queues().filter { !plainQueues.contains(text($0.kind)) }
         return ports.filter { port in queues.contains { $0.port == port.index } }
     }
 
-    /// Those of `ports` whose queues and rings are empty now.
+    /// The `ports` whose queues and rings are empty now.
     package static func empty(among ports: [Port]) throws(SystemError) -> [Port] {
         let queues = try queues().filter { $0.packet_count > 0 }
         return ports.filter { port in !queues.contains { $0.port == port.index } && port.areRingsEmpty }

@@ -50,7 +50,7 @@ package enum WakeUp {
         return [0x86, 0xDD, 0x60, 0, 0, 0, 0, 36, 0, 1] + addresses + routerAlert + query
     }
 
-    /// The same of IGMPv3 (RFC 3376).
+    /// The query of IGMPv3 (RFC 3376).
     private static var igmpQuery: [UInt8] {
         var header: [UInt8] = [
             0x46, 0xC0, 0, 36, 0, 0, 0, 0, 1, 2, 0, 0, 0, 0, 0, 0, 224, 0, 0, 1, 0x94, 4, 0, 0,

@@ -11,7 +11,7 @@ struct Survival: Equatable {
     var storage: [String]
     var hostCount: Int
     var limits: OutageLimits
-    /// Nil before its daemon runs.
+    /// Nil before the host's daemon runs.
     var isGated: Bool?
 
     var sentence: String {

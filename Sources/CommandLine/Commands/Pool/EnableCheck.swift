@@ -12,7 +12,7 @@ struct EnableCheck: Codable, Equatable {
     /// What was found about one host.
     struct Host: Codable, Equatable {
         var name: String
-        /// Why the pool cannot be armed with it; empty when it can.
+        /// Why the pool cannot be armed with the host; empty when it can.
         var obstacles: [Condition]
         /// Findings that do not prevent arming.
         var remarks: [Condition]

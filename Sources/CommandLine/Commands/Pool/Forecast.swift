@@ -13,7 +13,7 @@ extension Connection {
         return PoolQuestion.fall(from: report.pool, to: changed, promised: report.failuresToTolerate)
     }
 
-    /// The same for a host that is emptied and leaves.
+    /// The forecast for a host that is emptied and leaves.
     func forecast(without host: String) -> String? {
         forecast { pool in
             for index in pool.hosts.indices where pool.hosts[index].id == host {

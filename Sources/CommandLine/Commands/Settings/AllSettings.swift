@@ -4,9 +4,9 @@ import PoolChange
 
 /// Where a setting of the pool is kept.
 enum SettingPlace: CaseIterable {
-    /// The daemons read it. Every member tests a change, and a view puts it in force.
+    /// The daemons read the setting. Every member tests a change, and a view puts it in force.
     case configuration
-    /// Only managers read it. The master changes it, and nothing restarts.
+    /// Only managers read the setting. The master changes it, and nothing restarts.
     case record
 
     private static let sections = ["timing", "heartbeat", "policy", "fencing"]

@@ -80,7 +80,7 @@ struct HistoryReport: Codable, Equatable {
         var number: UInt64
         var vm: String
         var cause: VMOutage.Cause
-        /// Why its host has failed; nil if it has not, or that is no longer on record.
+        /// Why the VM's host has failed; nil if it has not, or that is no longer on record.
         var hostCause: HostFailure.Cause?
         var host: String
         var nextHost: String?
@@ -208,7 +208,7 @@ extension HistoryReport.Change {
 }
 
 extension VMOutage {
-    /// Its cause and its end.
+    /// The outage's cause and its end.
     func story(_ failures: [HostFailure]) -> String {
         let failed = failures.first { $0.number == failure }.map { "\($0.host) \($0.cause.words)" }
         let begin =

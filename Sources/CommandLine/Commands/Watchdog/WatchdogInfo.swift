@@ -67,7 +67,7 @@ struct WatchdogInfoReport: Codable {
     var holders: [String]
     var wantedSeconds: Double
     var remark: String?
-    /// Why this host cannot be armed with it; empty when it can.
+    /// Why this host cannot be armed with the watchdog; empty when it can.
     var obstacles: [String]
     var lastTest: String?
 

@@ -5,7 +5,7 @@ import LinuxPlatform
 ///
 /// `watchdog test` syncs the record repeatedly until the reset.
 struct WatchdogRecord: Codable {
-    /// The boot in which it was tested.
+    /// The boot in which the watchdog was tested.
     var boot: String
     /// The driver.
     var identity: String

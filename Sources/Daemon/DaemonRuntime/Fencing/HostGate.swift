@@ -13,7 +13,7 @@ final class HostGate: GateBarriers, Sendable {
     private struct State {
         /// The ports that had the filter at the last look; nil while it is not in place.
         var covered: Set<Port>?
-        /// Those that have been empty since the gate closed at `drainedAfter`.
+        /// The ports that have been empty since the gate closed at `drainedAfter`.
         var drained: Set<Port> = []
         var drainedAfter: MonotonicInstant?
         var sshPorts = GateSurvey.sshPorts()

@@ -10,9 +10,9 @@ final class RestartCheck {
     enum Outcome: Equatable {
         /// The program can take over.
         case fit
-        /// It would not start, for this reason.
+        /// The daemon would not start, for this reason.
         case refuses(String)
-        /// It would start but could not do its work.
+        /// The daemon would start but could not do its work.
         case unfit(String)
     }
 

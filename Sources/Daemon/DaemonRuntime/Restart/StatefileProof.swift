@@ -8,7 +8,7 @@ import StatefileLayout
 /// The pool's statefile, read as a daemon with this configuration would read it; nothing is written.
 struct StatefileProof {
     let header: StatefileHeader
-    /// Where it was found: the pool may have moved.
+    /// Where the statefile was found: the pool may have moved.
     let statefile: StatefileSettings
     /// By row; nil where a slot is not valid.
     let slots: [Slot?]

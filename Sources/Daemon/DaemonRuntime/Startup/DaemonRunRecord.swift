@@ -6,7 +6,7 @@ struct DaemonRunRecord: Equatable, Sendable {
     enum State: String, Sendable {
         /// The run guards nothing.
         case running
-        /// Its host is a member of the liveset.
+        /// The daemon's host is a member of the liveset.
         case member
         /// The run exited in an orderly way.
         case ended

@@ -2,7 +2,7 @@ import LivesetEngine
 
 /// What a starting host may do, after what happened to its former lives.
 struct ReturnDecision: Equatable, Sendable {
-    /// Why it stays out; nil to join.
+    /// Why the host stays out; nil to join.
     var holdOut: HoldOutReason?
     /// The hold-out without the newest end, for when the whole pool ended with it ([FAULT-8]).
     var earlierHoldOut: HoldOutReason?

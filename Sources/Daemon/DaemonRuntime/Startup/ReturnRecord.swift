@@ -6,7 +6,7 @@ struct UncleanEnd: Equatable, Sendable {
     var number: IncarnationNumber
     /// Seconds since 1970 by the wall clock, when it was noted.
     var wallSeconds: Int64
-    /// It fenced itself; otherwise it was reset, lost power or was removed while it was down.
+    /// The host fenced itself; otherwise it was reset, lost power or was removed while it was down.
     var didFenceItself: Bool
 }
 

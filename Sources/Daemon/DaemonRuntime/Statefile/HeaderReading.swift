@@ -13,7 +13,7 @@ import Synchronization
 struct HeaderFound: Sendable {
     let header: StatefileHeader
     let facts: DeviceFacts
-    /// Where it was found: the pool may have moved.
+    /// Where the statefile was found: the pool may have moved.
     let statefile: StatefileSettings
     /// Whether to enable high availability because the statefile comes from a recovery.
     let switchesOn: Bool

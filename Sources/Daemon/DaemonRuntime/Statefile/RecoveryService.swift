@@ -162,7 +162,7 @@ final class RecoveryService: Sendable {
         + " 'multipathd disablequeueing map MAP' or"
         + " 'umount -f'"
 
-    /// Makes `next` durable, and returns why that is impossible.
+    /// Makes `next` durable, or returns why that is impossible.
     private func remember(_ next: StatefileMemory) -> String? {
         let (former, settings) = (memory, shared.settings)
         guard next != former else { return nil }

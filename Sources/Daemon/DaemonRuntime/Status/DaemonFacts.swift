@@ -20,7 +20,7 @@ struct NetworkFacts: Sendable {
     var notSent = NotSentReport()
     /// Each physical port and whether it has carrier.
     var carriers: [String: Bool] = [:]
-    /// Whether its ping target answers; nil without one, or before the first answer.
+    /// Whether the network's ping target answers; nil without one, or before the first answer.
     var pingTargetAnswers: Bool?
 }
 

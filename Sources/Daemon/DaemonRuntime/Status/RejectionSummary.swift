@@ -6,7 +6,7 @@ struct RejectionSummary: Sendable {
     private var reported: [String: UInt64] = [:]
     private var nextWord = MonotonicInstant.distantPast
 
-    /// How long it stays silent after a line.
+    /// How long the summary stays silent after a line.
     static let pause = TimeSpan.seconds(60)
 
     /// The sentence about what was refused since the last one; nil when nothing was, or it is too soon.

@@ -25,7 +25,7 @@ final class LinkFollower {
     /// How often it looks unasked: netlink says nothing of Open vSwitch or of a bond's options.
     private static let interval = TimeSpan.seconds(5)
 
-    /// Those of NFS, iSCSI, Ceph's monitors, NVMe over TCP, NBD and GlusterFS.
+    /// The ports of NFS, iSCSI, Ceph's monitors, NVMe over TCP, NBD and GlusterFS.
     private static let storagePorts: Set<UInt16> = [2049, 3260, 3300, 6789, 4420, 10809, 24007]
 
     private init(shared: DaemonSharedState, links: SharedLinkState, log: DaemonLog) {

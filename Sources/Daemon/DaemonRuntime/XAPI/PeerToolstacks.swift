@@ -13,7 +13,7 @@ struct PeerToolstacks: ~Copyable {
         var dueAt = MonotonicInstant.distantPast
         /// The questions in a row that it has not answered.
         var failures = 0
-        /// Nil until it has answered since the start of this host's XAPI.
+        /// Nil until the peer has answered since the start of this host's XAPI.
         var isEnabled: Bool?
     }
 

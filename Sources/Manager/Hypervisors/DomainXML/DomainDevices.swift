@@ -6,17 +6,17 @@ package struct DomainDisk: Sendable {
     package var target: String { tree["target"]?.attributes["dev"] ?? "" }
     package var format: String? { (tree["driver"] ?? tree["format"])?.attributes["type"] }
     package var isRemovable: Bool { ["cdrom", "floppy"].contains(tree.attributes["device"]) }
-    /// The VM starts without it.
+    /// The VM starts without the disk.
     package var isOptional: Bool { startupPolicy.map { $0 == "optional" } ?? isRemovable }
     var startupPolicy: String? { source["startupPolicy"] }
     package var isWritable: Bool {
         tree["readonly"] == nil && tree["transient"] == nil && tree.attributes["device"] != "cdrom"
     }
     package var isShareable: Bool { tree["shareable"] != nil }
-    /// Its file or device on the host.
+    /// The disk's file or device on the host.
     package var path: String? { source["file"] ?? source["dev"] ?? source["dir"] }
     package var volume: (pool: String, name: String)? { source["pool"].map { ($0, source["volume"] ?? "") } }
-    /// Its path, and those of the backing images that the definition lists.
+    /// The disk's path, and those of the backing images that the definition lists.
     package var chain: [String] { layers.compactMap(\.path) }
 
     /// The same for two definitions that name one disk in the same way; nil for an empty drive.
@@ -33,7 +33,7 @@ package struct DomainDisk: Sendable {
         return source["protocol"].map { "\($0)://\(server)/\(source["name"] ?? "")" }
     }
 
-    /// Its key in `GuestNeeds.disks`: as `identity`, but the same through every portal or monitor.
+    /// The disk's key in `GuestNeeds.disks`: as `identity`, but the same through every portal or monitor.
     package var name: String? {
         let image = source["name"] ?? ""
         switch source["protocol"] {
@@ -74,13 +74,13 @@ extension DomainXML {
         return neededLayers.compactMap(\.path) + boot.filter { $0.hasPrefix("/") }
     }
 
-    /// The volumes of storage pools without which it cannot start.
+    /// The volumes of storage pools without which the domain cannot start.
     package var volumes: [DomainDisk] { neededLayers.filter { $0.volume != nil } }
 
     /// The servers of each network disk without which it cannot start.
     package var diskServers: [String] { neededLayers.compactMap(\.servers) }
 
-    /// Whether it writes to a network disk, or to a volume, which may be one.
+    /// Whether the domain writes to a network disk, or to a volume, which may be one.
     package var hasNetworkDisk: Bool {
         disks.contains { $0.isWritable && $0.path == nil && $0.identity != nil }
     }
@@ -107,7 +107,7 @@ extension DomainXML {
         return isUEFI && loader["stateless"] != "yes" ? "/var/lib/libvirt/qemu/nvram/\(name)_VARS.fd" : nil
     }
 
-    /// What keeps it from migrating.
+    /// What keeps the domain from migrating.
     ///
     /// A kind of device that is not known to migrate counts too.
     package var migrationBlockers: [String] {

@@ -3,11 +3,11 @@
 /// A test compares this table with the installed schema. What is not in it is reported as not checked.
 package enum DomainSchema {
     package enum Coverage: Sendable {
-        /// It takes nothing from the host that another host could lack.
+        /// The part takes nothing from the host that another host could lack.
         case needless
         /// `StartChecks` or a `HostNeed` checks it.
         case holdfast
-        /// libvirt's own validation compares it with the emulator.
+        /// libvirt's own validation compares the part with the emulator.
         case libvirt
         case notChecked
     }
@@ -16,9 +16,9 @@ package enum DomainSchema {
     package struct Part: Sendable {
         /// As a definition has it.
         package let text: String
-        /// Nil if it is not in the table.
+        /// Nil if the part is not in the table.
         package let coverage: Coverage?
-        /// The first path that it names.
+        /// The first path that the part names.
         package var path: String?
     }
 

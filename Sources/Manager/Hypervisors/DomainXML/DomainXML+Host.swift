@@ -2,7 +2,7 @@
 package enum HostNeed: Hashable, Sendable {
     /// A file, folder or socket that must exist.
     case path(String)
-    /// The emulator must be able to open it. With `isRelabeled`, libvirt may change its owner for that.
+    /// The emulator must be able to open the disk. With `isRelabeled`, libvirt may change its owner for that.
     case disk(String, isWritten: Bool, isRelabeled: Bool)
     /// Overlays of this disk can hold the start.
     case overlays(of: String)
@@ -157,7 +157,7 @@ extension DomainXML {
             + folders.filter { $0.hasPrefix("/") && !own.contains(where: $0.hasPrefix) }.map(HostNeed.folder)
     }
 
-    /// Whether its UEFI variables exist already, so that no template is needed.
+    /// Whether the domain's UEFI variables exist already, so that no template is needed.
     package func hasVariablesFile(isMissing: (String) -> Bool) -> Bool {
         (varstore ?? nvram).map { !isMissing($0) } ?? true
     }
@@ -191,7 +191,7 @@ extension DomainXML {
         return needs.compactMap(\.self) + addresses.sorted().map(HostNeed.address)
     }
 
-    /// The secrets without which it cannot start, as in `HostNeed.secret`.
+    /// The secrets without which the domain cannot start, as in `HostNeed.secret`.
     package var secrets: [String] {
         var names = allDevices.map { $0["backend"]?["encryption"]?.attributes["secret"]?.lowercased() }
         let owners = neededLayers.map(\.tree) + allDevices.filter { $0.name == "hostdev" }

@@ -37,7 +37,7 @@ extension DomainXML {
             ?? tpmStates.first { $0.hasPrefix("/dev/") }
     }
 
-    /// The programs that libvirt starts for it, besides the emulator.
+    /// The programs that libvirt starts for the domain, besides the emulator.
     var helpers: [HostNeed] {
         let placements = [tree["vcpu"], tree["numatune"]?["memory"]].map { $0?.attributes["placement"] }
         var needs: [HostNeed] = placements.contains("auto") ? [.program("numad")] : []
@@ -87,7 +87,7 @@ extension DomainXML {
         return found
     }
 
-    /// What it takes of things that a host has only so many of, apart from `GuestNeeds.networks`.
+    /// What the domain takes of things that a host has only so many of, apart from `GuestNeeds.networks`.
     var countedNeeds: [String: Int]? { hugePageMiB.map { [GuestNeeds.hugePages(sizeMiB: $0): memoryMiB] } }
 }
 

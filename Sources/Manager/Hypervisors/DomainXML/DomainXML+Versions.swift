@@ -10,7 +10,7 @@ extension XMLTree {
         return tree
     }
 
-    /// Those are checked as devices of the host.
+    /// Passed-through cards are checked as devices of the host.
     package var withoutPassedCards: XMLTree {
         var tree = self
         tree["devices"]?.children.removeAll { $0.name == "interface" && $0.attributes["type"] == "hostdev" }

@@ -1,12 +1,12 @@
 /// The parts of a libvirt domain definition that Holdfast needs.
 package struct DomainXML: Hashable, Sendable {
     package let name: String
-    /// Its identity, the same on every host; in lower case, as libvirt writes it.
+    /// The domain's identity, the same on every host; in lower case, as libvirt writes it.
     package let uuid: String
-    /// The most memory that it may take, in MiB, rounded up.
+    /// The most memory that the domain may take, in MiB, rounded up.
     package let memoryMiB: Int
     package let tree: XMLTree
-    /// The disks that its guest still has, although an edit removes them from its next start.
+    /// The disks that the domain's guest still has, although an edit removes them from its next start.
     let leavingDisks: [String]
 
     package init(_ text: String) throws(DomainXMLError) {
@@ -27,7 +27,7 @@ package struct DomainXML: Hashable, Sendable {
         self.tree = tree
     }
 
-    /// How many processors it starts with; nil where it does not say.
+    /// How many processors the domain starts with; nil where it does not say.
     package var cpuCount: Int? { tree["vcpu"].flatMap { Int($0.attributes["current"] ?? $0.text.trimmed) } }
 
     /// The processor model that the host must support; nil accepts any, as an emulated processor does.
@@ -35,7 +35,7 @@ package struct DomainXML: Hashable, Sendable {
         tree.attributes["type"] == "kvm" ? tree["cpu"]?["model"]?.text.trimmed : nil
     }
 
-    /// The size of its huge pages in MiB, 0 for the host's default size; nil if it uses none.
+    /// The size of the domain's huge pages in MiB, 0 for the host's default size; nil if it uses none.
     package var hugePageMiB: Int? {
         guard let pages = tree["memoryBacking"]?["hugepages"] else { return nil }
         let page = pages["page"]?.attributes ?? [:]
@@ -71,7 +71,7 @@ package struct DomainXML: Hashable, Sendable {
 
 /// Why a text is not a usable definition.
 package enum DomainXMLError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// It is not well-formed XML.
+    /// The text is not well-formed XML.
     case malformed(String)
     /// An element is missing or empty.
     case missing(String)

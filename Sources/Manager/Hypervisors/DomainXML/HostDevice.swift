@@ -140,7 +140,7 @@ extension XMLTree {
 }
 
 extension DomainXML {
-    /// The devices that bind it to a host.
+    /// The devices that bind the domain to a host.
     package var ties: [HostDevice] {
         // A console repeats the first serial port.
         allDevices.compactMap(HostDevice.init).reduce(into: []) { if !$0.contains($1) { $0.append($1) } }

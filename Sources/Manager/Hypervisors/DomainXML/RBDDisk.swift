@@ -8,7 +8,7 @@ package struct RBDDisk: Hashable, Sendable {
     /// As in `DomainDisk`.
     package let identity: String
     package let target: String
-    /// No other client may write it.
+    /// No other client may write the disk.
     package let isExclusive: Bool
 
     /// `pool` gives what `virsh pool-dumpxml` shows; nil for any other kind of disk.

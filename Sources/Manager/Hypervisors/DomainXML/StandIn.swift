@@ -7,7 +7,7 @@ package struct StandIn {
     package static let uuidPrefix = "686f6c64-6661-4374-8001-"
 
     package private(set) var tree: XMLTree
-    /// The parts of the definition that it lacks, although a start could fail on them.
+    /// The parts of the definition that the stand-in lacks, although a start could fail on them.
     package private(set) var untried: [String] = []
     /// The names of the empty raw files that it needs in its folder.
     package private(set) var disks: [String] = []
@@ -18,7 +18,7 @@ package struct StandIn {
         "defaultiothread",
         "numatune", "features", "cpu", "clock", "pm",
     ]
-    /// They describe the VM, or act only while it runs.
+    /// These elements describe the VM, or act only while it runs.
     private static let needlessElements: Set = [
         "name", "uuid", "genid", "title", "description", "metadata", "sysinfo", "on_poweroff", "on_reboot",
         "on_crash", "on_lockfailure",

@@ -6,9 +6,9 @@ final class Answers: Sendable {
     enum Answer: Sendable {
         /// The result of creating a domain.
         case made(Result<LibvirtDomain, HypervisorError>)
-        /// The result of resuming it; nil on success.
+        /// The result of resuming the domain; nil on success.
         case released(LibvirtError?)
-        /// The result of migrating it; nil on success.
+        /// The result of migrating the domain; nil on success.
         case migratedOut(LibvirtError?)
         case unpaused
         /// Whether the guest agent has answered.

@@ -73,7 +73,7 @@ extension DomainDisk {
         }
     }
 
-    /// Its images on this host, where the top one is at `path`; it may block.
+    /// The disk's images on this host, where the top one is at `path`; it may block.
     func images(at path: String) -> [ImageLayer] {
         ImageLayer(path: path, isQCOW2: format == "qcow2").chain(formats: formats)
     }

@@ -7,7 +7,7 @@ import LinuxPlatform
 /// for a manager that was down.
 enum DomainLog: Equatable {
     case migrated
-    /// It has ended on this host.
+    /// The domain has ended on this host.
     case ended
     /// A migration has begun, and the log has no outcome.
     case migrating

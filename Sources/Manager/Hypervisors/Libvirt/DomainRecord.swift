@@ -8,12 +8,12 @@ import PoolModel
 /// It is written before the domain is created and removed after it ends. A restarted manager therefore knows
 /// what may be running, even if libvirt does not answer.
 struct DomainRecord: Hashable, Sendable {
-    /// How far its start had come.
+    /// How far the domain's start had come.
     enum Phase: String {
-        /// It may have been resumed.
+        /// The domain may have been resumed.
         case starting
         case running
-        /// It was expected from another host.
+        /// The domain was expected from another host.
         case incoming
     }
     var name: String
@@ -24,14 +24,14 @@ struct DomainRecord: Hashable, Sendable {
     var memoryMiB: Int
     var startedAt: MonotonicInstant
     var phase: Phase
-    /// Its emulator; nil while it is not known.
+    /// The domain's emulator; nil while it is not known.
     var process: ProcessIdentity?
-    /// When its migration began; nil if there was none or it failed.
+    /// When the domain's migration began; nil if there was none or it failed.
     var sentAt: MonotonicInstant?
-    /// Where its emulator may have written.
+    /// Where the domain's emulator may have written.
     var routes = WriteRoutes()
 
-    /// The files with its UEFI variables and TPM state.
+    /// The files with the domain's UEFI variables and TPM state.
     var firmware: [String] = []
 
     /// The longest that a live migration may take.

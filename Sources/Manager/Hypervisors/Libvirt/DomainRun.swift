@@ -6,40 +6,40 @@ import Synchronization
 /// One domain of this host, from the order to start it until nothing of it is left.
 final class DomainRun {
     enum Step: Equatable {
-        /// libvirt was asked to create it paused.
+        /// libvirt was asked to create the domain paused.
         case creating
-        /// It exists, is paused, and was never resumed.
+        /// The domain exists, is paused, and was never resumed.
         case parked
-        /// libvirt was asked to resume it and has not confirmed that.
+        /// libvirt was asked to resume the domain and has not confirmed that.
         case released
-        /// It runs, or did when libvirt last answered.
+        /// The domain runs, or did when libvirt last answered.
         case running
-        /// It is expected, arriving or has arrived from another host, and is paused.
+        /// The domain is expected, arriving or has arrived from another host, and is paused.
         case incoming
-        /// It is being sent to another host and runs here until libvirt says that it is gone.
+        /// The domain is being sent to another host and runs here until libvirt says that it is gone.
         case migratingOut
-        /// Its start failed, and its remains are being removed.
+        /// The domain's start failed, and its remains are being removed.
         case failing(HypervisorError)
-        /// It is not wanted any more.
+        /// The domain is not wanted any more.
         case leaving
     }
     var record: DomainRecord
     var step: Step
     /// Domain lists requested before this instant are out of date for it.
     var changedAt: MonotonicInstant
-    /// When its start was asked for last.
+    /// When the domain's start was asked for last.
     var askedAt: MonotonicInstant
     /// The newest list after which its emulator was seen alive.
     var livedAtList: MonotonicInstant?
     var wasStopped = false
     var killAt: MonotonicInstant?
-    /// When libvirt was last asked to shut it down or to end it.
+    /// When libvirt was last asked to shut the domain down or to end it.
     var pressedAt = MonotonicInstant.distantPast
-    /// A libvirt call for it is in flight.
+    /// A libvirt call for the domain is in flight.
     var isAwaited = false
     /// libvirt has confirmed that it created the domain for this driver.
     var isMade = false
-    /// It was found without a start order, and has no file.
+    /// The domain was found without a start order, and has no file.
     private(set) var isUnmanaged: Bool
 
     init(_ record: DomainRecord, _ step: Step, now: MonotonicInstant, isUnmanaged: Bool = false) {
@@ -75,7 +75,7 @@ final class DomainRun {
         migration = domain?.migration
     }
 
-    /// It runs by `order` from now on, as if that had started it.
+    /// The domain runs by `order` from now on, as if that had started it.
     func follow(_ order: GuestSpec, boot: String) {
         record.orderID = order.orderID
         record.incarnation = order.incarnation
@@ -83,15 +83,15 @@ final class DomainRun {
         isUnmanaged = false
     }
 
-    /// Since when nothing of it is left, and libvirt has not said how it ended.
+    /// Since when nothing of the domain is left, and libvirt has not said how it ended.
     var goneSince: MonotonicInstant?
-    /// Begins when its last thread is gone.
+    /// Begins when the domain's last thread is gone.
     var proof: WriteProof?
-    /// It has ended, and since then its writes are not proved to be over.
+    /// The domain has ended, and since then its writes are not proved to be over.
     var lateWrites: (risk: LateWriteRisk, since: MonotonicInstant)?
-    /// That has lasted long enough to be reported.
+    /// The wait for late writes has lasted long enough to be reported.
     var showsLateWrites = false
-    /// When its emulator was last checked for threads that outlive it.
+    /// When the domain's emulator was last checked for threads that outlive it.
     var lookedAt = MonotonicInstant.distantPast
     var isPaused = false
     var pause: Guest.Pause?
@@ -99,45 +99,46 @@ final class DomainRun {
     var migrationByHand: Guest.Migration? {
         step == .running && !isStranded && record.sentAt == nil ? migration : nil
     }
-    /// When a disk error last had it paused.
+    /// When a disk error last had the domain paused.
     var diskErrorAt = MonotonicInstant.distantPast
     var hadDiskErrors = false
     var hasFailedIO = false
-    /// This run of the manager made it and has never asked libvirt to resume it.
+    /// This run of the manager made the domain and has never asked libvirt to resume it.
     var isNeverResumed = false
     let race = CreationRace()
     var progress: StartProgress
-    /// Since when its start is being broken off by force, and the libvirtd that has it.
+    /// Since when the domain's start is being broken off by force, and the libvirtd that has it.
     var stuck: (since: MonotonicInstant, daemon: ProcessIdentity?)?
     /// Nothing is left that could carry its start on.
     var isCutOff = false
-    /// Until when its disks are known not to have changed; nil before the first list that has it.
+    /// Until when the domain's disks are known not to have changed; nil before the first list that has it.
     var watchedAt: MonotonicInstant?
-    /// The first list without it came long after `watchedAt`.
+    /// The first list without the domain came long after `watchedAt`.
     var hasEndedUnwatched: Bool?
     var guestAgent: (dueAt: MonotonicInstant, answeredAt: MonotonicInstant?, isSilent: Bool) = (
         .distantPast, nil, true
     )
-    /// All of it was sent to another host.
+    /// All of the domain was sent to another host.
     var hasMigratedOut = false
-    /// Why its migration failed; kept until a list shows whether it is still here.
+    /// Why the domain's migration failed; kept until a list shows whether it is still here.
     var migrationFailure: String?
-    /// An interrupted migration left it paused.
+    /// An interrupted migration left the domain paused.
     var isStranded = false
-    /// The address of the libvirtd to which it migrates; nil if this run of the manager does not know it.
+    /// The address of the libvirtd to which the domain migrates; nil if this run of the manager does not know
+    /// it.
     var destination: String?
-    /// Since when its migration should have ended, and when its sockets were last closed for that.
+    /// Since when the domain's migration should have ended, and when its sockets were last closed for that.
     var abortedAt: MonotonicInstant?
     var cutAt = MonotonicInstant.distantPast
-    /// Where another host has to send it.
+    /// Where another host has to send the domain.
     var address: String?
-    /// Why no other host can take it over.
+    /// Why no other host can take the domain over.
     var migrationBlocker: String?
-    /// Why libvirt would refuse to migrate it now, although another host could restart it.
+    /// Why libvirt would refuse to migrate the domain now, although another host could restart it.
     var migrationObstacle: String?
-    /// Of the newest state in which it was seen running.
+    /// Of the newest state in which the domain was seen running.
     var liveNeeds: GuestNeeds?
-    /// What its definition says was taken over at least once.
+    /// What the domain's definition says was taken over at least once.
     var isDescribed = false
 
     var state: Guest.State {
@@ -151,7 +152,7 @@ final class DomainRun {
         }
     }
 
-    /// It must be destroyed at once.
+    /// The domain must be destroyed at once.
     var isCondemned: Bool {
         switch step {
         case .failing, .leaving: true

@@ -25,7 +25,7 @@ struct HostProbe: Sendable {
     private let securityModels: [String]
     /// The emulator's user.
     let account: Account
-    /// Those of qemu.conf that fit on one line, without their quotation marks.
+    /// The settings of qemu.conf that fit on one line, without their quotation marks.
     private let settings: [String: String]
     private var changesOwners: Bool { settings["dynamic_ownership"] != "0" }
     let overlays = OverlayIndex()

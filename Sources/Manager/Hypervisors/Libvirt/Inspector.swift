@@ -370,11 +370,11 @@ extension DomainXML {
 
 /// What this host knows about the migration of one VM.
 private struct Mobility {
-    /// Why it cannot leave this host.
+    /// Why the VM cannot leave this host.
     var migrationObstacle: String?
-    /// The processor that libvirt has chosen for it here.
+    /// The processor that libvirt has chosen for the VM here.
     var processor: String?
-    /// Why it cannot come to this host.
+    /// Why the VM cannot come to this host.
     var refusal: String?
 }
 

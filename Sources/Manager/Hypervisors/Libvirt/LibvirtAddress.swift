@@ -1,8 +1,8 @@
 /// Where the libvirt of a host is.
 package struct LibvirtAddress: Sendable {
-    /// Its own address: `qemu:///system`.
+    /// libvirt's own address: `qemu:///system`.
     package var uri: String
-    /// Where it keeps the emulators' pid files; nil for a driver without emulators (`test:///default`).
+    /// Where libvirt keeps the emulators' pid files; nil for a driver without emulators (`test:///default`).
     package var runDirectory: String?
     /// Where other hosts' libvirtd reach it for live migration: `qemu+tls://host1/system`.
     package var migrationURI: String

@@ -259,7 +259,7 @@ extension LibvirtDriver {
         try confirm(run)
     }
 
-    /// It was seen running.
+    /// The domain was seen running.
     func confirm(_ run: DomainRun) throws(HypervisorError) {
         run.step = .running
         run.record.phase = .running

@@ -59,7 +59,7 @@ extension LibvirtDriver {
         if let domain, run.step == .running { followEmulator(of: run, domain) }
         if run.step == .incoming, let domain {
             run.isMade = true
-            // It was resumed manually or by an earlier run of the manager.
+            // The domain was resumed manually or by an earlier run of the manager.
             if domain.state == .running { try? confirm(run) }
         }
         if run.step == .migratingOut, let domain { stay(run, domain) }
@@ -124,7 +124,7 @@ extension LibvirtDriver {
         runs[run.record.uuid] = DomainRun(unmanaged: domain, process: process, now: now)
     }
 
-    /// Nothing of it is left: libvirt does not list it, and its emulator has ended.
+    /// Nothing of the domain is left: libvirt does not list it, and its emulator has ended.
     func isGone(_ run: DomainRun, _ snapshot: LibvirtSnapshot?) -> Bool {
         if hasDiedInSilence(run, clock.now()) { return true }
         guard !run.isAwaited, let snapshot, snapshot.begun > run.changedAt else { return false }

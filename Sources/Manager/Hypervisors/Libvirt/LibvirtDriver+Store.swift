@@ -8,9 +8,9 @@ final class Chores: Sendable {
     struct Chore {
         /// What was asked for.
         let key: String
-        /// Nil while it is under way.
+        /// Nil while the chore is under way.
         var endedAt: MonotonicInstant?
-        /// When its outcome was first returned.
+        /// When the chore's outcome was first returned.
         var shownAt: MonotonicInstant?
         var error: LibvirtError?
     }

@@ -156,7 +156,7 @@ package final class LibvirtDriver: HypervisorDriver {
 
     package var totalMiB: Int { settings.totalMiB }
 
-    /// Its processors, their models, and the networks that are up.
+    /// The host's processors, their models, and the networks that are up.
     package var capabilities: HostCapabilities { monitor.capabilities }
 
     /// What the domain XML names.
@@ -214,7 +214,7 @@ package final class LibvirtDriver: HypervisorDriver {
         if record.phase == .incoming { run.address = address.migrationURI }
         runs[record.uuid] = run
         if record.phase == .running, record.process?.isRunning == false {
-            // It ended while no manager copied its firmware state.
+            // The domain ended while no manager copied its firmware state.
             for path in record.firmware {
                 FirmwareFile(path: path, uuid: record.uuid, stores: []).outdateCopies()
             }

@@ -25,7 +25,7 @@ package struct LibvirtFolders: Sendable {
 
     var definitionTimes: [Int64?] { [definitions, definitions + "/autostart"].map(LibvirtFolders.time) }
 
-    /// They change with the metadata of any snapshot or checkpoint.
+    /// These times change with the metadata of any snapshot or checkpoint.
     var historyTimes: [Int64?] {
         [state + "/snapshot", state + "/checkpoint"].flatMap { folder in
             ((try? Folder.names(in: folder)) ?? []).sorted().map {

@@ -2,7 +2,7 @@ import ManagerAPI
 
 /// What one short connection to a libvirtd shows.
 package enum LibvirtVisit: Sendable, Equatable {
-    /// Its host UUID, the domains that it starts at boot, and why its hook does not work.
+    /// The libvirtd's host UUID, the domains that it starts at boot, and why its hook does not work.
     case answered(hostUUID: String?, autostarted: [String], hookError: String?)
     case failed(String)
 

@@ -24,7 +24,7 @@ final class LiveDomain {
         var stored: StoredDomain?
     }
 
-    /// The newest state in which it was seen running.
+    /// The newest state in which the domain was seen running.
     private(set) var state: DomainXML?
     /// Of `state`.
     private(set) var owesMedia = false

@@ -95,7 +95,7 @@ struct OpenDisks: Equatable, Sendable {
 }
 
 extension DomainDisk {
-    /// Its layers, and those of a block job's target.
+    /// The disk's layers, and those of a block job's target.
     fileprivate var images: [DomainDisk] { layers + (tree["mirror"].map { DomainDisk($0).layers } ?? []) }
 }
 

@@ -28,7 +28,7 @@ final class PeerMonitor: Sendable {
     private let clock = BootClock()
 
     private static let pollInterval = TimeSpan.seconds(1)
-    /// How long it polls after an event, because only a list after the owner's last report counts.
+    /// How long the monitor polls after an event, because only a list after the owner's last report counts.
     private static let echo = TimeSpan.seconds(3)
     private static let restInterval = TimeSpan.seconds(5)
     private static let retryInterval = TimeSpan.seconds(60)

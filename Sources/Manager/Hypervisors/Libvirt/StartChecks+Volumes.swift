@@ -74,7 +74,7 @@ final class DiskActivations: Sendable {
 }
 
 extension DomainXML {
-    /// Whether a disk of it can be, or build on, one that a host must activate.
+    /// Whether a disk of the domain can be, or build on, one that a host must activate.
     var mayNeedActivation: Bool { hasVolumes || disks.contains { $0.format == "qcow2" } }
 
     fileprivate var hasVolumes: Bool {

@@ -28,7 +28,7 @@ struct StartProgress {
         (at, begunAt, last) = (now, now, (now, 0, 0))
     }
 
-    /// How long it may stand still.
+    /// How long the start may stand still.
     ///
     /// After a restart of Linux 6.12's NFS server, an open waited for 106 s.
     var limit: TimeSpan { .seconds(isOnNFS ? 240 : 60) }

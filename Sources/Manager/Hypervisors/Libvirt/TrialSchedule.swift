@@ -5,7 +5,7 @@ import PoolModel
 struct TrialSchedule {
     /// A trial's result, which is kept on disk.
     struct Entry: Codable, Equatable {
-        /// It counts only while the VM has this `Subject.fingerprint`.
+        /// The entry counts only while the VM has this `Subject.fingerprint`.
         var fingerprint: UInt64
         var wallSeconds: Int64
         /// Why the stand-in did not start; nil if it did.

@@ -27,7 +27,7 @@ extension LibvirtConnection {
         }
     }
 
-    /// Those of the domains that have a managed save image.
+    /// The UUIDs of the domains that have a managed save image.
     package func savedUUIDs() throws(LibvirtError) -> [String] {
         try unsafe list(VIR_CONNECT_LIST_DOMAINS_MANAGEDSAVE.rawValue) {
             unsafe LibvirtConnection.uuid(of: $0)
@@ -120,7 +120,7 @@ extension LibvirtConnection {
         }
     }
 
-    /// The same for a checkpoint.
+    /// Tells libvirt of a checkpoint.
     ///
     /// Only a running domain can be asked whether its bitmaps are intact.
     package func redefineCheckpoint(_ xml: String, of uuid: String, validates: Bool) throws(LibvirtError) {

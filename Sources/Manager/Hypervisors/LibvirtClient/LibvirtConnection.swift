@@ -153,12 +153,12 @@ import Synchronization
         }
     }
 
-    /// Those of all domains, running or not.
+    /// The UUIDs of all domains, running or not.
     package func allUUIDs() throws(LibvirtError) -> [String] {
         try unsafe list(0) { unsafe LibvirtConnection.uuid(of: $0) }
     }
 
-    /// It leaves out a stand-in, which is no guest.
+    /// The list leaves out a stand-in, which is no guest.
     func list<Item>(_ flags: UInt32, _ take: (OpaquePointer) -> Item?) throws(LibvirtError) -> [Item] {
         let connection = unsafe borrow()
         defer { unsafe giveBack(connection) }

@@ -4,31 +4,31 @@ package import ManagerAPI
 /// A domain that is active on a host: libvirt's word for a guest.
 package struct LibvirtDomain: Hashable, Sendable {
     package enum State: String, Hashable, Sendable {
-        /// Its processors run, or wait for something.
+        /// The domain's processors run, or wait for something.
         case running
-        /// It is paused until somebody resumes it.
+        /// The domain is paused until somebody resumes it.
         case paused
-        /// It was asked to shut down, or does so by itself.
+        /// The domain was asked to shut down, or does so by itself.
         case shuttingDown = "shutting down"
-        /// It crashed and is kept for inspection.
+        /// The domain crashed and is kept for inspection.
         case crashed
     }
-    /// Its name, unique on the host.
+    /// The domain's name, unique on the host.
     package var name: String
-    /// Its identity, the same on every host.
+    /// The domain's identity, the same on every host.
     package var uuid: String
     /// The number of this run on this host.
     package var id: Int32
     package var state: State
-    /// It is being received from another host.
+    /// The domain is being received from another host.
     package var isIncoming: Bool
-    /// The most memory that it may take, in MiB.
+    /// The most memory that the domain may take, in MiB.
     package var memoryMiB: Int
-    /// Nil also while libvirt has paused it for work of its own, such as a snapshot.
+    /// Nil also while libvirt has paused the domain for work of its own, such as a snapshot.
     package var pause: Guest.Pause?
     /// Set while the other end of a migration may run.
     package var migration: Guest.Migration?
-    /// libvirt keeps a definition of it.
+    /// libvirt keeps a definition of the domain.
     package var isPersistent = false
 
     package init(
@@ -61,16 +61,16 @@ package struct DomainEnding: Hashable, Sendable {
 
     /// How a run ended.
     package enum How: String, Sendable {
-        /// It was shut down from inside, or through its guest agent.
+        /// The domain was shut down from inside, or through its guest agent.
         case shutDown = "shut itself down"
-        /// It shut down after somebody had pressed its power button.
+        /// The domain shut down after somebody had pressed its power button.
         case switchedOff = "was shut down by somebody through libvirt"
         case watchdog = "was shut down by its watchdog"
         case destroyed = "was ended by somebody through libvirt"
         case crashed = "crashed"
-        /// It runs on another host now, or may.
+        /// The domain runs on another host now, or may.
         case migrated = "was handed over to another host"
-        /// Its memory was saved to a file.
+        /// The domain's memory was saved to a file.
         case saved = "was saved to a file"
         case failed = "ended because its emulator did"
         case unknown = "ended, and libvirt did not say how"
@@ -95,7 +95,7 @@ package enum DomainEvent: Sendable {
     case diskError(uuid: String)
     /// A disk error has paused the guest.
     case diskPause(uuid: String, isFull: Bool)
-    /// Somebody has defined or edited it.
+    /// Somebody has defined or edited the domain.
     case defined(uuid: String)
     case undefined(uuid: String)
     /// The end that follows has this cause, if libvirt calls it a shutdown; nil withdraws the hint.

@@ -42,7 +42,7 @@ package struct LedgerTotals: Codable, Hashable, Sendable {
     /// The times of all failovers, by the name of the phase; `total` holds their sums.
     package var failovers: [String: HistogramReport] = [:]
     package var lastFailover: FailoverTimes?
-    /// When it was complete, in seconds since 1970.
+    /// When the failover was complete, in seconds since 1970.
     package var lastFailoverWallSeconds: Int64?
 
     /// A histogram without failovers.

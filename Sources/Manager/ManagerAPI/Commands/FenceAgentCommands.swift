@@ -13,7 +13,7 @@ package struct FenceListReport: Codable, Sendable, Equatable {
     package struct Level: Codable, Hashable, Sendable {
         package enum State: String, Codable, Sendable, CaseIterable {
             case untested, working, failing
-            /// They said *off* for a host that ran, and are not used.
+            /// The agents said *off* for a host that ran, and are not used.
             case distrusted
         }
 
@@ -22,7 +22,8 @@ package struct FenceListReport: Codable, Sendable, Equatable {
         /// The names of the programs.
         package var agents: [String]
         package var state = State.untested
-        /// Whether they were seen to switch this very host off; only then is their word a proof of death.
+        /// Whether the agents were seen to switch this very host off; only then is their word a proof of
+        /// death.
         package var isVerified = false
         /// What a verification by this host waits for; nil if none runs.
         package var verificationStep: String?

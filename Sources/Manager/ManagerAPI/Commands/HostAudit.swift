@@ -15,9 +15,9 @@ package struct HostAudit: Codable, Hashable, Sendable {
 
     package struct Network: Codable, Hashable, Sendable {
         package var name = ""
-        /// The physical ports below it.
+        /// The physical ports below the network.
         package var ports: [String] = []
-        /// The MTU of its interface; nil if it is unknown.
+        /// The MTU of the network's interface; nil if it is unknown.
         package var mtu: Int?
         /// The MTU at which the largest heartbeat is not fragmented.
         package var neededMTU = 0
@@ -68,7 +68,7 @@ package struct HostAudit: Codable, Hashable, Sendable {
     }
 
     package struct Libvirt: Codable, Hashable, Sendable {
-        /// Why its own libvirtd cannot be used; nil if it can.
+        /// Why the host's own libvirtd cannot be used; nil if it can.
         package var error: String?
         /// What happened to a start that the hook had to refuse; nil if it was refused.
         package var hookError: String?
@@ -95,7 +95,7 @@ package struct HostAudit: Codable, Hashable, Sendable {
     package var warnings: [Condition] = []
     /// The processor models that VMs can have; nil if libvirt has not said.
     package var cpuModels: [String]?
-    /// What it lacks for a mirror; nil if nothing.
+    /// What the host lacks for a mirror; nil if nothing.
     package var mirrorObstacle: String?
 
     package init() {}

@@ -3,43 +3,44 @@ import Health
 
 /// What a manager reports about its host, for lists and for the check before high availability is enabled.
 package struct HostFacts: Codable, Hashable, Sendable {
-    /// The version of its daemon; empty while the daemon does not answer.
+    /// The version of the host's daemon; empty while the daemon does not answer.
     package var version = ""
-    /// What its daemon is doing; nil while the daemon does not answer.
+    /// What the host's daemon is doing; nil while the daemon does not answer.
     package var phase: PhaseWord?
     /// The statefile address in its configuration.
     package var statefile = ""
-    /// The reasons why it cannot be armed now; empty if there are none.
+    /// The reasons why the host cannot be armed now; empty if there are none.
     package var obstacles: [Condition] = []
-    /// The hosts that it does not hear on any heartbeat network.
+    /// The peers that the host does not hear on any heartbeat network.
     package var unheard: [String] = []
     /// What went wrong when its watchdog was last opened; nil when nothing did.
     package var watchdogError: String?
     /// What weakens protection there: the codes of its daemon's warnings.
     package var warnings: [Condition.Code] = []
-    /// The faults that only it can find; nil if it has none.
+    /// The faults that only the host can find; nil if it has none.
     package var conditions: [Condition]?
-    /// Nil unless it migrates over SSH with the pool's own keys.
+    /// Nil unless the host migrates over SSH with the pool's own keys.
     package var sshKeys: SSHKeys?
     /// What VMs of the pool need and it does not have; nil: not known.
     package var gaps: HostGaps?
     /// The pool's open incident; nil if there is none, or no receiver of alerts.
     package var incident: IncidentMark?
-    /// What it knows about fence agents that lied; nil if none ever did.
+    /// What the host knows about fence agents that lied; nil if none ever did.
     package var agentTrust: AgentTrust?
-    /// How far it has come with a request that takes long; nil if it has none.
+    /// How far the host has come with a request that takes long; nil if it has none.
     package var taskProgress: String?
-    /// Its daemon cannot take part in decisions yet.
+    /// The host's daemon cannot take part in decisions yet.
     package var isInQuarantine = false
-    /// Its IP addresses, apart from those of loopback.
+    /// The host's IP addresses, apart from those of loopback.
     package var addresses: [String]?
     /// By row: the statefile and the entries of `GuestNeeds.storages` that only that host serves to it.
     package var servedBy: [Int: [String]]?
     /// Set until the host has found out who serves each disk, so `servedBy` may be incomplete.
     package var awaitsServers: Bool?
-    /// What its kernel could still give to a VM, in MiB, give or take an eighth; nil if that is not known.
+    /// What the host's kernel could still give to a VM, in MiB, give or take an eighth; nil if that is not
+    /// known.
     package var availableMiB: Int?
-    /// Its NFS mounts; nil if it has none.
+    /// The host's NFS mounts; nil if it has none.
     package var nfsMounts: [NFSMount]?
     /// `storageDuty`, under its name in the record.
     var cephDuty: StorageDuty?

@@ -5,7 +5,7 @@ package struct HostFailure: Codable, Hashable, Sendable {
     package enum Cause: String, Codable, CaseIterable, Sendable {
         /// Nothing more is known until the host is back.
         case silent
-        /// It has booted since, and knows of no fence.
+        /// The host has booted since, and knows of no fence.
         case crashed
         case cutOff = "cut-off"
         case partitioned
@@ -16,20 +16,20 @@ package struct HostFailure: Codable, Hashable, Sendable {
         case daemonStalled = "daemon-stalled"
         case daemonCrashed = "daemon-crashed"
         case watchdogFailed = "watchdog-failed"
-        /// It has booted since, and was fenced for a reason that reached no other host.
+        /// The host has booted since, and was fenced for a reason that reached no other host.
         case fenced
     }
 
-    /// Tells it from all other failures of the pool.
+    /// Tells the failure from all other failures of the pool.
     package var number: UInt64 = 0
     package var host: String
     /// The incarnation that has ended.
     package var life: UInt32
     package var cause: Cause
     package var began: TimeRange
-    /// What it wrote to the statefile as it fenced itself; nil if it wrote nothing.
+    /// What the host wrote to the statefile as it fenced itself; nil if it wrote nothing.
     package var lastWords: String?
-    /// When it was a member again, in seconds since 1970; nil until then.
+    /// When the host was a member again, in seconds since 1970; nil until then.
     package var backAt: Int64?
 
     package init(host: String, life: UInt32, cause: Cause, began: TimeRange) {

@@ -22,11 +22,11 @@ package struct HostSummary: Codable, Sendable, Equatable {
     package enum State: String, Codable, CaseIterable, Sendable {
         case empty, joining, member, leaving, left, fenced, unguarded, disabled
         case heldOut = "held-out"
-        /// Its manager does not report.
+        /// The host's manager does not report.
         case silent
-        /// It is out of the pool, and may still run VMs.
+        /// The host is out of the pool, and may still run VMs.
         case removed
-        /// It is out of the pool, and runs no VM.
+        /// The host is out of the pool, and runs no VM.
         case lost
         /// The answering host cannot tell.
         case unknown
@@ -37,23 +37,23 @@ package struct HostSummary: Codable, Sendable, Equatable {
     package var name = ""
     package var state = State.unknown
     package var isMaster = false
-    /// It takes no VMs, and leaves once it is empty.
+    /// The host takes no VMs, and leaves once it is empty.
     package var isInMaintenance = false
     /// How many VMs run there, or may.
     package var vmCount = 0
-    /// Its memory for VMs, in MiB.
+    /// The host's memory for VMs, in MiB.
     package var totalMiB = 0
     /// The free memory, in MiB.
     package var freeMiB = 0
-    /// Milliseconds since its manager wrote last; nil for never.
+    /// Milliseconds since the host's manager wrote last; nil for never.
     package var reportAgeMilliseconds: Int64?
-    /// How far its clock is ahead of the answering host's clock, in seconds; accurate to about 10 s.
+    /// How far the host's clock is ahead of the answering host's clock, in seconds; accurate to about 10 s.
     package var clockAheadSeconds: Int64?
-    /// What it reports about itself; nil while its manager is silent, or does not report it.
+    /// What the host reports about itself; nil while its manager is silent, or does not report it.
     package var facts: HostFacts?
     /// What `host set` has set; nil if nothing.
     package var settings: [String: String]?
-    /// Why it takes no VMs; nil when it does.
+    /// Why the host takes no VMs; nil when it does.
     package var obstacle: String?
 
     package init() {}

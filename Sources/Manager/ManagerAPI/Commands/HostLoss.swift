@@ -15,11 +15,11 @@ package struct HostLossReport: Codable, Sendable, Equatable {
     /// A VM that would run again.
     package struct Restart: Codable, Sendable, Equatable {
         package var vm: String
-        /// The host that would take it.
+        /// The host that would take the VM.
         package var target: String
         /// VMs with the same number start together; the first number is 1.
         package var wave: Int
-        /// The time from the death certificate until it runs, in seconds.
+        /// The time from the death certificate until the VM runs, in seconds.
         package var afterSeconds: Int
         /// Later restart groups also wait for its readiness check, which `afterSeconds` leaves out.
         package var hasReadinessCheck: Bool
@@ -38,7 +38,7 @@ package struct HostLossReport: Codable, Sendable, Equatable {
     /// A VM that would stay down.
     package struct Loss: Codable, Sendable, Equatable {
         package var vm: String
-        /// Its restart priority is `restart`.
+        /// The VM's restart priority is `restart`.
         package var isProtected: Bool
         package var reason: String
 
@@ -50,7 +50,7 @@ package struct HostLossReport: Codable, Sendable, Equatable {
     }
 
     package var host: String
-    /// That host, or those of the rack.
+    /// The lost host, or those of the rack.
     package var hosts: [String] = []
     /// In the order of their starts.
     package var restarts: [Restart] = []

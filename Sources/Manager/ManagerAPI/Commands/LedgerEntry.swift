@@ -4,29 +4,29 @@ package import DaemonAPI
 package enum LedgerKind: String, Codable, Sendable, CaseIterable {
     /// A host was ordered to start the VM.
     case ordered
-    /// Its host reported it running, which completes a restart.
+    /// The VM's host reported it running, which completes a restart.
     case running
-    /// The host that ran it, or was to start it, is certified dead.
+    /// The host that ran the VM, or was to start it, is certified dead.
     case hostLost = "host-lost"
-    /// It ended by itself.
+    /// The VM ended by itself.
     case ended
-    /// Its start failed.
+    /// The VM's start failed.
     case failed
     /// An order of an earlier epoch lapsed.
     case lapsed
-    /// It was stopped on request.
+    /// The VM was stopped on request.
     case stopped
-    /// A host runs it although the record did not know.
+    /// A host runs the VM although the record did not know.
     case found
-    /// It is not protected and stays off after the loss of its host.
+    /// The VM is not protected and stays off after the loss of its host.
     case leftOff = "left-off"
-    /// It is to move to another host.
+    /// The VM is to move to another host.
     case moving
     /// The source host has completed the migration.
     case moved
-    /// It was not moved, or not yet.
+    /// The VM was not moved, or not yet.
     case moveFailed = "move-failed"
-    /// Somebody saved it or migrated it manually; the pool treats it as off until it runs again.
+    /// Somebody saved the VM or migrated it manually; the pool treats it as off until it runs again.
     case saved
     /// An operator registered, changed, started, stopped or removed it.
     case request
@@ -42,7 +42,7 @@ package struct LedgerEntry: Codable, Hashable, Sendable {
     package var kind: LedgerKind
     package var host: Int?
     package var orderID: StartOrderID?
-    /// The certificates behind it.
+    /// The certificates behind the entry.
     package var proofs: [CertificateReport]
     package var text: String
     /// In a `running` line after the loss of a host: how long each phase took, if the master saw them all.

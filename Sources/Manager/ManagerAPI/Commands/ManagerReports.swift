@@ -3,9 +3,9 @@ package import DaemonAPI
 package struct VMReport: Codable, Sendable, Equatable {
     package enum State: String, Codable, CaseIterable, Sendable {
         case starting, running, paused, stopping, incoming, leaving, off
-        /// It should run, and may be started.
+        /// The VM should run, and may be started.
         case waiting
-        /// Its host may be running it, and does not report.
+        /// The VM's host may be running it, and does not report.
         case unknown
 
         package init(_ state: Guest.State) { self = State(rawValue: state.rawValue) ?? .unknown }
@@ -15,7 +15,7 @@ package struct VMReport: Codable, Sendable, Equatable {
 
     package var name = ""
     package var state = State.off
-    /// The host that runs it, or may be running it.
+    /// The host that runs the VM, or may be running it.
     package var host: String?
     /// `restart`, `best-effort` or the empty word.
     package var haRestartPriority = RestartPriority.unprotected
@@ -23,39 +23,39 @@ package struct VMReport: Codable, Sendable, Equatable {
     package var order = 0
     /// How long the next restart group waits after this VM runs, in seconds.
     package var startDelaySeconds = 0
-    /// The memory it takes, in MiB.
+    /// The memory the VM takes, in MiB.
     package var memoryMiB = 0
 
     package var isWantedOn = false
-    /// The order that it runs by: `e7-12`.
+    /// The order that the VM runs by: `e7-12`.
     package var orderID: String?
-    /// What the hypervisor calls it: `pid 4711`.
+    /// What the hypervisor calls the VM: `pid 4711`.
     package var detail: String?
     /// Failed starts and early exits in a row.
     package var failures = 0
-    /// Why it is where it is, or why it does not run.
+    /// Why the VM is where it is, or why it does not run.
     package var note = ""
     /// What kind of thing `note` says.
     package var situation = VMSituation.plain
     /// A disk that only its own host has, and that keeps it from being protected.
     package var localDisk: String?
-    /// How much of its disks is copied, from 0 to 100; nil unless they are being moved.
+    /// How much of the VM's disks is copied, from 0 to 100; nil unless they are being moved.
     package var diskMovePercent: Int?
-    /// Why one host's failure would keep it down in spite of its priority; nil if nothing is known.
+    /// Why one host's failure would keep the VM down in spite of its priority; nil if nothing is known.
     package var risk: String?
     package var uuid = ""
     /// The host whose libvirt has its definition.
     package var home: String?
-    /// That host may not have defined it yet.
+    /// The VM's home may not have defined it yet.
     package var awaitsHome: Bool?
     package var policy: VMPolicy?
     /// The settings that differ from their defaults, as `vm set` takes them.
     package var settings: [String: String]?
-    /// Why it is not started without `vm start --force`.
+    /// Why the VM is not started without `vm start --force`.
     package var doubt: String?
-    /// It migrates, or is about to.
+    /// The VM migrates, or is about to.
     package var isMoving: Bool?
-    /// It runs, and its readiness check has not passed yet.
+    /// The VM runs, and its readiness check has not passed yet.
     package var awaitsReadiness: Bool?
     /// When each host last started a stand-in for it, in seconds since 1970; the eight newest, in `vm list`.
     package var provedOn: [String: Int64]?
@@ -97,7 +97,7 @@ package struct VMListReport: Codable, Sendable, Equatable {
 
     package var unprotectedCount: Int { unprotectedNames.count }
 
-    /// That number as a sentence.
+    /// The number of unprotected VMs as a sentence.
     package var unprotectedWords: String {
         let (count, unlisted) = (unprotectedCount, unlistedHosts ?? [])
         let words =
@@ -116,7 +116,7 @@ package struct VMWhyReport: Codable, Sendable, Equatable {
     package var vm = VMReport()
     /// The explanation, most important sentence first.
     package var sentences: [String] = []
-    /// The proofs behind its last start, or behind the release of its last host.
+    /// The proofs behind the VM's last start, or behind the release of its last host.
     package var proofs: [CertificateReport] = []
     /// For each host, why it does or does not run the VM.
     package var hosts: [String: String] = [:]
@@ -124,7 +124,7 @@ package struct VMWhyReport: Codable, Sendable, Equatable {
     package var disks: [String]?
     /// The VM's bridges and libvirt networks; nil if they are not known.
     package var networks: [String]?
-    /// The ledger's lines about it, oldest first.
+    /// The ledger's lines about the VM, oldest first.
     package var ledger: [LedgerEntry] = []
 
     package init() {}
@@ -133,13 +133,13 @@ package struct VMWhyReport: Codable, Sendable, Equatable {
 /// What happened to the VMs of a host.
 package struct HostWhyReport: Codable, Sendable, Equatable {
     package var host = ""
-    /// What it runs or may be running, as the record says.
+    /// What the host runs or may be running, as the record says.
     package var vms: [VMReport] = []
     /// Oldest first.
     package var failures: [HostFailure] = []
-    /// What its manager last said, as text.
+    /// What the host's manager last said, as text.
     package var sentences: [String] = []
-    /// The ledger's lines about it, oldest first.
+    /// The ledger's lines about the host, oldest first.
     package var ledger: [LedgerEntry] = []
 
     package init() {}
@@ -165,7 +165,7 @@ package struct LedgerReport: Codable, Sendable, Equatable {
 
 /// The state of this host's manager.
 package struct ManagerStatusReport: Codable, Sendable, Equatable {
-    /// What it does as master.
+    /// What the manager does as master.
     package enum Role: String, Codable, CaseIterable, Sendable {
         case none, surveying, acting, suspended
         case takingOver = "taking-over"
@@ -173,11 +173,11 @@ package struct ManagerStatusReport: Codable, Sendable, Equatable {
 
     package var host = ""
     package var role = Role.none
-    /// The newest record that it knows.
+    /// The newest record that the manager knows.
     package var record = RecordVersion.zero
-    /// The newest record that it acts on.
+    /// The newest record that the manager acts on.
     package var seen = RecordVersion.zero
-    /// The epoch that it has shown.
+    /// The epoch that the manager has shown.
     package var epoch: UInt64 = 0
     package var running: [RunningGuest] = []
     /// A trial is under way, whose stand-in the daemon takes for a guest.
@@ -205,9 +205,9 @@ package struct ManagerStatusReport: Codable, Sendable, Equatable {
 
 /// What the master makes of a VM; views decide by this, and only print the note.
 package enum VMSituation: String, Codable, CaseIterable, Sendable {
-    /// It runs or is off, and there is no more to say.
+    /// The VM runs or is off, and there is no more to say.
     case plain
-    /// It waits for the start, the readiness or the start delay of another VM.
+    /// The VM waits for the start, the readiness or the start delay of another VM.
     case inLine = "in-line"
     /// Anything else that the operator may want to read.
     case remark

@@ -92,9 +92,9 @@ package struct ReceiverReport: Codable, Sendable, Equatable {
 /// What the next master needs in order to continue an open incident instead of opening another.
 package struct IncidentMark: Codable, Hashable, Sendable {
     package var id: String
-    /// When it began, in seconds since 1970.
+    /// When the incident began, in seconds since 1970.
     package var openedWallSeconds: Int64
-    /// Its highest level so far: `warning`, `error` or `critical`.
+    /// The incident's highest level so far: `warning`, `error` or `critical`.
     package var level: String
     package var title: String
 

@@ -87,19 +87,19 @@ package struct PoolPlanReport: Codable, Sendable, Equatable {
 package struct EvacuationReport: Codable, Sendable, Equatable {
     package struct Step: Codable, Sendable, Equatable {
         package var vm: String
-        /// The host that takes it; nil when none can.
+        /// The host that takes the VM; nil when none can.
         package var target: String?
-        /// Why it cannot move.
+        /// Why the VM cannot move.
         package var reason: String?
-        /// It moves at this moment.
+        /// The VM moves at this moment.
         package var isMoving: Bool
-        /// It is shut down, and restarted on `target`.
+        /// The VM is shut down, and restarted on `target`.
         package var isRestart = false
-        /// What must end before it migrates.
+        /// What must end before the VM migrates.
         package var waitsFor: String?
-        /// Why its last migration has failed.
+        /// Why the VM's last migration has failed.
         package var failure: String?
-        /// The pool does not try to migrate it again.
+        /// The pool does not try to migrate the VM again.
         package var isGivenUp = false
 
         package init(vm: String, target: String?, reason: String?, isMoving: Bool = false) {

@@ -1,34 +1,34 @@
 /// A VM that runs on a host, is starting or stopping there, or may be running there.
 package struct RunningGuest: Codable, Hashable, Sendable {
     package var name: String
-    /// The order that started it.
+    /// The order that started the guest.
     package var orderID: StartOrderID?
     package var state: Guest.State
-    /// The memory it takes, in MiB.
+    /// The memory the guest takes, in MiB.
     package var memoryMiB: Int
-    /// What the hypervisor calls it: `pid 4711`.
+    /// What the hypervisor calls the guest: `pid 4711`.
     package var detail: String
     /// The address to which the source sends an incoming guest; nil until it is ready.
     package var address: String?
-    /// Why it cannot migrate to another host; nil when it can.
+    /// Why the guest cannot migrate to another host; nil when it can.
     package var migrationBlocker: String?
     /// Nil while libvirt does not answer, if its files give only the guest's name.
     package var uuid: String?
     package var pause: Guest.Pause?
     package var migration: Guest.Migration?
-    /// Why it does not serve, although it exists; the text continues a sentence about the VM.
+    /// Why the guest does not serve, although it exists; the text continues a sentence about the VM.
     package var error: String?
-    /// Its emulator has ended, but its last writes may not have; nil if not.
+    /// The guest's emulator has ended, but its last writes may not have; nil if not.
     package var hasLateWrites: Bool?
-    /// Its readiness check has not passed yet, so later restart groups wait.
+    /// The guest's readiness check has not passed yet, so later restart groups wait.
     package var awaitsReadiness: Bool?
-    /// Why it cannot work, although it exists; nil if it can.
+    /// Why the guest cannot work, although it exists; nil if it can.
     package var stall: VMOutage.Cause?
-    /// It has `guest-heartbeat`, and its agent should have answered by now; nil for false.
+    /// The guest has `guest-heartbeat`, and its agent should have answered by now; nil for false.
     package var lacksAgent: Bool?
     package var cephClients: [CephClients]?
 
-    /// What identifies it in calls to the driver.
+    /// What identifies the guest in calls to the driver.
     package var id: String { uuid ?? name }
 
     package init(name: String, orderID: StartOrderID?, state: Guest.State, memoryMiB: Int, detail: String) {

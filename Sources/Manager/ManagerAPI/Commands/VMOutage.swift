@@ -13,42 +13,42 @@ package struct TimeRange: Codable, Hashable, Sendable {
 /// A time in which a VM was to work, and could not.
 package struct VMOutage: Codable, Hashable, Sendable {
     package enum Cause: String, Codable, Sendable, CaseIterable {
-        /// Its host stopped answering. A VM that was only cut off may have run some seconds longer.
+        /// The VM's host stopped answering. A VM that was only cut off may have run some seconds longer.
         case hostFailed = "host-failed"
-        /// Its emulator ended, or its host ended it.
+        /// The VM's emulator ended, or its host ended it.
         case crashed
-        /// Its guest shut itself down.
+        /// The VM's guest shut itself down.
         case shutDown = "shut-down"
-        /// The pool stopped it for a maintenance or a shutdown.
+        /// The pool stopped the VM for a maintenance or a shutdown.
         case planned
-        /// An error of a disk paused it.
+        /// An error of a disk paused the VM.
         case diskError = "disk-error"
         /// The storage of one of its disks did not answer its host.
         case diskLost = "disk-lost"
-        /// It ran behind its host's closed gate.
+        /// The VM ran behind its host's closed gate.
         case isolated
         /// A person, its hypervisor or its guest paused it.
         case paused
-        /// Its guest agent fell silent, so its host ended it.
+        /// The VM's guest agent fell silent, so its host ended it.
         case hung
     }
 
-    /// Tells it from all other outages of the pool.
+    /// Tells the outage from all other outages of the pool.
     package var number: UInt64
     package var vm: String
     package var cause: Cause
-    /// The name of the host on which it ran.
+    /// The name of the host on which the VM ran.
     package var host: String
     package var began: TimeRange
     /// When the pool went on without its host, in seconds since 1970; nil unless that has failed.
     package var hostOffAt: Int64?
     /// The `HostFailure.number` that has begun or prolonged it; nil if there is none.
     package var failure: UInt64?
-    /// Its emulator has ended; otherwise the guest has only waited.
+    /// The VM's emulator has ended; otherwise the guest has only waited.
     package var hasStopped = true
-    /// Nil while it lasts.
+    /// Nil while the outage lasts.
     package var ended: TimeRange?
-    /// Where it ran again; nil while it does not, or if somebody has stopped or released it meanwhile.
+    /// Where the VM ran again; nil while it does not, or if somebody has stopped or released it meanwhile.
     package var nextHost: String?
 
     /// Outages are kept for a year, in seconds.
@@ -62,7 +62,7 @@ package struct VMOutage: Codable, Hashable, Sendable {
         self.began = began
     }
 
-    /// How many of its seconds lie between `since` and `now`, at least and at most.
+    /// How many of the outage's seconds lie between `since` and `now`, at least and at most.
     package func seconds(since: Int64 = .min, now: Int64) -> ClosedRange<Int64> {
         let end = ended ?? TimeRange(now, now)
         let least = max(0, end.earliest &- max(began.latest, since))

@@ -4,11 +4,11 @@ package struct Registration: Hashable, Sendable {
     package var spec = VMSpec()
     /// The definition, in the driver's format.
     package var definition: String
-    /// Where it should run first; nil for the emptiest host.
+    /// Where the VM should run first; nil for the emptiest host.
     package var host: Int?
-    /// Start it at once.
+    /// Start the VM at once.
     package var isStarted = true
-    /// What it needs besides memory, according to the driver of the host that receives the request.
+    /// What the VM needs besides memory, according to the driver of the host that receives the request.
     package var needs: GuestNeeds?
     /// From a backup: the newest serial of each firmware file.
     package var firmwareSerials: [String: Int]?

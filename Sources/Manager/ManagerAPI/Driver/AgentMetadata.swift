@@ -2,7 +2,7 @@
 package struct AgentMetadata: Sendable {
     /// The default of each option, by its name with `_` in place of `-`; empty if it has none.
     private var defaults: [String: String]
-    /// It closes a port or removes a key, and so wants to be told *on* at each boot.
+    /// The agent closes a port or removes a key, and so wants to be told *on* at each boot.
     package let leavesPowerOn: Bool
 
     package init(defaults: [(option: String, value: String)], leavesPowerOn: Bool) {

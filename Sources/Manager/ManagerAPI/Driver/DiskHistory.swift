@@ -2,11 +2,11 @@
 ///
 /// All times are seconds since 1970, because they are compared with the times of files.
 package struct DiskHistory: Codable, Hashable, Sendable {
-    /// When its last run was known to use the recorded disks.
+    /// When the VM's last run was known to use the recorded disks.
     ///
     /// Older files hold no newer data.
     package var runningSince: Int64?
-    /// When its last run may have changed disks without a manager's notice.
+    /// When the VM's last run may have changed disks without a manager's notice.
     package var unwatched: ClosedRange<Int64>?
 
     package init() {}
@@ -16,7 +16,7 @@ package struct DiskHistory: Codable, Hashable, Sendable {
 package struct DiskHomes: Codable, Hashable, Sendable {
     /// What a block device is, whatever its path.
     package enum Device: Codable, Hashable, Sendable {
-        /// By its WWID or UUID.
+        /// A device that is known by its WWID or UUID.
         case named(id: String)
         /// The kernel shows neither.
         case anonymous
@@ -24,7 +24,7 @@ package struct DiskHomes: Codable, Hashable, Sendable {
 
     package struct File: Codable, Hashable, Sendable {
         package var inode: UInt64
-        /// Its file system's device and its birth time, or nil if the file system is shared.
+        /// The file system's device and the file's birth time, or nil if the file system is shared.
         package var localDevice: String?
         /// Nil for a regular file.
         package var device: Device?

@@ -4,55 +4,56 @@ package import PoolModel
 package struct Guest: Hashable, Sendable {
     /// The state of a guest; the pool record stores the raw values.
     package enum State: String, Codable, Hashable, Sendable {
-        /// Its start has begun.
+        /// The guest's start has begun.
         case starting
         case running
-        /// It was paused by somebody, holds its memory and does nothing.
+        /// The guest was paused by somebody, holds its memory and does nothing.
         case paused
-        /// It was asked to stop, or its remains are being cleaned up.
+        /// The guest was asked to stop, or its remains are being cleaned up.
         case stopping
-        /// It is migrating to this host and does not run here yet.
+        /// The guest is migrating to this host and does not run here yet.
         case incoming
-        /// It is migrating to another host, and counts as running here until `GuestEnd.Cause.migratedOut`.
+        /// The guest is migrating to another host, and counts as running here until
+        /// `GuestEnd.Cause.migratedOut`.
         case leaving
     }
     package var name: String
     package var state: State
-    /// The memory it takes, in MiB.
+    /// The memory the guest takes, in MiB.
     package var memoryMiB: Int
-    /// The order by which it was started; nil when the driver found it without one.
+    /// The order by which the guest was started; nil when the driver found it without one.
     package var orderID: String?
-    /// The host's incarnation in which it was started; `.none` when that is not known.
+    /// The host's incarnation in which the guest was started; `.none` when that is not known.
     package var incarnation: IncarnationNumber
-    /// What the hypervisor calls it: `pid 4711`.
+    /// What the hypervisor calls the guest: `pid 4711`.
     package var detail: String
     /// The driver-specific address to which the source sends an incoming guest; nil until it is ready.
     package var address: String?
-    /// Why it cannot migrate to another host (a local disk, a device passed through); nil when it can.
+    /// Why the guest cannot migrate to another host (a local disk, a device passed through); nil when it can.
     package var migrationBlocker: String?
-    /// What it uses now, with the devices that were plugged in; nil if the driver has not read that.
+    /// What the guest uses now, with the devices that were plugged in; nil if the driver has not read that.
     package var liveNeeds: GuestNeeds?
     /// Nil while libvirt does not answer, if its files give only the guest's name.
     package var uuid: String?
-    /// The driver ends its start if that stops making progress, so no other limit is needed.
+    /// The driver ends the guest's start if that stops making progress, so no other limit is needed.
     package var isWatched = false
-    /// Why it is paused, or was a moment ago.
+    /// Why the guest is paused, or was a moment ago.
     package var pause: Pause?
     /// Nil unless a migration that the pool has not ordered has paused it or split it over two hosts.
     package var migration: Migration?
-    /// It got an error from a disk, so its file systems may refuse writes.
+    /// The guest got an error from a disk, so its file systems may refuse writes.
     package var hadDiskErrors = false
-    /// The last disk error that paused it was not a lack of space.
+    /// The last disk error that paused the guest was not a lack of space.
     package var hasFailedIO = false
-    /// It has ended, but this keeps its host from proving that its writes are over ([WRITE-1]).
+    /// The guest has ended, but this keeps its host from proving that its writes are over ([WRITE-1]).
     package var lateWrites: LateWriteRisk?
-    /// Where it could leave such writes.
+    /// Where the guest could leave such writes.
     package var routes = WriteRoutes()
-    /// Nil unless it has RBD disks, and this host has found its clients.
+    /// Nil unless the guest has RBD disks, and this host has found its clients.
     package var cephClients: [CephClients]?
-    /// An RBD disk of it that this host cannot read.
+    /// An RBD disk of the guest that this host cannot read.
     package var lostDisk: String?
-    /// Why its emulator can never write again, such as `Ceph has blocklisted its client of rbd/web`.
+    /// Why the guest's emulator can never write again, such as `Ceph has blocklisted its client of rbd/web`.
     package var writeBan: String?
 
     /// Why a guest is paused.
@@ -87,28 +88,28 @@ package struct Guest: Hashable, Sendable {
 /// A guest that has ended and left nothing on this host.
 package struct GuestEnd: Hashable, Sendable {
     package enum Cause: Hashable, Sendable {
-        /// It was stopped on a request from this host.
+        /// The guest was stopped on a request from this host.
         case stopped
-        /// It was shut down from inside.
+        /// The guest was shut down from inside.
         case shutDown
-        /// It crashed, or nobody knows why it ended.
+        /// The guest crashed, or nobody knows why it ended.
         case crashed
-        /// An operator stopped it through the hypervisor.
+        /// An operator stopped the guest through the hypervisor.
         case destroyed
-        /// Somebody saved it to a file or migrated it manually; the pool leaves it alone.
+        /// Somebody saved the guest to a file or migrated it manually; the pool leaves it alone.
         case saved
-        /// It has migrated completely and can never resume on this host.
+        /// The guest has migrated completely and can never resume on this host.
         case migratedOut
     }
     package var name: String
-    /// The order by which it had been started.
+    /// The order by which the guest had been started.
     package var orderID: String?
     package var cause: Cause
-    /// How long it ran.
+    /// How long the guest ran.
     package var ran: TimeSpan
-    /// How it ended, as text: `ended with exit status 1`.
+    /// How the guest ended, as text: `ended with exit status 1`.
     package var text: String
-    /// How long ago the driver last saw it, if it ended while nobody watched.
+    /// How long ago the driver last saw the guest, if it ended while nobody watched.
     package var unwatched: TimeSpan?
 
     package init(name: String, orderID: String?, cause: Cause, ran: TimeSpan, text: String) {

@@ -2,27 +2,27 @@
 package struct GuestNeeds: Codable, Hashable, Sendable {
     /// The required processor model; nil accepts any model.
     package var cpuModel: String?
-    /// Where its disks are: the text of a `DiskPlace`, or the name of a volume.
+    /// Where the VM's disks are: the text of a `DiskPlace`, or the name of a volume.
     package var storages: [String] = []
     /// The bridges and networks of the hypervisor that it is on.
     package var networks: [String] = []
-    /// The host memory that it needs on top of its own, in MiB.
+    /// The host memory that the VM needs on top of its own, in MiB.
     ///
     /// It is nil if there is none.
     package var overheadMiB: Int?
-    /// Why it cannot run on another host, such as a passed-through device.
+    /// Why the VM cannot run on another host, such as a passed-through device.
     ///
     /// It is nil if it can.
     package var migrationBlocker: String?
     /// The VM's identity; nil if its definition cannot be read.
     package var uuid: String?
-    /// The name that the definition gives it.
+    /// The name that the definition gives the VM.
     package var name: String?
     /// The memory that the definition asks for, in MiB; nil if it does not say.
     package var memoryMiB: Int?
-    /// How it uses each disk, by path or network address.
+    /// How the VM uses each disk, by path or network address.
     package var disks: [String: DiskUse]?
-    /// The files with its UEFI variables and TPM state.
+    /// The files with the VM's UEFI variables and TPM state.
     package var firmware: [String]?
     /// The addresses of the host's devices that are passed through, apart from optional ones.
     ///
@@ -30,16 +30,17 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     package var devices: [String]?
     /// What only one VM on a host can have, such as `the TCP port 5901`.
     package var claims: [String]?
-    /// What it takes of things that a host has only so many of, by their names in `Inspection.capacities`.
+    /// What the VM takes of things that a host has only so many of, by their names in
+    /// `Inspection.capacities`.
     package var counted: [String: Int]?
     /// The shared folders and other paths besides its disks that hold its data.
     package var sharedData: [String]?
-    /// The parts of its definition that no host can check beforehand.
+    /// The parts of the VM's definition that no host can check beforehand.
     package var notChecked: [String]?
     /// The hypervisor's secrets that open its disks or its TPM, by UUID or usage.
     package var secrets: [String]?
     package var macAddresses: [String]?
-    /// A part of its definition that could write or send past the gate; empty for none, nil if unknown.
+    /// A part of the VM's definition that could write or send past the gate; empty for none, nil if unknown.
     package var gateBypass: String?
 
     package enum DiskUse: String, Codable, Sendable {

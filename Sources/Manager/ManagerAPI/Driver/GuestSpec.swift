@@ -5,7 +5,7 @@ package struct GuestSpec: Hashable, Sendable {
     /// The VM's name, unique in the pool.
     package var name: String
     package var uuid: String
-    /// The memory it takes, in MiB.
+    /// The memory the VM takes, in MiB.
     package var memoryMiB: Int
     /// The definition, in the driver's format.
     package var definition: String
@@ -19,7 +19,7 @@ package struct GuestSpec: Hashable, Sendable {
     package var firmware = FirmwarePlan()
     /// This host's address for each of `GuestNeeds.devices` that the operator has mapped.
     package var deviceMap: [String: String] = [:]
-    /// It last ran on another host, or may have.
+    /// The VM last ran on another host, or may have.
     package var hasChangedHost = false
     package var formerClients = FormerClients()
 
@@ -44,9 +44,9 @@ package struct GuestSpec: Hashable, Sendable {
 package struct StartOverrides: Codable, Hashable, Sendable {
     /// The VM runs nowhere, and the disks in its definition are the right ones.
     package var trustsRecord: Bool
-    /// It may start with old or empty UEFI variables and TPM state.
+    /// The VM may start with old or empty UEFI variables and TPM state.
     package var acceptsStaleFirmware: Bool
-    /// The disks from which it may boot although it was seen to leave them.
+    /// The disks from which the VM may boot although it was seen to leave them.
     package var oldDisks: [String]?
 
     package init(trustsRecord: Bool = false, acceptsStaleFirmware: Bool = false) {

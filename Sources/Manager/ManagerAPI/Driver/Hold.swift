@@ -10,13 +10,14 @@ package enum Hold: Codable, Hashable, Sendable {
     case leftDisk(disk: String, successors: [String])
     /// The record may not have the definition of the last run ([REC-3]).
     case definitionUnknown(cause: Cause)
-    /// Another host than its home has a definition that writes other `disks` than the recorded one ([OWN-4]).
+    /// Another host than the VM's home has a definition that writes other `disks` than the recorded one
+    /// ([OWN-4]).
     case definitionInDoubt(host: String, disks: [String], recorded: [String])
     case definitionTooLarge(detail: String)
     case boundHostRemoved
     /// These hosts have died under it, one after the other.
     case crashesHosts(hosts: [String])
-    /// It has left this host without a known end, and has not been found ([OWN-3]).
+    /// The VM has left this host without a known end, and has not been found ([OWN-3]).
     case mayRunAnywhere(from: String)
 
     /// What makes a file look newer than a disk.
@@ -53,7 +54,7 @@ package enum Hold: Codable, Hashable, Sendable {
         case trailCompared
         /// This host's copy of the definition is compared with the recorded one anew.
         case copyCompared(host: String)
-        /// It has arrived on a host of the pool.
+        /// The VM has arrived on a host of the pool.
         case found
     }
 
@@ -74,12 +75,12 @@ package enum Hold: Codable, Hashable, Sendable {
         }
     }
 
-    /// The host whose copy of the definition it is about.
+    /// The host whose copy of the definition the hold is about.
     package var hostOfCopy: String? {
         if case .definitionInDoubt(let host, _, _) = self { host } else { nil }
     }
 
-    /// The disks that it offers to the operator in place of the recorded one.
+    /// The disks that the hold offers to the operator in place of the recorded one.
     package var candidates: [String] {
         if case .blockJob(_, let target) = self { return [target] }
         if case .newerImage(_, let candidates, _) = self { return candidates }

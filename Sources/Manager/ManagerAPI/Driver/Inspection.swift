@@ -5,9 +5,9 @@ package import PoolModel
 /// What the host that has a VM says, while that VM seems to migrate to this one.
 package enum SourceVerdict: Hashable, Sendable {
     case pending
-    /// It migrates the VM, or does not run it.
+    /// The host migrates the VM, or does not run it.
     case mayBeSource
-    /// It runs the VM and sends nothing, so what arrives is a second copy.
+    /// The host runs the VM and sends nothing, so what arrives is a second copy.
     case keepsRunning
     case unreachable
 }
@@ -33,9 +33,11 @@ package struct LiveDefinition: Hashable, Sendable {
     package var holds: [Hold] = []
     /// The disks that the hypervisor says the guest writes, as in `GuestNeeds.disks`; nil unless it runs.
     package var openDisks: Set<String>?
-    /// Those that its emulator really writes; nil unless this host has seen the emulator's open files.
+    /// The disks that the guest's emulator really writes; nil unless this host has seen the emulator's open
+    /// files.
     package var emulatorDisks: Set<String>?
-    /// It has a disk whose changes the hypervisor does not store, such as one that was only plugged in.
+    /// The guest has a disk whose changes the hypervisor does not store, such as one that was only plugged
+    /// in.
     package var hasUnstoredDisks = false
     /// The guest may have migrated away, without the pool's order.
     package var hasLeft = false
@@ -48,12 +50,12 @@ package struct LiveDefinition: Hashable, Sendable {
 
 /// A guest on another host.
 package struct PeerGuest: Sendable {
-    /// Where its host's hypervisor answers.
+    /// Where the hypervisor of the guest's host answers.
     package var address: String
     package var uuid: String
-    /// When its host's last report was read.
+    /// When the last report of the guest's host was read.
     package var reportedAt: MonotonicInstant
-    /// When it still ran for certain; a report lists a guest for some seconds after its end.
+    /// When the guest still ran for certain; a report lists a guest for some seconds after its end.
     package var lastRunningAt: MonotonicInstant { reportedAt - .seconds(15) }
 
     package init(address: String, uuid: String, reportedAt: MonotonicInstant) {
@@ -71,18 +73,18 @@ package struct TrackedVM: Hashable, Sendable {
     package var isWantedOn: Bool
     package var firmware: FirmwarePlan
     package var name = ""
-    /// The files of its last run, and whether that was on this host.
+    /// The files of the VM's last run, and whether that was on this host.
     package var homes: DiskHomes?
     package var isHome = false
-    /// The disks that it has left; nil if there are none.
+    /// The disks that the VM has left; nil if there are none.
     package var trail: DiskTrail?
     /// As in `DiskHistory`.
     package var runningSince: Int64?
-    /// Its run on this host, without the files; nil if it has none.
+    /// The VM's run on this host, without the files; nil if it has none.
     package var ownRun: DiskHomes?
     /// As in `GuestSpec`.
     package var deviceMap: [String: String] = [:]
-    /// Its disks appear on a host only at its start there.
+    /// The VM's disks appear on a host only at its start there.
     package var hookProvidesDisks = false
     /// How many migrations of its present run have failed.
     package var failedMigrations = 0

@@ -2,17 +2,17 @@
 package struct KnownDomain: Codable, Hashable, Sendable {
     package var name: String
     package var uuid: String
-    /// The most memory that it may take, in MiB.
+    /// The most memory that the domain may take, in MiB.
     package var memoryMiB: Int
-    /// It has an emulator, which may be paused.
+    /// The domain has an emulator, which may be paused.
     package var isRunning = false
-    /// The hypervisor keeps a definition of it.
+    /// The hypervisor keeps a definition of the domain.
     package var isDefined = true
-    /// The hypervisor starts it when the host boots.
+    /// The hypervisor starts the domain when the host boots.
     package var autostarts = false
-    /// This host was its home in an earlier pool record.
+    /// This host was the domain's home in an earlier pool record.
     package var wasHome: Bool?
-    /// Changes with its stored definition; nil without one, and in reports.
+    /// Changes with the domain's stored definition; nil without one, and in reports.
     package var digest: String?
 
     package init(name: String, uuid: String, memoryMiB: Int) {
@@ -61,7 +61,7 @@ package enum StoreNews: Hashable, Sendable {
 /// An emulator that the hypervisor is about to begin.
 package struct StartAttempt: Codable, Hashable, Sendable {
     package var definition: String
-    /// It receives a migration.
+    /// The emulator receives a migration.
     package var isIncoming: Bool
     /// The operator has run `vm allow-start`.
     package var isAllowed: Bool

@@ -2,7 +2,7 @@ package import PoolModel
 
 /// The libvirt hook, which asks the manager before each emulator begins.
 package enum StartHook {
-    /// Where libvirt looks for it.
+    /// Where libvirt looks for the hook.
     package static let path = "/etc/libvirt/hooks/qemu.d/holdfast"
     /// What the hook shares with the manager and `vm allow-start` during one boot.
     package static let folder = "/run/libvirt/holdfast"
@@ -19,10 +19,10 @@ package enum StartHook {
 
     /// What the hook itself finds out about a domain, from the lists that the manager has left.
     package enum Finding: Hashable, Sendable {
-        /// It is proved to touch no disk of the pool.
+        /// The domain is proved to touch no disk of the pool.
         case unrelated
         case poolVM
-        /// Its `disk` is, or may be, one of that VM.
+        /// The domain's `disk` is, or may be, one of that VM.
         case sharesDisk(String, vm: String)
         /// There is no proof, for this reason.
         case unknown(String)
@@ -47,7 +47,7 @@ package struct GuardedDisks: Codable, Hashable, Sendable {
     package struct Disk: Codable, Hashable, Sendable {
         package var key: DiskKey
         package var use: GuestNeeds.DiskUse
-        /// The name of its VM.
+        /// The name of the disk's VM.
         package var vm: String
 
         package init(_ key: DiskKey, use: GuestNeeds.DiskUse, vm: String) {

@@ -6,7 +6,8 @@ package struct PoolFigures: Sendable {
     package struct Host: Sendable {
         package var name: String
         package var isInMaintenance = false
-        /// Its memory for VMs, and what its guests take; nil unless it is a member whose manager reports.
+        /// The host's memory for VMs, and what its guests take; nil unless it is a member whose manager
+        /// reports.
         package var memoryMiB: (total: Int, used: Int)?
 
         package init(name: String) { self.name = name }
@@ -17,7 +18,7 @@ package struct PoolFigures: Sendable {
     package var unprotectedCount = 0
     /// How many host failures the pool tolerates now; nil before the planner's first answer.
     package var failuresTolerated: Int?
-    /// How many it has to tolerate; nil if that is not configured.
+    /// How many the pool has to tolerate; nil if that is not configured.
     package var failuresToTolerate: Int?
     package var totals = LedgerTotals()
 

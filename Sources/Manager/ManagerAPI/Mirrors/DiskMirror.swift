@@ -43,7 +43,7 @@ package struct DiskMirror: Codable, Hashable, Sendable {
 
     /// The device on both hosts, as in `GuestNeeds.disks`; it names the mirror.
     package var path: String
-    /// The VM for which it was made, and the disk there, such as `vda`.
+    /// The VM for which the mirror was made, and the disk there, such as `vda`.
     package var vm: String
     package var device: String
     /// The name of the host that had the disk before.
@@ -54,7 +54,7 @@ package struct DiskMirror: Codable, Hashable, Sendable {
     package var bytes: Int
     package var stage = Stage.creating
     package var choice: Choice?
-    /// Why it has not grown.
+    /// Why the mirror has not grown.
     package var growthFailure: String?
 
     package init(_ copy: DiskMove.Copy, vm: String, origin: String, layout: Layout, port: UInt16) {

@@ -73,11 +73,11 @@ package struct MirrorDevice: Codable, Hashable, Sendable {
     package var isPeerPrimary = false
     /// All reads and writes wait, because it has lost its peer.
     package var isFrozen = false
-    /// Its last attempt to connect has found that both copies were written apart.
+    /// The device's last attempt to connect has found that both copies were written apart.
     package var isSplit = false
     /// How much of a resync is done, from 0 to 100; nil without one.
     package var resyncPercent: Int?
-    /// Its present size; nil if that is not known.
+    /// The device's present size; nil if that is not known.
     package var bytes: Int?
 
     package init() {}

@@ -14,11 +14,12 @@ package struct MirrorReport: Codable, Equatable, Sendable {
 
     package struct Copy: Codable, Equatable, Sendable {
         package var host: String
-        /// Why the VM may not start from it, as a sentence about the host; nil if it may.
+        /// Why the VM may not start from the copy, as a sentence about the host; nil if it may.
         package var obstacle: String?
-        /// When it was last seen equal to the other, in seconds since 1970; nil if it is, or if unknown.
+        /// When the copy was last seen equal to the other, in seconds since 1970; nil if it is, or if
+        /// unknown.
         package var equalAt: Int64?
-        /// When it was last open for writing, likewise; nil if it is now, or was never seen so.
+        /// When the copy was last open for writing, likewise; nil if it is now, or was never seen so.
         package var usedAt: Int64?
         package var isInUse = false
 
@@ -27,9 +28,9 @@ package struct MirrorReport: Codable, Equatable, Sendable {
 
     /// The device on both hosts.
     package var path: String
-    /// The VM that has it, or else the one for which it was made.
+    /// The VM that has the mirror, or else the one for which it was made.
     package var vm: String
-    /// Whether a VM of the pool has it.
+    /// Whether a VM of the pool has the mirror.
     package var isUsed = false
     /// Such as `vda`.
     package var device: String
@@ -40,7 +41,7 @@ package struct MirrorReport: Codable, Equatable, Sendable {
     package var state = State.creating
     /// From 0 to 100; nil unless it is `resyncing`.
     package var resyncPercent: Int?
-    /// Its state as a sentence.
+    /// The mirror's state as a sentence.
     package var note = ""
     package var copies: [Copy] = []
 

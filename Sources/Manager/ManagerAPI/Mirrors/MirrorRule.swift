@@ -2,9 +2,9 @@ package import PoolModel
 
 /// What a host says of its copy in its record area.
 package enum MirrorClaim: String, Codable, Sendable {
-    /// It acknowledges no write without its peer.
+    /// The host acknowledges no write without its peer.
     case shared
-    /// It may have the only current copy.
+    /// The host may have the only current copy.
     case sole
     /// The area is lost, or the host has lost what it said there.
     case unknown

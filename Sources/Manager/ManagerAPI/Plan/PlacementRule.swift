@@ -17,11 +17,11 @@ package struct PlacementRule: Codable, Hashable, Sendable {
     package var vms: [String]
     /// For `hosts`: the priority of each host, by name; the highest comes first.
     package var hosts: [String: Int]?
-    /// A VM stays down rather than break it; otherwise the rule is a preference.
+    /// A VM stays down rather than break the rule; otherwise the rule is a preference.
     package var isRequired = false
     /// The pool migrates VMs by itself to mend it.
     package var failsBack = false
-    /// The operator has not made it: `name` is something that only one VM on a host can have.
+    /// The operator has not made the rule: `name` is something that only one VM on a host can have.
     package var isClaim: Bool?
     /// For a claim of something that is counted: how much each VM takes, and how much each host has.
     ///

@@ -4,27 +4,27 @@
 /// fields are ignored.
 package struct SavedPool: Codable, Equatable, Sendable {
     package struct Host: Equatable, Sendable {
-        /// Its name, unique among the hosts.
+        /// The host's name, unique among the hosts.
         package var id: String
         /// The host's total memory.
         package var memoryTotalBytes: Int
         /// What the hypervisor and the host's own system take of it.
         package var memoryOverheadBytes: Int
-        /// It may be given VMs.
+        /// The host may be given VMs.
         package var enabled: Bool
-        /// It is in the liveset.
+        /// The host is in the liveset.
         package var live: Bool
-        /// How many CPUs it has; nil: not known, and never a reason.
+        /// How many CPUs the host has; nil: not known, and never a reason.
         package var cpuCount: Int?
         /// The CPU models that VMs can have there; nil: not known, and never a reason.
         package var cpuModels: [String]?
-        /// The storages that it reaches; nil: all.
+        /// The storages that the host reaches; nil: all.
         package var storages: [String]?
-        /// The networks that it is on; nil: all.
+        /// The networks that the host is on; nil: all.
         package var networks: [String]?
         /// The group of hosts that can fail together with it.
         package var rack: String?
-        /// The protected VMs that stay down with it wherever they run, because it serves their storage.
+        /// The protected VMs that stay down with the host wherever they run, because it serves their storage.
         package var dependants: [String]?
 
         package init(
@@ -51,19 +51,19 @@ package struct SavedPool: Codable, Equatable, Sendable {
     }
 
     package struct VM: Equatable, Sendable {
-        /// Its name, unique among the VMs.
+        /// The VM's name, unique among the VMs.
         package var id: String
-        /// Its memory, at most (static maximum).
+        /// The VM's memory, at most (static maximum).
         package var memoryBytes: Int
-        /// The host memory that it needs on top of that.
+        /// The host memory that the VM needs on top of that.
         package var overheadBytes: Int
-        /// The host that it runs on.
+        /// The host that the VM runs on.
         package var residentOn: String?
         package var haRestartPriority: RestartPriority
         package var haAlwaysRun: Bool
-        /// It can run on any host; else it is bound to the one that it is on.
+        /// The VM can run on any host; else it is bound to the one that it is on.
         package var agile: Bool
-        /// Why it is bound.
+        /// Why the VM is bound.
         package var agileObstacle: String?
         /// By host: any other reason why it cannot start there.
         package var obstacles: [String: String]?
@@ -74,25 +74,25 @@ package struct SavedPool: Codable, Equatable, Sendable {
         package var powerState: PowerState
         /// The hosts on which one of its networks has lost its cable.
         package var avoided: [String]?
-        /// The hosts to which it cannot migrate now, although it could start there.
+        /// The hosts to which the VM cannot migrate now, although it could start there.
         package var unreceiving: [String]?
-        /// Why it cannot migrate at all now.
+        /// Why the VM cannot migrate at all now.
         package var migrationObstacle: String?
-        /// How many CPUs it needs.
+        /// How many CPUs the VM needs.
         package var cpuCount: Int?
-        /// The CPU model that it needs.
+        /// The CPU model that the VM needs.
         package var cpuModel: String?
-        /// The storages that its disks are on.
+        /// The storages that the VM's disks are on.
         package var storages: [String]
         package var networks: [String]
 
-        /// The memory that it takes where it runs.
+        /// The memory that the VM takes where it runs.
         package var sizeBytes: Int { memoryBytes + overheadBytes }
-        /// Whether it takes memory on its host.
+        /// Whether the VM takes memory on its host.
         package var isResident: Bool {
             residentOn != nil && powerState != .halted && powerState != .suspended
         }
-        /// Whether it is to survive the loss of its host.
+        /// Whether the VM is to survive the loss of its host.
         package var isProtected: Bool { haRestartPriority == .restart && haAlwaysRun }
 
         package init(

@@ -2,7 +2,7 @@
 package struct HostAnswer: Codable, Hashable, Sendable {
     /// The request's id.
     package var id: String
-    /// Whether it was carried out, or is being.
+    /// Whether the request was carried out, or is being.
     package var isAccepted: Bool
     /// What happens now, or why not.
     package var text: String
@@ -10,9 +10,9 @@ package struct HostAnswer: Codable, Hashable, Sendable {
     package var code: String?
     /// What the host has measured for an audit.
     package var audit: HostAudit?
-    /// How its stand-in has fared.
+    /// How the VM's stand-in has fared.
     package var trial: TrialOutcome?
-    /// The fence agents that it has tested.
+    /// The fence agents that the host has tested.
     package var levels: [FenceListReport.Level]?
     /// For the operator who asked hosts: what each of them has answered, by name.
     package var byHost: [String: HostAnswer]?

@@ -123,7 +123,8 @@ package struct ProgressCommand: AdminCommand {
 /// Whether a request has its answer.
 package struct RequestStatus: Codable, Sendable, Equatable {
     package enum State: String, Codable, Sendable, CaseIterable {
-        /// The master has accepted it and stored that in the pool record, or no host is awaited any more.
+        /// The master has accepted the request and stored that in the pool record, or no host is awaited any
+        /// more.
         case accepted
         case pending
     }

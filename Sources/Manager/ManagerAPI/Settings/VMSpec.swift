@@ -3,19 +3,19 @@
 /// The command line makes it, and requests, backups and the pool record carry it unchanged. A new setting
 /// needs a field and a row in `table`. The field must be optional, so that earlier records can be read.
 package struct VMSpec: Codable, Hashable, Sendable {
-    /// The memory it takes, in MiB; in a registration, 0 takes it from the definition.
+    /// The memory the VM takes, in MiB; in a registration, 0 takes it from the definition.
     package var memoryMiB = 0
-    /// What happens when its host is lost.
+    /// What happens when the VM's host is lost.
     package var priority = RestartPriority.unprotected
     /// The restart group: 0 first; a negative order last.
     package var order = 0
     /// How long the next restart group waits after this VM runs, in seconds.
     package var startDelaySeconds = 0
-    /// What happens when its guest shuts itself down; nil: it is started again.
+    /// What happens when the VM's guest shuts itself down; nil: it is started again.
     package var onGuestShutdown: GuestShutdownRule?
-    /// The names of its passed-through devices, with commas between them; see `HostSpec.devices`.
+    /// The names of the VM's passed-through devices, with commas between them; see `HostSpec.devices`.
     package var devices: String?
-    /// The operator's reason why it cannot run on another host.
+    /// The operator's reason why the VM cannot run on another host.
     package var migrationBlocker: String?
     package var policy: VMPolicy?
 
@@ -128,7 +128,7 @@ package enum RestartPriority: String, Codable, Sendable, CaseIterable {
 /// What happens when a protected VM's guest shuts itself down.
 package enum GuestShutdownRule: String, Codable, Sendable, CaseIterable {
     case restart
-    /// It stays off until an operator starts it.
+    /// The VM stays off until an operator starts it.
     case stayOff = "stay-off"
 
     /// Why a stop by the operator can end in a restart.
@@ -141,11 +141,11 @@ package enum GuestShutdownRule: String, Codable, Sendable, CaseIterable {
 package struct VMPolicy: Codable, Hashable, Sendable {
     /// What happens to a VM when its host shuts down.
     package enum HostShutdown: String, Codable, Sendable, CaseIterable {
-        /// It migrates away. If it cannot, it is treated as under `restart`.
+        /// The VM migrates away. If it cannot, it is treated as under `restart`.
         case migrate
-        /// It is shut down and started elsewhere. If no host can take it, it waits.
+        /// The VM is shut down and started elsewhere. If no host can take it, it waits.
         case restart
-        /// It is shut down, and started when its host is back.
+        /// The VM is shut down, and started when its host is back.
         case wait
     }
 
@@ -161,7 +161,7 @@ package struct VMPolicy: Codable, Hashable, Sendable {
     package var onHostShutdown: HostShutdown?
     /// Overrides the pool's `on-guest-storage-loss`; 0 means wait.
     package var storageLossSeconds: Int?
-    /// Its disks appear on a host only at its start there; the default is false.
+    /// The VM's disks appear on a host only at its start there; the default is false.
     package var hookProvidesDisks: Bool?
 
     package static let defaultReadyTimeoutSeconds = 300

@@ -19,9 +19,10 @@ package enum DiskFault: Sendable {
 /// The entries of `GuestNeeds.storages` that a host cannot use.
 package struct MissingStorages: Hashable, Sendable {
     package var all: Set<String> = []
-    /// Those that exist, but hang or give errors.
+    /// The storages that exist, but hang or give errors.
     package var failing: Set<String> = []
-    /// Those and the ones that have only begun to hang, each with the time in which that began.
+    /// The failing storages and the ones that have only begun to hang, each with the time in which that
+    /// began.
     package var stalled: [String: ClosedRange<MonotonicInstant>] = [:]
 
     /// Storage that does not answer within this time counts as failing.
@@ -44,7 +45,7 @@ package struct MissingStorages: Hashable, Sendable {
 package struct StorageServerName: Hashable, Sendable {
     /// A host name or an IP address.
     package var name: String
-    /// It leads to this host.
+    /// The name leads to this host.
     package var isOwn: Bool
 
     /// What stands for the statefile among the entries of `GuestNeeds.storages`.

@@ -8,7 +8,7 @@ package struct MoveDisksRequest: Request {
         case localFolder(path: String)
         case mirror(DiskMirror.Layout)
 
-        /// Whether every host must reach it.
+        /// Whether every host must reach the target.
         package var isShared: Bool {
             switch self {
             case .folder, .pool: true

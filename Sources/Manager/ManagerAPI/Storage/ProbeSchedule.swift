@@ -14,7 +14,7 @@ package struct ProbeSchedule<Subject: Hashable & Sendable, Finding: Sendable>: S
         var running: Set<Subject> = []
         /// When the batch began, or its last probe ended.
         var progressAt = MonotonicInstant.distantPast
-        /// When its last probe ended.
+        /// When the lane's last probe ended.
         var endedAt: MonotonicInstant?
     }
 

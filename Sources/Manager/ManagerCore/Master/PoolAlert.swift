@@ -5,11 +5,11 @@ import PoolModel
 /// An event that operators must learn of even if nobody reads the logs.
 package struct PoolAlert: Hashable, Sendable {
     package var kind: EventKind
-    /// What it is about: a host or a VM; empty for the pool.
+    /// What the alert is about: a host or a VM; empty for the pool.
     package var subject: String
     /// What happened and what follows.
     package var sentence: String
-    /// The identity of the VM that it is about.
+    /// The identity of the VM that the alert is about.
     package var uuid: String?
     /// The code of the condition that begins or ends; nil for a single event.
     package var code: String?
@@ -41,13 +41,13 @@ package struct PoolAlert: Hashable, Sendable {
         code = condition.code.rawValue
     }
 
-    /// That of its condition, as every other view shows it.
+    /// The level of the alert's condition, as every other view shows it.
     package var level: EventLevel {
         guard let condition else { return PoolAlert.levels[kind] ?? .notice }
         return EventLevel(rawValue: condition.severity.rawValue) ?? .warning
     }
 
-    /// Those of the single events.
+    /// The levels of the single events.
     private static let levels: [EventKind: EventLevel] = [
         .fenceAgentLied: .critical,
         .hostLost: .error,

@@ -30,7 +30,7 @@ package struct HostRequest: Codable, Hashable, Sendable {
 
     package var kind: any Request { request.body }
     package var addressee: Addressee { kind.addressee }
-    /// When the asking host withdraws it.
+    /// When the asking host withdraws the request.
     package var deadline: MonotonicInstant { askedAt + kind.timeout }
 
     func isMeant(for host: String) -> Bool { addressee == .everyHost || addressee == .host(host) }

@@ -2,7 +2,7 @@ package import ManagerAPI
 
 /// What a host keeps on its own disk, so that the pool's knowledge outlives the statefile ([REC-2]).
 package struct LocalCopy: Codable, Sendable {
-    /// The boot in which it was written.
+    /// The boot in which the copy was written.
     package var boot: String
     /// The names of the hosts, by row.
     package var hosts: [String]

@@ -4,25 +4,25 @@ package import PoolModel
 /// The outcome of an order on the host that it was for; once reported, the order is never carried out again.
 package struct StartOrderResult: Codable, Hashable, Sendable {
     package enum Outcome: String, Codable, Sendable {
-        /// It could not be started.
+        /// The VM could not be started.
         case failed
-        /// It ran and crashed, or nobody knows why it ended.
+        /// The VM ran and crashed, or nobody knows why it ended.
         case ended
-        /// Its guest shut itself down.
+        /// The VM's guest shut itself down.
         case shutDown = "shut-down"
-        /// Somebody saved it to a file or migrated it manually.
+        /// Somebody saved the VM to a file or migrated it manually.
         case saved
-        /// It has migrated away and never runs here again under this order.
+        /// The VM has migrated away and never runs here again under this order.
         case migratedOut = "handed-over"
         /// The migration failed; the source host reports this for the destination's order.
         case notMigrated = "not-handed-over"
-        /// It ran and was stopped on request.
+        /// The VM ran and was stopped on request.
         case stopped
     }
     package var orderID: StartOrderID
     package var vm: String
     package var outcome: Outcome
-    /// How long it ran, in seconds; 0 for a start that failed.
+    /// How long the VM ran, in seconds; 0 for a start that failed.
     package var ranSeconds: Int64
     package var text: String
     package var mark: Mark?
@@ -30,16 +30,16 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
     package var hold: Hold?
     /// When a manager last saw the guest, in seconds since 1970; nil if one watched until its end.
     package var unwatchedSince: Int64?
-    /// When its host noticed the end, in seconds since 1970.
+    /// When the VM's host noticed the end, in seconds since 1970.
     package var wallSeconds: Int64?
-    /// When its host last knew that it ran, likewise.
+    /// When the host last knew that the VM ran, in seconds since 1970.
     package var lastSeenAt: Int64?
 
     /// What is special about an end or a failure.
     package enum Mark: String, Codable, Sendable {
         /// An operator stopped the guest through the hypervisor.
         case byHand
-        /// Its host killed it because its guest agent was silent.
+        /// The VM's host killed it because its guest agent was silent.
         case heartbeat
         /// The start was refused to protect the guest's data.
         case doubted
@@ -60,13 +60,13 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
 package struct ManagerReport: Codable, Hashable, Sendable {
     /// The host's row.
     package var host: Int
-    /// The boot in which it was written.
+    /// The boot in which the report was written.
     package var boot: String
     /// The admitted incarnation number; 0 when the host was not admitted in this life.
     package var number: UInt32 = 0
     /// The newest epoch that this manager saw its host adopt; it starts nothing for earlier epochs.
     package var epoch: UInt64 = 0
-    /// The newest record that it acts on: it acts on nothing older any more.
+    /// The newest record that the manager acts on: it acts on nothing older any more.
     package var seen = RecordVersion.zero
     /// What runs, with every start begun or pending.
     package var running: [RunningGuest] = []
@@ -90,11 +90,11 @@ package struct ManagerReport: Codable, Hashable, Sendable {
     package var beatWallSeconds: Int64?
     /// The last life of an earlier boot that a view has admitted; nil if none is known.
     package var formerLife: FormerLife?
-    /// Nil unless its former boot has ended with a failure.
+    /// Nil unless the host's former boot has ended with a failure.
     package var formerFailure: FormerFailure?
     /// Facts about the host; nil if its manager does not report them.
     package var facts: HostFacts?
-    /// Nil until its manager has asked the hypervisor.
+    /// Nil until the host's manager has asked the hypervisor.
     package var hypervisor: HypervisorReport?
 
     /// A manager counts as silent when its area has not changed for this long.
@@ -107,7 +107,7 @@ package struct ManagerReport: Codable, Hashable, Sendable {
 
     package struct FormerLife: Codable, Hashable, Sendable {
         package var number: UInt32
-        /// When it last ran guests, or its last beat, in seconds since 1970.
+        /// When the former life last ran guests, or its last beat, in seconds since 1970.
         package var endedAt: Int64?
     }
 
@@ -156,7 +156,7 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     package var awaitsReset = false
     package var inspection = Inspection()
     package var drifts: [Drift] = []
-    /// Those that no master has taken yet; nil if there are none.
+    /// The stalls that no master has taken yet; nil if there are none.
     package var stalls: [GuestStall]?
     /// Nil unless this host takes part in a move of disks.
     package var diskMoves: [DiskMoveStep]?
@@ -166,7 +166,7 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     package var edits: [NewDefinition] = []
     /// `drifts` includes what this host has kept from its earlier boots.
     package var hasRecalled = false
-    /// Nil until its manager has looked at the stored definitions.
+    /// Nil until the host's manager has looked at the stored definitions.
     package var homes: HomeReport?
 
     package init() {}
@@ -185,6 +185,6 @@ package struct GuestStall: Codable, Hashable, Sendable {
     var orderID: StartOrderID
     var cause: VMOutage.Cause
     var began: TimeRange
-    /// Nil while it lasts, and if the guest has ended in it.
+    /// Nil while the stall lasts, and if the guest has ended in it.
     var ended: TimeRange?
 }

@@ -8,10 +8,10 @@ package struct MirrorSide: Codable, Hashable, Sendable {
     /// The statefile for which it was written; a copy on another one may be old.
     var generation = ""
     package var device = MirrorDevice()
-    /// The stage of which it has done its part, or with `failure` has tried to.
+    /// The stage of which the host has done its part, or with `failure` has tried to.
     var finished: DiskMirror.Stage?
     var refused: DiskMirror.Stage?
-    /// The id of the operator's choice that it has followed.
+    /// The id of the operator's choice that the host has followed.
     var choice: UInt32?
     /// Why an action that is still needed has failed.
     var failure: String?
@@ -38,7 +38,7 @@ extension MirrorRule {
 }
 
 extension PoolRecord {
-    /// Those that the VM's recorded definition has.
+    /// The mirrors that the VM's recorded definition has.
     func mirrors(of vm: VMEntry) -> [DiskMirror] {
         mirrors?.filter { vm.needs?.disks?[$0.path] != nil } ?? []
     }

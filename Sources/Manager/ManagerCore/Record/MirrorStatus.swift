@@ -56,7 +56,7 @@ struct MirrorStatus {
         return devices.contains(where: \.isInSync) ? 100 : devices.compactMap(\.resyncPercent).max() ?? 0
     }
 
-    /// Its state as a sentence.
+    /// The mirror's state as a sentence.
     var words: String {
         let failures = mirror.hosts.compactMap { host in sides[host]?.failure.map { "on \(host), \($0)" } }
         let cut = "\(mirror.origin) and \(mirror.layout.partner) are not connected on TCP port \(mirror.port)"

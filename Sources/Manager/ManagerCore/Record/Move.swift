@@ -16,11 +16,11 @@ package struct Arrival: Codable, Hashable, Sendable {
     /// The latest epoch in which the master authorized the migration ([ACT-1]).
     package var epoch: UInt64
     package var stage = Stage.preparing
-    /// Why the source must abort it.
+    /// Why the source must abort the migration.
     ///
     /// The destination waits on, because the transfer may complete first.
     package var cancellation: String?
-    /// Why it was withdrawn.
+    /// Why the arrival was withdrawn.
     package var failure: String?
 
     /// A migration that begins.
@@ -62,7 +62,7 @@ package struct Maintenance: Codable, Hashable, Sendable {
     /// An operator has confirmed that the host is switched off.
     package var isConfirmedOff = false
 
-    /// Its fence agents are verified, so it stays a member.
+    /// The host's fence agents are verified, so it stays a member.
     package var staysMember = false
 
     /// As in `MaintenanceRequest`.
@@ -82,7 +82,7 @@ package struct Maintenance: Codable, Hashable, Sendable {
         self.wallSeconds = wallSeconds
     }
 
-    /// The boot after which it is over; nil if only the operator ends it.
+    /// The boot after which the maintenance is over; nil if only the operator ends it.
     var lastBoot: String? { endingBoot ?? rebootsFrom }
 }
 

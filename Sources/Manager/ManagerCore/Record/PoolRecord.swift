@@ -5,7 +5,7 @@ package import ManagerAPI
 package struct PoolRecord: Codable, Hashable, Sendable {
     /// Determines which of two records is newer.
     package var version: RecordVersion
-    /// The row of the master that wrote it.
+    /// The row of the master that wrote the record.
     package var master: Int
     /// The incarnation number of that master.
     package var masterNumber: UInt32
@@ -36,7 +36,7 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     package var released: [ReleasedVM]?
     /// The last sequence of requests; it stays after its end, with its outcome.
     package var sequence: RunningSequence?
-    /// They outlive their VMs, until the operator removes them; nil if there are none.
+    /// The mirrors outlive their VMs, until the operator removes them; nil if there are none.
     package var mirrors: [DiskMirror]?
 
     /// The record of a pool that has no VM yet.

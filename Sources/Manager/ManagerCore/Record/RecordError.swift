@@ -4,7 +4,7 @@ import ManagerAPI
 package enum RecordError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The content is larger than the room for it.
     case tooLarge(bytes: Int, limitBytes: Int)
-    /// It is not what this program writes.
+    /// The content is not what this program writes.
     case malformed(String)
     /// The area of this row changed whenever it was read.
     case restless(row: Int)

@@ -4,19 +4,19 @@ import PoolModel
 
 /// Why a VM is to be started.
 package enum StartCause: String, Codable, Sendable {
-    /// The operator registered or started it.
+    /// The operator registered or started the VM.
     case requested
-    /// The host that ran it is certified dead.
+    /// The host that ran the VM is certified dead.
     case hostLost = "host-lost"
-    /// It ended by itself on a host that lives.
+    /// The VM ended by itself on a host that lives.
     case crashed
-    /// An earlier start of it failed.
+    /// An earlier start of the VM failed.
     case failedStart = "failed-start"
     /// An order of an earlier epoch was never carried out and never can be.
     case orderVoid = "order-void"
     /// A host reported that it runs it although the record did not know: the record follows the fact.
     case found
-    /// It comes from another host.
+    /// The VM comes from another host.
     case moved
 }
 
@@ -45,7 +45,7 @@ package struct StartOrder: Codable, Hashable, Sendable {
     package var proofs: [CertificateReport]
     /// When, in seconds since 1970.
     package var wallSeconds: Int64
-    /// Its host has reported it running.
+    /// The order's host has reported the VM running.
     package var isRunning = false
     /// The incoming migration; nil for a normal start, and once the guest runs.
     package var arrival: Arrival?
@@ -53,7 +53,7 @@ package struct StartOrder: Codable, Hashable, Sendable {
     package var mustStop: Bool?
     /// Set beside `mustStop` if the operator has asked for the restart.
     var restart: RestartManner?
-    /// How long it may take to shut down then, in seconds; nil for the pool's `stop-grace`.
+    /// How long the VM may take to shut down then, in seconds; nil for the pool's `stop-grace`.
     package var graceSeconds: Int?
     /// When the operator last asked to start the VM while it had this order, in seconds since 1970.
     package var askedAgainAt: Int64?
@@ -81,7 +81,7 @@ package struct StartOrder: Codable, Hashable, Sendable {
 
 /// How a VM's last start order ended, and so why the VM may be started again.
 package struct OrderRelease: Codable, Hashable, Sendable {
-    /// Why it has to be started again.
+    /// Why the VM has to be started again.
     package var cause: StartCause
     /// The VM's previous host; nil if it never had one.
     package var host: Int?

@@ -2,7 +2,7 @@ import ManagerAPI
 
 /// A VM never boots from a disk that it was seen to leave, unless the operator names that disk ([OWN-5]).
 extension VMEntry {
-    /// Its holds if it were booted with `needs`, which need not be the recorded ones.
+    /// The VM's holds if it were booted with `needs`, which need not be the recorded ones.
     func holds(booting needs: GuestNeeds?) -> [Hold] {
         var holds = holds
         holds.replace(endedBy: .trailCompared, with: diskTrail?.holds(booting: needs) ?? [])
@@ -38,7 +38,7 @@ extension VMEntry {
             ? "its disks are being moved; wait, or run 'holdfast vm move-disk \(name) --cancel'" : nil
     }
 
-    /// The copies of its last move that its recorded definition has.
+    /// The copies of the VM's last move that its recorded definition has.
     var movedDisks: [DiskMove.Copy] { diskMove?.copies.filter { needs?.disks?[$0.to] != nil } ?? [] }
 
     /// Whether a hold is about the pool's own copy, to which only a paused guest is switched ([OWN-6]).
@@ -87,7 +87,7 @@ extension NewDefinition {
         diskTrail?.serial ?? 0 > other?.diskTrail?.serial ?? 0
     }
 
-    /// Whether it has anything that `record` lacks.
+    /// Whether the definition has anything that `record` lacks.
     func isNew(for vm: VMEntry, in record: PoolRecord) -> Bool {
         record.definitions[vm.definitionHash] != text || diskTrail?.serial ?? 0 > vm.diskTrail?.serial ?? 0
     }

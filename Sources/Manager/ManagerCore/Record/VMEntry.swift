@@ -11,7 +11,7 @@ package struct VMEntry: Hashable, Sendable {
     package var spec = VMSpec()
     /// The content hash of its definition.
     package var definitionHash: String
-    /// Whether it should run.
+    /// Whether the VM should run.
     package var isWantedOn = false
     /// The record version that set `isWantedOn`; a host that has seen it acts on nothing older.
     package var wantedSince = RecordVersion.zero
@@ -19,16 +19,16 @@ package struct VMEntry: Hashable, Sendable {
     package var isStopForced = false
     /// The host that the operator chose for the next start; nil for none.
     package var homeHost: Int?
-    /// The hosts that may be running it: at most one, unless it migrates or was found on another host.
+    /// The hosts that may be running the VM: at most one, unless it migrates or was found on another host.
     package var startOrders: [StartOrder] = []
     /// How the last start order ended.
     package var release: OrderRelease?
     /// Failed starts and early exits in a row.
     package var failures = 0
-    /// Why it is where it is, or why it does not run: a sentence of the master.
+    /// Why the VM is where it is, or why it does not run: a sentence of the master.
     package var note = ""
     package var situation = VMSituation.plain
-    /// Nil unless its last run has ended with a death of its host that nothing explains.
+    /// Nil unless the VM's last run has ended with a death of its host that nothing explains.
     package var suspicion: Suspicion?
     // What later versions added is optional, so that a record without it can be read.
     /// What it needs of a host besides memory; nil only in the item of its state, which is stored apart.
@@ -37,23 +37,24 @@ package struct VMEntry: Hashable, Sendable {
     package var moveTo: MoveRequest?
     /// The migrations of this run that have failed since the operator last asked for one.
     package var failedMoves: FailedMoves?
-    /// The host in maintenance that it was moved away from.
+    /// The host in maintenance that the VM was moved away from.
     package var movedFrom: Int?
-    /// It is not started while it has any.
+    /// The VM is not started while it has any.
     package var holds: [Hold] = []
-    /// Nil while it has had no other disks than those in `needs`.
+    /// Nil while the VM has had no other disks than those in `needs`.
     package var diskTrail: DiskTrail?
-    /// The lost order for which it is held, until its host has reported what it kept of that run ([REC-3]).
+    /// The lost order for which the VM is held, until its host has reported what it kept of that run
+    /// ([REC-3]).
     package var unreportedOrder: StartOrder?
-    /// They apply until it runs.
+    /// The overrides apply until the VM runs.
     package var overrides: StartOverrides?
-    /// Which hosts must report that they do not run it, before its next start.
+    /// Which hosts must report that they do not run the VM, before its next start.
     package var search: Search?
     /// The record version after which those reports must be made.
     package var checkedFrom: RecordVersion?
     /// The newest serial that any host has reported for each firmware file.
     package var firmwareSerials: [String: Int]?
-    /// When it was last restarted for a silent guest agent, in seconds since 1970.
+    /// When the VM was last restarted for a silent guest agent, in seconds since 1970.
     package var heartbeatRestarts: [Int64]?
     package var diskHistory: DiskHistory?
     package var diskHomes: DiskHomes?
@@ -62,11 +63,11 @@ package struct VMEntry: Hashable, Sendable {
     /// Nil only after an import, until the hosts have said which of them has its definition.
     package var home: Home?
     package var handovers: Handovers?
-    /// Its hypervisor started it at boot until it joined the pool.
+    /// The VM's hypervisor started it at boot until it joined the pool.
     package var autostarts: Bool?
     /// Since when the ledger has all of its outages, in seconds since 1970; nil for as long as it has any.
     package var recordedSince: Int64?
-    /// The media without which it runs, because its host cannot read them.
+    /// The media without which the VM runs, because its host cannot read them.
     package var missingMedia: String?
 
     /// The last move of its disks.
@@ -75,12 +76,12 @@ package struct VMEntry: Hashable, Sendable {
     /// The deaths of hosts in a row that it may have caused.
     package struct Suspicion: Codable, Hashable, Sendable {
         package var hosts: [String]
-        /// From its start to the last of them, in seconds.
+        /// From the VM's start to the last of these deaths, in seconds.
         package var seconds: Int64
     }
 
     package enum Search: String, Codable, Sendable {
-        /// Before its first start: every host that may be on.
+        /// Before the VM's first start: every host that may be on.
         case everyHost
         /// Later: every host whose manager and hypervisor answer.
         case answeringHosts
@@ -93,15 +94,15 @@ package struct VMEntry: Hashable, Sendable {
         self.definitionHash = definitionHash
     }
 
-    /// Why it cannot run on another host, according to the operator or its definition; nil if it can.
+    /// Why the VM cannot run on another host, according to the operator or its definition; nil if it can.
     package var agileObstacle: String? { spec.migrationBlocker ?? needs?.migrationBlocker }
 
-    /// It should run and may be started: no host may be running it.
+    /// The VM should run and may be started: no host may be running it.
     package var needsStart: Bool { isWantedOn && startOrders.isEmpty }
 }
 
 extension VMEntry {
-    /// Its identity, which never changes; the record takes no VM without one.
+    /// The VM's identity, which never changes; the record takes no VM without one.
     package var uuid: String { needs?.uuid ?? "" }
     /// The entries of `GuestNeeds.storages` that it needs while it runs, unlike boot files.
     var disksInUse: [String] {
@@ -110,10 +111,10 @@ extension VMEntry {
 
     var hookProvidesDisks: Bool { spec.policy?.hookProvidesDisks == true }
 
-    /// It has left a host without a known end, and may run anywhere ([OWN-3]).
+    /// The VM has left a host without a known end, and may run anywhere ([OWN-3]).
     package var hasLeft: Bool { holds.contains { if case .mayRunAnywhere = $0 { true } else { false } } }
 
-    /// The host to which it is bound if anything binds it; nil before it has one.
+    /// The host to which the VM is bound if anything binds it; nil before it has one.
     var boundHost: Int? {
         startOrders.first?.host ?? (overrides?.trustsRecord == true ? homeHost : nil) ?? home?.host
             ?? release?.host ?? homeHost

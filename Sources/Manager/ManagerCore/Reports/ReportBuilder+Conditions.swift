@@ -6,7 +6,7 @@ package import PoolModel
 
 /// The conditions that only a manager can find.
 extension ReportBuilder {
-    /// Those of the VMs.
+    /// The conditions of the VMs.
     ///
     /// It goes through all VMs. The result changes only with `ManagerView.changeCount` and the liveset.
     package var vmConditions: [Condition] {
@@ -37,7 +37,7 @@ extension ReportBuilder {
         return found + autostarts(record)
     }
 
-    /// Those of the managers and their hosts, and of the room for failures.
+    /// The conditions of the managers and their hosts, and of the room for failures.
     ///
     /// `outlook` is nil before the planner's first answer.
     package func poolConditions(_ outlook: PoolOutlook?, now: MonotonicInstant) -> [Condition] {

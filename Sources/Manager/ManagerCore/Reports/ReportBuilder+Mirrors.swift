@@ -25,7 +25,7 @@ extension ReportBuilder {
         return report
     }
 
-    /// That of the VM's worst mirror; nil if all are current.
+    /// The condition of the VM's worst mirror; nil if all are current.
     func mirrorCondition(of vm: VMEntry, _ record: PoolRecord) -> Condition? {
         let all = record.mirrors(of: vm).map { report(of: $0, usedBy: vm) }
         let codes: [(MirrorReport.State, Condition.Code)] = [

@@ -23,7 +23,7 @@ package struct RearmingPlan: Hashable, Sendable {
         self.hasBeenOff = hasBeenOff
     }
 
-    /// Whether its time has come.
+    /// Whether the plan's time has come.
     package func isDue(_ now: Int64) -> Bool { now >= wallSeconds }
 
     /// What is to be done while the pool is in this state.

@@ -69,7 +69,7 @@ package final class ServiceLoop {
     private static let urgentInterval = TimeSpan.milliseconds(100)
     /// How often the loop turns otherwise, and looks at the daemon's status.
     private static let interval = TimeSpan.seconds(1)
-    /// How often it looks while nothing happens; alerts wait as long for their condition to last.
+    /// How often the loop looks while nothing happens; alerts wait as long for their condition to last.
     private static let calmInterval = TimeSpan.seconds(5)
 
     package init(

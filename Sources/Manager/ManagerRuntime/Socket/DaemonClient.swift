@@ -10,7 +10,7 @@ package final class DaemonClient: DaemonPort, ServiceDaemonPort {
 
     /// The timeout of one call, during which the loop is blocked.
     package static let timeout = TimeSpan.seconds(1)
-    /// The same for the service loop and its workers, for which no guest waits.
+    /// The timeout of one call for the service loop and its workers, for which no guest waits.
     package static let serviceTimeout = TimeSpan.seconds(2)
 
     /// The daemon that listens at `path`.

@@ -4,7 +4,7 @@ import LinuxPlatform
 struct DeviceIdentity {
     var sysfs = "/sys"
 
-    /// Its WWID or UUID; nil if the kernel shows none, as for DRBD and NBD.
+    /// The device's WWID or UUID; nil if the kernel shows none, as for DRBD and NBD.
     func of(_ device: (major: UInt32, minor: UInt32)) -> String? {
         let folder = folder(device)
         guard let number = line(folder + "/partition") else { return whole(folder) }

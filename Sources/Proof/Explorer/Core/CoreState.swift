@@ -2,9 +2,9 @@
 struct VoucherContent: BitwiseCopyable, Equatable {
     /// The order of writing among the contents of one state; `CoreState.none` for no content.
     var rank = CoreState.none
-    /// It shows the epoch that leaves the victim out.
+    /// The slot shows the epoch that leaves the victim out.
     var showsRemoval: UInt8 = 0
-    /// It shows the vouch.
+    /// The slot shows the vouch.
     var vouches: UInt8 = 0
     /// The age of the newest promise according to the slot; 0 while it shows the old epoch.
     var age: UInt8 = 0
@@ -48,13 +48,13 @@ struct CoreState: BitwiseCopyable {
     // The voucher
     /// Ticks since the victim sent the newest heartbeat that the voucher received; G for none.
     var heard: UInt8 = 0
-    /// It granted that heartbeat.
+    /// The voucher granted that heartbeat.
     var hasGranted: UInt8 = 0
     /// Age of its newest good round; Ts: its storage is lost.
     var good: UInt8 = 0
-    /// Its newest acknowledged slot contains the vouch.
+    /// The voucher's newest acknowledged slot contains the vouch.
     var isVouchOnDisk: UInt8 = 0
-    /// It has adopted the removal.
+    /// The voucher has adopted the removal.
     var voucherAdopted: UInt8 = 0
     /// Age of its newest promise, or of its start.
     var promise: UInt8 = 0

@@ -10,9 +10,9 @@ import PoolModel
 struct FenceDecisions {
     /// What one turn did.
     struct Turn: BitwiseCopyable, Equatable {
-        /// It fed the watchdog.
+        /// The turn fed the watchdog.
         var feeds = false
-        /// It latched: no later turn feeds.
+        /// The turn latched: no later turn feeds.
         var latches = false
     }
 

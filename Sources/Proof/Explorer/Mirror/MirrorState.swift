@@ -32,7 +32,7 @@ struct MirrorState: Hashable {
 
         var claim = MirrorClaim.shared
         var progress = Progress.unwritten
-        /// What its area says, and what it has last read in the other.
+        /// What the host's area says, and what it has last read in the other.
         var area = MirrorClaim.shared
         var peerClaim = MirrorClaim.shared
         /// The manager has decided on it, and the handler may not see that yet.

@@ -40,11 +40,11 @@ struct OwnershipState: Hashable {
         var guest: Definition?
         /// The guest writes the newest disk, although libvirt names the one in `guest`.
         var isMisdescribed = false
-        /// It has not reported since the operator gave a stopped VM a new disk, there or after a move.
+        /// The host has not reported since the operator gave a stopped VM a new disk, there or after a move.
         var isUnheard = false
         var runsRival = false
         var stored: Definition?
-        /// Its log shows a migration that the manager has not dealt with.
+        /// The host's log shows a migration that the manager has not dealt with.
         var hasSent = false
         var claim: Ownership.Entry?
         var stage = Stage.asked

@@ -12,13 +12,13 @@ struct ExploredHost: Sendable {
     var file: PersistedIncarnation?
     var pathIsLost = false
     var cableIsOut = false
-    /// It can neither stop its VMs nor reset itself.
+    /// The host can neither stop its VMs nor reset itself.
     var resetFails = false
     /// When the watchdog resets it; nil while that is not armed.
     var resetsAt: MonotonicInstant?
     /// The timeout that the watchdog was last given.
     var watchdog = PoolTimes.timing.watchdog
-    /// When its gate closes; `distantFuture` without one.
+    /// When the host's gate closes; `distantFuture` without one.
     var gateUntil = MonotonicInstant.distantFuture
     /// The id of the pool configuration on its disk; 0 for none.
     var configuration: UInt32 = 0
@@ -59,9 +59,9 @@ struct ExploredHost: Sendable {
 
     init(row: HostIndex) { self.row = row }
 
-    /// Whether its programs run.
+    /// Whether the host's programs run.
     var runs: Bool { hasPower && standsUntil == nil }
-    /// Whether its engine runs.
+    /// Whether the host's engine runs.
     var thinks: Bool { runs && engineStandsUntil == nil }
 
     /// Ends the daemon's run and leaves the watchdog device unchanged.

@@ -65,7 +65,7 @@ enum Moment {
     static let turn = TimeSpan.milliseconds(400)
     /// The storage loops write, in their `number`th round of the step.
     static func write(_ number: Int) -> TimeSpan { .milliseconds(600 + 400 * number) }
-    /// They read, and their rounds end.
+    /// The storage loops read, and their rounds end.
     static func read(_ number: Int) -> TimeSpan { .milliseconds(800 + 400 * number) }
     /// Fence loops check again, as late as possible for a lease that ends in the next step.
     static let dusk = TimeSpan.milliseconds(1800)

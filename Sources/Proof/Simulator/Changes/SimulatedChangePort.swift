@@ -29,7 +29,7 @@ final class SimulatedChangePort: ChangePort {
     var hasKnock = false
     /// The daemon runs without an engine, and looks for its statefile.
     private(set) var isWaiting = false
-    /// Its statefile is abandoned, or older than what it knows.
+    /// The host's statefile is abandoned, or older than what it knows.
     private(set) var needsRecovery = false
     private var wantsRestart = false
     private var isRetired = false

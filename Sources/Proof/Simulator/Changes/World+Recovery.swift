@@ -15,11 +15,11 @@ package enum StatefileFault: String, CaseIterable, Sendable {
     case restoreCold = "power off all and restore the snapshot"
     /// An operator runs `pool recover`, and confirms the hosts without power off.
     case recover = "recover the pool"
-    /// The same, but the command dies just before it formats the new statefile.
+    /// Like `pool recover`, but the command dies just before it formats the new statefile.
     case recoverHalf = "begin to recover the pool"
     /// An operator runs `statefile move`, so the former statefile works until the new one is formatted.
     case move = "move the statefile"
-    /// The same, but the command dies just before it formats the new statefile.
+    /// Like `statefile move`, but the command dies just before it formats the new statefile.
     case moveHalf = "begin to move the statefile"
 }
 

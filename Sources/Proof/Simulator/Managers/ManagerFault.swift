@@ -45,7 +45,7 @@ package enum ManagerFault: String, CaseIterable, Sendable {
     case hangAgent = "hang fence agent of"
     case slowAgent = "slow fence agent of"
     case breakAgent = "break fence agent of"
-    /// Its first level gets new options, with which it switches nothing and says *off*.
+    /// The host's first level gets new options, with which it switches nothing and says *off*.
     case miswireAgent = "miswire fence agent of"
     case repairAgent = "repair fence agent of"
 

@@ -109,7 +109,7 @@ extension SimulatedHypervisor {
 }
 
 extension DiskMove {
-    /// That of the copy, as in `SimulatedDefinition.disk`.
+    /// The generation of the copy, as in `SimulatedDefinition.disk`.
     fileprivate var generation: Int { copies.first?.to.split(separator: "/").last.flatMap { Int($0) } ?? -1 }
 }
 

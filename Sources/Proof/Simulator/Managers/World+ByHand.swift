@@ -18,10 +18,11 @@ package enum HandAction: String, CaseIterable, Sendable {
     case beginCopy = "begin to copy disks of vms on"
     case copyDisk = "move disks of vms on"
     case forgetSnapshot = "interrupt snapshots of vms on"
-    /// It stops them. Before it starts them again, it edits them or moves them, often while a manager hangs.
+    /// The operator stops them. Before it starts them again, it edits them or moves them, often while a
+    /// manager hangs.
     case replaceDisk = "give new disks to vms on"
     case clone = "start clones of vms on"
-    /// They are protected again when the operator next looks.
+    /// The VMs are protected again when the operator next looks.
     case release = "release vms of"
     /// `vm allow-start` and `virsh start`, with all that the command asks for.
     case override = "force starts of vms on"

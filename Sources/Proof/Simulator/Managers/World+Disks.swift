@@ -16,9 +16,9 @@ struct VMTruth {
     var bootedVersion = 0
     /// Set while it runs outside the pool.
     var outside: SimulatedDefinition?
-    /// When it left the pool, in nanoseconds of the world.
+    /// When the VM left the pool, in nanoseconds of the world.
     var leftAt: Int64 = 0
-    /// It was released, so the operator leaves it alone from then on.
+    /// The VM was released, so the operator leaves it alone from then on.
     var isReleased = false
 
     /// An operator has worked on it by hand.

@@ -10,9 +10,9 @@ final class ManagerRun {
     let loop: ManagerLoop
     let store: SimulatedRecordStore
     let services: (loop: ServiceLoop, ports: SimulatedServices)?
-    /// When its next turn is due, in nanoseconds of the world.
+    /// When the manager's next turn is due, in nanoseconds of the world.
     var dueAt = Int64.max
-    /// Its loop hangs.
+    /// The manager's loop hangs.
     ///
     /// I/O in flight still completes.
     var isStopped = false

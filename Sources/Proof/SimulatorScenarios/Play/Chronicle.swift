@@ -5,7 +5,7 @@ package import Simulator
 /// A host that was stopped by fencing.
 package struct Fence: Equatable, Sendable {
     package let host: HostIndex
-    /// When it was reset, since the world's start.
+    /// When the host was reset, since the world's start.
     package let time: TimeSpan
     package let reason: FenceReason
 }
@@ -13,11 +13,11 @@ package struct Fence: Equatable, Sendable {
 /// A VM that its host lost, and its restart if any.
 package struct LostVM: Equatable, Sendable {
     package let vm: Int
-    /// Where it ran.
+    /// Where the VM ran.
     package let host: HostIndex
-    /// When its host went down, or had stopped it.
+    /// When the VM's host went down, or had stopped it.
     package let time: TimeSpan
-    /// When it started again, and where; nil until then.
+    /// When the VM started again, and where; nil until then.
     package var restart: (time: TimeSpan, host: HostIndex)?
 
     package static func == (left: LostVM, right: LostVM) -> Bool {
@@ -29,9 +29,9 @@ package struct LostVM: Equatable, Sendable {
 /// A start of a VM that has run before.
 package struct Restart: Equatable, Sendable {
     package let vm: Int
-    /// Its previous host, where it may still be running.
+    /// The VM's previous host, where it may still be running.
     package let from: HostIndex
-    /// Where it starts.
+    /// Where the VM starts.
     package let host: HostIndex
     package let time: TimeSpan
 }

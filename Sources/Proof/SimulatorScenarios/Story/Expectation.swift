@@ -3,9 +3,9 @@ package import PoolModel
 
 /// Why a host was stopped by fencing.
 package enum FenceReason: Hashable, Sendable {
-    /// It stopped itself, for this reason.
+    /// The host stopped itself, for this reason.
     case own(SelfFenceReason)
-    /// Nobody fed its watchdog.
+    /// Nobody fed the host's watchdog.
     case notFed
 }
 

@@ -103,7 +103,7 @@ package enum HostFault: String, CaseIterable, Sendable {
         }
     }
 
-    /// Whether it is a repair or otherwise harmless.
+    /// Whether the fault is a repair or otherwise harmless.
     var isMending: Bool {
         switch self {
         case .powerOn, .restartDaemon, .plugStorage, .plugNetwork, .unclogNetwork, .mendSysrq, .mendWatchdog,

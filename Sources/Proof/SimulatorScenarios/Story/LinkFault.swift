@@ -4,7 +4,7 @@ import Simulator
 package enum LinkFault: String, CaseIterable, Sendable {
     /// Datagrams from the first to the second are lost; the other direction is left alone.
     case cut = "cut link from {hosts} to {hosts}"
-    /// They arrive again.
+    /// The datagrams arrive again.
     case plug = "plug link from {hosts} to {hosts}"
     /// No host of the first hears one of the second, and the other way round; carriers stay.
     case split = "split {hosts} from {hosts}"
@@ -27,7 +27,7 @@ package enum LinkFault: String, CaseIterable, Sendable {
         }
     }
 
-    /// Whether it is a repair.
+    /// Whether the fault is a repair.
     var isMending: Bool {
         switch self {
         case .plug, .join, .unclog: true

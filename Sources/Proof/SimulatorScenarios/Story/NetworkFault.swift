@@ -6,7 +6,7 @@ package enum NetworkFault: String, CaseIterable, Sendable {
     case cut = "cut network {network} of {hosts}"
     /// Nothing gets in or out, the carrier stays.
     case silence = "silence network {network} of {hosts}"
-    /// It works again.
+    /// The network works again.
     case plug = "plug network {network} of {hosts}"
 
     /// Applies the fault or repair to one host; does nothing if the network does not exist.
@@ -19,6 +19,6 @@ package enum NetworkFault: String, CaseIterable, Sendable {
         }
     }
 
-    /// Whether it is a repair.
+    /// Whether the fault is a repair.
     var isMending: Bool { self == .plug }
 }

@@ -4,7 +4,7 @@ import Simulator
 
 /// One scenario line that configures the world or its hosts.
 package struct Setting: Equatable, Sendable {
-    /// Its index in `Setting.table`.
+    /// The setting's index in `Setting.table`.
     let kind: Int
     let fields: [Field]
 
@@ -36,7 +36,8 @@ package struct Setting: Equatable, Sendable {
     /// A kind of setting, with its syntax and its effect.
     struct Kind: Sendable {
         let template: String
-        /// Whether it can change during a run, because neither hosts nor the world's setup depend on it.
+        /// Whether the setting can change during a run, because neither hosts nor the world's setup depend on
+        /// it.
         var isChangeable = false
         /// Whether an operator can change it in a host's configuration.
         var isPolicy = false

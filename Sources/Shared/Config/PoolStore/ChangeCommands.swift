@@ -59,9 +59,9 @@ package struct VersionsReport: Codable, Sendable, Equatable {
     package struct Host: Codable, Sendable, Equatable {
         package var name: String
         package var isMember: Bool
-        /// Its version of Holdfast; nil if its daemon does not state one.
+        /// The host's version of Holdfast; nil if its daemon does not state one.
         package var version: String?
-        /// The newest feature level that it supports; nil if its daemon never ran.
+        /// The newest feature level that the host supports; nil if its daemon never ran.
         package var featureLevel: Int?
 
         package init(name: String, isMember: Bool, version: String?, featureLevel: Int?) {

@@ -56,7 +56,7 @@ package struct XMLNode: Sendable {
         self = root
     }
 
-    /// Its text, without the white space around it.
+    /// The node's text, without the white space around it.
     package var text: String {
         String(characters.drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
     }

@@ -146,7 +146,7 @@ final class AdminConnection {
         self.peer = peer
     }
 
-    /// Its caller may change nothing.
+    /// The connection's caller may change nothing.
     var mayOnlyAsk: Bool { peer.mayOnlyAsk }
 
     /// Whether part of a reply is still unsent.

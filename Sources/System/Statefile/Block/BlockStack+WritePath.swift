@@ -3,7 +3,7 @@ import Mounts
 
 /// The way that writes to a file or device take out of the host.
 package enum WritePath: Hashable, Sendable {
-    /// They stay on the host, in a file system that no other host can mount.
+    /// The writes stay on the host, in a file system that no other host can mount.
     case local
     /// Through the kernel's network stack, to these servers; Ceph's are not named.
     case network(servers: [String])

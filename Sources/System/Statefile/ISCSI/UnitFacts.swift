@@ -43,9 +43,9 @@ struct UnitFacts: Equatable {
 
 /// A logical unit's identity from INQUIRY, which is the same over every port.
 struct UnitIdentity: Hashable {
-    /// Its designators (page 83h) that name the unit and not the port, in a fixed order.
+    /// The unit's designators (page 83h) that name the unit and not the port, in a fixed order.
     private(set) var names: [[UInt8]] = []
-    /// Its serial number (page 80h).
+    /// The unit's serial number (page 80h).
     private(set) var serial: [UInt8] = []
 
     /// Whether the unit reported any identity.

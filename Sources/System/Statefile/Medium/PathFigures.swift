@@ -31,9 +31,9 @@ package final class PathFigures: Sendable {
     package var stateSince: MonotonicInstant {
         MonotonicInstant(nanoseconds: since.load(ordering: .relaxed))
     }
-    /// How long its newest request took; nil before the first.
+    /// How long the path's newest request took; nil before the first.
     package var lastLatency: TimeSpan? { PathFigures.span(last.load(ordering: .relaxed)) }
-    /// How long its longest request took; nil before the first.
+    /// How long the path's longest request took; nil before the first.
     package var longestLatency: TimeSpan? { PathFigures.span(longest.load(ordering: .relaxed)) }
     package var failureCount: UInt64 { failures.load(ordering: .relaxed) }
 

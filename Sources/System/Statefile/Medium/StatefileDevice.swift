@@ -12,7 +12,7 @@ package import StatefileLayout
 /// `lateWrites`. The caller must not write to the same place again until `settle` or `open` has found that
 /// none can still land ([VIEW-3]).
 package protocol StatefileDevice: ~Copyable {
-    /// Where it is, for messages; without secrets.
+    /// Where the statefile is, for messages; without secrets.
     var place: String { get }
     /// The properties found by the last `open`; zeros before the first.
     var facts: DeviceFacts { get }
@@ -137,7 +137,7 @@ package enum TransportKind: String, BitwiseCopyable, Sendable {
 /// The properties of a device when it was last opened.
 package struct DeviceFacts: BitwiseCopyable, Equatable, Sendable {
     package var kind: TransportKind
-    /// Its real size.
+    /// The device's real size.
     package var byteCount = 0
     /// The smallest unit of a write.
     package var logicalBlockBytes = 512

@@ -26,7 +26,7 @@ package struct StatefileDump: Sendable {
         /// The host's name.
         package let name: String
         package let copy: Int
-        /// Its heading; nil when it was rejected.
+        /// The entry's heading; nil when it was rejected.
         package let heading: PoolRecordHeading?
         package let rejection: RecordRejection?
     }

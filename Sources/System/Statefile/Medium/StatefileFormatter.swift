@@ -17,7 +17,7 @@ package struct StatefilePlan: Sendable {
     package var generation: PoolGeneration?
     /// Whether content other than zeros may be destroyed.
     package var mayDestroyContent = false
-    /// Whether it gets room for the pool configuration; the host names are then empty.
+    /// Whether the statefile gets room for the pool configuration; the host names are then empty.
     package var hasConfiguration = false
     /// The view that the pool starts from, instead of view 0.
     package var firstView: View?

@@ -9,7 +9,7 @@ import StatefileLayout
 struct RunWriter: Sendable {
     /// The host's name in the host table.
     let hostName: String
-    /// Its row, if the pool configuration gives it.
+    /// The writer's row, if the pool configuration gives it.
     var hostRow: Int?
     let part: RunPart
     private let numbers: RunNumberFile

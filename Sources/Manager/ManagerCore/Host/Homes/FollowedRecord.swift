@@ -14,7 +14,7 @@ struct FollowedRecord {
     let ownVMs: Set<String>
     /// The disks of the VMs.
     let disks: GuardedDisks
-    /// The same, by their names.
+    /// The VMs' disks, by their names.
     private let disksByName: [String: [GuardedDisks.Disk]]
     private let keys: DiskKeys
     /// The changes that `claimed` has in addition, and the highest number that any change is known to have.

@@ -13,7 +13,7 @@ struct HomeDecider {
         var ownVMs: Set<String>
         var domains: [String: KnownDomain]
         var guests: [RunningGuest]
-        /// Those of the hosts whose managers work.
+        /// The reports of the hosts whose managers work.
         var reports: [Int: ManagerReport]
         /// High availability is off, so no master follows what happens.
         var isOff: Bool

@@ -5,7 +5,7 @@ import PoolModel
 struct UnprotectedGuests {
     /// By UUID: when each was first seen stopped; `distantFuture` while it runs.
     private var stoppedAt: [String: MonotonicInstant] = [:]
-    /// Those that the fence has killed, and that are not started yet.
+    /// The guests that the fence has killed, and that are not started yet.
     private var killed: Set<String> = []
     private var givesUpAt = MonotonicInstant.distantPast
 

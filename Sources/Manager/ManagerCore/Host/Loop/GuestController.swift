@@ -172,7 +172,7 @@ final class GuestController: LoopPart {
     }
 
     private func adopt(_ spec: GuestSpec, _ order: StartOrder) {
-        // It may have been released while no master acts.
+        // The VM may have been released while no master acts.
         guard homes.followed.map({ $0.vms[spec.uuid] != nil }) ?? true else { return }
         do throws(HypervisorError) {
             try driver.adopt(spec)
@@ -199,7 +199,7 @@ final class GuestController: LoopPart {
             return
         }
         var spec = spec
-        // Its home may have reported a change that the record does not have yet.
+        // The VM's home may have reported a change that the record does not have yet.
         if let followed = homes.followed, let vm = followed.vms[spec.uuid],
             let text = followed.record.definition(of: vm)
         {

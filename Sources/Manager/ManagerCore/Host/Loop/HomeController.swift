@@ -721,7 +721,7 @@ extension TrackedVM {
 }
 
 extension RunningGuest {
-    /// It is no longer an emulator that the hypervisor only prepares, or receives.
+    /// The guest is no longer an emulator that the hypervisor only prepares, or receives.
     fileprivate var hasBegun: Bool { state == .running || state == .paused && pause != nil }
 }
 

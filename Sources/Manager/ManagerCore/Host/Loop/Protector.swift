@@ -138,7 +138,7 @@ final class Protector: LoopPart {
                 registration.takeDisks(of: former, now: live)
             }
             if spec.memoryMiB == 0 { registration.spec.memoryMiB = live.needs?.memoryMiB ?? domain.memoryMiB }
-            // It is judged as a VM of this host, whose local disks no other host has.
+            // The VM is judged as a VM of this host, whose local disks no other host has.
             var placed = registration
             placed.host = own
             let request = HostRequest(id: uuid, by: by, kind: placed)

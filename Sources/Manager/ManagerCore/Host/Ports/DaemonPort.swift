@@ -26,7 +26,7 @@ package protocol DaemonPort: AnyObject {
 package struct DaemonFailure: Error, Hashable, Sendable, CustomStringConvertible {
     package let description: String
 
-    /// That of the daemon's refusal; nil if it has not answered.
+    /// The code of the daemon's refusal; nil if it has not answered.
     package var code: AdminErrorCode?
 
     package init(_ description: String) { self.description = description }

@@ -4,7 +4,7 @@ package import DaemonAPI
 package struct Problem: Equatable, Sendable {
     /// The name of the event that reports its beginning: `host-lost`.
     package var kind: String
-    /// Its name in the runbook: `HoldfastHostLost`.
+    /// The problem's name in the runbook: `HoldfastHostLost`.
     package var alertName: String
     /// The host or VM; empty for the pool.
     package var subject: String
@@ -14,9 +14,9 @@ package struct Problem: Equatable, Sendable {
     package var sentence: String
     /// What to do; empty if the sentence says it.
     package var remedy = ""
-    /// When the incident learnt of it, in seconds since 1970.
+    /// When the incident learnt of the problem, in seconds since 1970.
     package var sinceWallSeconds: Int64 = 0
-    /// When it ended; nil while it lasts.
+    /// When the problem ended; nil while it lasts.
     package var untilWallSeconds: Int64?
 
     package init(

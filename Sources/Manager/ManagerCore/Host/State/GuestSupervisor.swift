@@ -9,13 +9,13 @@ struct GuestSupervisor {
         var order: StartOrder
         var guest: Guest
         var isReady = true
-        /// When its guest agent last answered.
+        /// When the guest's guest agent last answered.
         var guestAgentAnsweredAt: MonotonicInstant?
         var isHypervisorDown = false
         var hasStatefile = true
-        /// A disk of it that this host has lost.
+        /// A disk of the guest that this host has lost.
         var lostDisk: String?
-        /// Another host has its disks, and room for it.
+        /// Another host has the guest's disks, and room for it.
         var hasRefuge = false
         /// The pool's `on-guest-storage-loss`.
         var storageLossSeconds: Int?
@@ -37,11 +37,12 @@ struct GuestSupervisor {
         /// Silence of the guest agent counts only after this.
         var excusedAt: MonotonicInstant
         var strandedSince: MonotonicInstant?
-        /// Since when its I/O fails, although this host reads its disks.
+        /// Since when the guest's I/O fails, although this host reads its disks.
         var failingSince: MonotonicInstant?
-        /// Since when it is paused for none of the reasons in `Guest.Pause`.
+        /// Since when the guest is paused for none of the reasons in `Guest.Pause`.
         var stalledSince: MonotonicInstant?
-        /// Its present migration by hand has had its other end in the pool, and since when that is gone.
+        /// The guest's present migration by hand has had its other end in the pool, and since when that is
+        /// gone.
         var hadPartner = false
         var aloneSince: MonotonicInstant?
         /// As in `RunningGuest`.
@@ -49,7 +50,7 @@ struct GuestSupervisor {
         var unpausedAt = MonotonicInstant.distantPast
         var error: String?
         var kill: (why: String, at: MonotonicInstant, mark: StartOrderResult.Mark?)?
-        /// Since when its restart waits only for the proof that its writes are over.
+        /// Since when the guest's restart waits only for the proof that its writes are over.
         var unprovedSince: MonotonicInstant?
         var proofLimit = GuestSupervisor.proofLimit
     }
@@ -72,7 +73,7 @@ struct GuestSupervisor {
     private static let unpauseInterval = TimeSpan.seconds(2)
     /// How long a guest that was killed, or has ended, may take to be proved gone.
     static let proofLimit = TimeSpan.seconds(30)
-    /// The same for writes in a closed socket, which the kernel gives up by itself.
+    /// The time limit for writes in a closed socket, which the kernel gives up by itself.
     private static let socketLimit = TimeSpan.seconds(180)
     /// How long the other VMs may migrate after that.
     static let emptyingLimit = TimeSpan.seconds(120)

@@ -4,13 +4,13 @@ package import PoolModel
 
 /// The stage of a host's work as master.
 package enum MasterRole: Hashable, Sendable {
-    /// It is not master, as far as it knows.
+    /// The manager is not master, as far as it knows.
     case none
-    /// It has become master and waits for a fresh reading of all areas.
+    /// The manager has become master and waits for a fresh reading of all areas.
     case surveying(epoch: UInt64, reading: UInt64)
-    /// It writes the newest record into its own area, under its own epoch ([REC-1]).
+    /// The manager writes the newest record into its own area, under its own epoch ([REC-1]).
     case takingOver(epoch: UInt64)
-    /// Its record is written, and it makes decisions.
+    /// The manager's record is written, and it makes decisions.
     case acting(epoch: UInt64)
 
     var epoch: UInt64? {

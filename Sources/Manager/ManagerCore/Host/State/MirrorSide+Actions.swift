@@ -48,7 +48,7 @@ extension MirrorAction {
         }
     }
 
-    /// How long it is not repeated.
+    /// How long the action is not repeated.
     func pause(after outcome: Outcome) -> TimeSpan {
         switch self {
         // A disk that fails again at once must not hold the guest up all the time.

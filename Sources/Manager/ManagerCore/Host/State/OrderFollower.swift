@@ -9,9 +9,9 @@ package enum GuestAction: Hashable, Sendable {
     case start(GuestSpec, StartOrder)
     /// Adopt an unmanaged guest under this order.
     case adopt(GuestSpec, StartOrder)
-    /// Ask it to shut down, and kill it after the grace period.
+    /// Ask the guest to shut down, and kill it after the grace period.
     case stop(vm: String, graceSeconds: Int, why: String)
-    /// Stop it at once.
+    /// Stop the guest at once.
     case kill(vm: String, why: String)
     /// Prepare for a VM that comes from another host.
     case prepareIncoming(GuestSpec, StartOrder)
@@ -23,16 +23,16 @@ package enum GuestAction: Hashable, Sendable {
     case leave(by: String)
     /// The pool shuts down, and its VMs have stopped.
     case powerOff(by: String)
-    /// It has left the liveset for `pool reboot`.
+    /// The host has left the liveset for `pool reboot`.
     case reboot(by: String)
-    /// Its maintenance is over: join again.
+    /// The host's maintenance is over: join again.
     case rejoin
 }
 
 /// A guest as the driver lists it.
 package struct ListedGuest: Hashable, Sendable {
     package var guest: RunningGuest
-    /// The host's incarnation under which it was started; nil when the driver does not know.
+    /// The host's incarnation under which the guest was started; nil when the driver does not know.
     package var number: UInt32?
 
     package init(guest: RunningGuest, number: UInt32?) {
@@ -56,7 +56,7 @@ package struct OrderFollower: Sendable {
     package private(set) var epoch: UInt64 = 0
     /// The newest record adopted, nil when none is known to this run.
     @Boxed package private(set) var record: PoolRecord?
-    /// Its VMs that have an order for this host.
+    /// The record's VMs that have an order for this host.
     private(set) var ordered: [VMEntry] = []
     /// The newest record that this host ever said it acts on.
     package private(set) var seen = RecordVersion.zero

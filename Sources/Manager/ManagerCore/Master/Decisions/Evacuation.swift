@@ -7,11 +7,11 @@ import PoolModel
 package struct Evacuation: Codable, Hashable, Sendable {
     package struct Step: Codable, Hashable, Sendable {
         package var vm: String
-        /// The host that takes it; nil when none can.
+        /// The host that takes the VM; nil when none can.
         package var target: Int?
-        /// Why it cannot move; nil when it can.
+        /// Why the VM cannot move; nil when it can.
         package var reason: String?
-        /// It cannot migrate, so it is shut down and restarted on `target`.
+        /// The VM cannot migrate, so it is shut down and restarted on `target`.
         package var isRestart = false
     }
     /// The host's VMs that must keep running, in migration order.
@@ -44,7 +44,7 @@ package struct Evacuation: Codable, Hashable, Sendable {
                 }
             )
             reasons = Dictionary(uniqueKeysWithValues: plan.unplaced.map { ($0.name, $0.sentence) })
-            // It would be stopped, and not started again.
+            // The VM would be stopped, and not started again.
             for vm in vms where stuck.contains(vm.name) {
                 reasons[vm.name] = vm.holds.reason ?? reasons[vm.name]
             }
@@ -90,7 +90,7 @@ extension RecordTransaction {
         return vm.startOrders.first.flatMap { input.reports[$0.host]?.hypervisor?.inspection.jobs?[vm.uuid] }
     }
 
-    /// That job in words, with its progress if that is known.
+    /// The VM's job in words, with its progress if that is known.
     func jobWords(of vm: VMEntry) -> String? {
         let percent = fitness.mirrors(of: vm).filter { $0.state == .resyncing }.map(\.resyncPercent).min()
         return job(of: vm).map { $0.description + (percent.map { " (\($0 / 5 * 5) % done)" } ?? "") }

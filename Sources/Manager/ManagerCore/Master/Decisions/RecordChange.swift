@@ -5,17 +5,17 @@ package import ManagerAPI
 package indirect enum RecordChange: Hashable, Sendable {
     /// A host must start a VM.
     case order(vm: String, StartOrder)
-    /// A host reported it running: the restart is done.
+    /// A host reported the VM running: the restart is done.
     case running(vm: String, StartOrderID, detail: String)
     /// A start order is over, for this reason; the VM may be started again if it is wanted.
     case release(vm: String, StartOrderID, OrderRelease, LedgerKind, failures: Int)
     /// The record follows the fact that a host runs a VM.
     case found(vm: String, StartOrder)
-    /// Somebody started it manually: it is on from now on.
+    /// Somebody started the VM manually: it is on from now on.
     case turnOn(vm: String, text: String)
-    /// It is not protected, or was stopped: it stays off from now on.
+    /// The VM is not protected, or was stopped: it stays off from now on.
     case leaveOff(vm: String, text: String)
-    /// A step of its migration to another host.
+    /// A step of the VM's migration to another host.
     case move(vm: String, MoveChange)
     /// A host whose maintenance was over is back.
     case returned(host: Int)
@@ -25,7 +25,7 @@ package indirect enum RecordChange: Hashable, Sendable {
     case maintenance(Maintenance)
     /// Every host has said what it runs since VMs came from a backup.
     case restored
-    /// Why it is where it is, or why it does not run.
+    /// Why the VM is where it is, or why it does not run.
     case note(vm: String, String, VMSituation)
     /// An operator's request was carried out or refused.
     case answer(HostRequest, HostAnswer)

@@ -26,7 +26,7 @@ extension RecordTransaction {
             if let home = vm.home, home.host != order.host {
                 // Somebody has migrated it away since.
                 if order.isRunning || vm.hasMovedOn(from: order.host) { continue }
-                // It has run there, so the old home's definition is out of date.
+                // The VM has run there, so the old home's definition is out of date.
                 amend(vm.name) { $0.home = Home(order) }
             }
             follow(drift, of: vm)
@@ -61,7 +61,7 @@ extension RecordTransaction {
         guard vm.uuid == live.needs?.uuid else {
             return .definitionUnknown(cause: .otherVM)
         }
-        // Its host reports again once it has read the newer definition.
+        // The VM's host reports again once it has read the newer definition.
         guard live.basedOn == vm.definitionHash else {
             return live.needs?.storages == vm.needs?.storages
                 ? nil : .definitionUnknown(cause: .concurrentChange)

@@ -11,7 +11,7 @@ struct RecordTransaction {
     var record: PoolRecord
     private(set) var changes: [RecordChange] = []
 
-    /// The migrations that were under way when it began, and those that it has begun.
+    /// The migrations that were under way when the transaction began, and those that it has begun.
     private(set) var arrivals: [(vm: String, host: Int)] = []
 
     init(_ input: DecisionInput) {
@@ -152,7 +152,7 @@ struct RecordTransaction {
 }
 
 extension VMEntry {
-    /// Its place when memory is scarce and in the order of the restart.
+    /// The VM's place when memory is scarce and in the order of the restart.
     var rank: PlannerRank { PlannerRank(isBestEffort: spec.priority != .restart, order: spec.order) }
 }
 

@@ -9,7 +9,7 @@ struct KeptRoom: Sendable {
         var version: RecordVersion
         var hosts: [PlannerHost]
     }
-    /// What it was worked out for; nil before the first time.
+    /// What the result was worked out for; nil before the first time.
     var state: State?
     /// The reason for each VM that waits.
     var reasons: [String: String] = [:]

@@ -79,7 +79,7 @@ extension RestartDecider {
                 && transaction.evidence.guest(of: vm)?.mayLeaveBeforeReset == true
     }
 
-    /// Its host says that it runs, and nothing else is going on with it.
+    /// The VM's host says that it runs, and nothing else is going on with it.
     private func isSteady(_ vm: VMEntry, _ transaction: RecordTransaction) -> Bool {
         guard let startOrder = vm.startOrders.first,
             case .running(let guest) = transaction.evidence.standing(of: startOrder, on: vm)
@@ -172,7 +172,7 @@ extension RestartDecider {
         if arrival.stage == .freed { return settle(vm, startOrder, standing, &transaction) }
         switch standing {
         case .running:
-            // It was resumed after the source's confirmation, which this reading may not show yet.
+            // The VM was resumed after the source's confirmation, which this reading may not show yet.
             if source == nil { settle(vm, startOrder, standing, &transaction) }
         case .hostDead(let proof):
             if transaction.isActive { clear(vm, startOrder, "\(proof.host) has failed", &transaction) }

@@ -5,7 +5,7 @@ import PoolModel
 extension RestartDecider {
     /// The outcome for VMs that need a start or a migration but got no order.
     struct Ordering {
-        /// Why it is not started, or cannot leave its host.
+        /// Why the VM is not started, or cannot leave its host.
         var reasons: [String: String] = [:]
         /// The VMs that only wait for an earlier restart group.
         var inLine: Set<String> = []

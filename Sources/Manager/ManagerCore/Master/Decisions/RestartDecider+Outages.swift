@@ -32,7 +32,7 @@ extension RestartDecider {
                 guard let guest = transaction.evidence.guest(of: vm), guest.state == .running,
                     guest.stall == nil
                 else { continue }
-                // It has not run when this master last decided, give or take the way of a report.
+                // The VM has not run when this master last decided, give or take the way of a report.
                 let notBefore =
                     order.cause == .found || !outage.hasStopped ? outage.began.latest : order.wallSeconds
                 // The clock's seconds are rounded down, so the present one has not ended.

@@ -5,7 +5,7 @@ import PoolModel
 
 // A VM can crash its host, and a host can keep killing a VM (decision 0290).
 extension VMEntry {
-    /// Its last two runs, or more, have ended with an unexplained death of their host.
+    /// The VM's last two runs, or more, have ended with an unexplained death of their host.
     var isSuspect: Bool { suspicion?.hosts.count ?? 0 > 1 }
 
     /// How long the next suspect waits after this one's start, in seconds; nil unless it is a suspect.

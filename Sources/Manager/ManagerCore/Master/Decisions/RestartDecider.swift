@@ -59,7 +59,7 @@ package struct RestartDecider: Sendable {
     /// A request waits for the members' first reports in this view.
     private(set) var defersRequests = false
 
-    /// When it last decided, in seconds since 1970.
+    /// When the decider last decided, in seconds since 1970.
     var decidedAt: Int64?
 
     package init() {}

@@ -4,24 +4,24 @@ import PoolModel
 
 /// What the evidence says of one start order: whether its host may still be running the VM.
 enum StartOrderStatus: Hashable, Sendable {
-    /// Its host's life is over.
+    /// The life of the order's host is over.
     case hostDead(CertificateReport)
-    /// Its host reports it running, starting or stopping.
+    /// The order's host reports the VM running, starting or stopping.
     case running(RunningGuest)
-    /// Its host says the outcome of the order, and does not run the VM.
+    /// The order's host says the outcome of the order, and does not run the VM.
     case done(StartOrderResult)
     /// The order is from an earlier epoch, and its host has shown this epoch without running the VM.
     case lapsed
-    /// The operator wants it off, and its host has seen that and does not run it.
+    /// The operator wants the VM off, and its host has seen that and does not run it.
     case withdrawn
     /// The order is valid and has no result yet; the text says why.
     case pending(String)
-    /// Its host is in the liveset and has not shown this epoch with a report ([ACT-3]), as text.
+    /// The order's host is in the liveset and has not shown this epoch with a report ([ACT-3]), as text.
     case unknown(String)
 }
 
 extension RunningGuest {
-    /// It was resumed here, and has not ended.
+    /// The guest was resumed here, and has not ended.
     var isExecuting: Bool {
         switch state {
         case .running, .paused, .stopping, .leaving: true

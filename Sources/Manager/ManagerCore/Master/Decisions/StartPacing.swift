@@ -28,7 +28,7 @@ struct StartPacing: Sendable {
         return .milliseconds(seconds * 1000)
     }
 
-    /// Its start failed on `host`: another host may try at once, this one after a while.
+    /// The VM's start failed on `host`: another host may try at once, this one after a while.
     mutating func startFailed(
         _ vm: String,
         on host: Int,
@@ -47,7 +47,7 @@ struct StartPacing: Sendable {
         obstructed[vm] = present.isEmpty ? nil : present
     }
 
-    /// Its migration to `host` failed: it stays where it is for a while, and that host is left out for
+    /// The VM's migration to `host` failed: it stays where it is for a while, and that host is left out for
     /// longer.
     mutating func moveFailed(_ vm: String, to host: Int, longestSeconds: Int, now: MonotonicInstant) {
         let count = (failedMoves[vm] ?? 0) + 1
@@ -64,12 +64,12 @@ struct StartPacing: Sendable {
 
     func failedMoveCount(_ vm: String) -> Int { failedMoves[vm] ?? 0 }
 
-    /// Whether it must stay on its host for now.
+    /// Whether the VM must stay on its host for now.
     func mustStay(_ vm: String, now: MonotonicInstant) -> Bool {
         (stayUntil[vm] ?? .distantPast) > now
     }
 
-    /// It ended by itself; after an early exit the next try waits.
+    /// The VM ended by itself; after an early exit the next try waits.
     mutating func ended(_ vm: String, failures: Int, longestSeconds: Int, now: MonotonicInstant) {
         notBefore[vm] = now + StartPacing.wait(failures: failures, longestSeconds: longestSeconds)
     }
@@ -91,7 +91,7 @@ struct StartPacing: Sendable {
         stayUntil[vm] = nil
     }
 
-    /// Whether it must wait after what happened last.
+    /// Whether the VM must wait after what happened last.
     func mustWait(_ vm: String, now: MonotonicInstant) -> Bool {
         (notBefore[vm] ?? .distantPast) > now
     }
@@ -101,7 +101,7 @@ struct StartPacing: Sendable {
         (bars[vm] ?? [:]).filter { $0.value > now }.map(\.key)
     }
 
-    /// Whether its start delay still runs.
+    /// Whether the VM's start delay still runs.
     func isInStartDelay(_ vm: String, now: MonotonicInstant) -> Bool {
         (settledAt[vm] ?? .distantPast) > now
     }

@@ -71,6 +71,6 @@ package enum AgentAnswer: Hashable, Sendable {
     case done
     /// The answer to `status`.
     case power(isOn: Bool)
-    /// It failed, timed out or could not be run, for this reason.
+    /// The agent failed, timed out or could not be run, for this reason.
     case failed(String)
 }

@@ -57,7 +57,8 @@ struct AgentSequence: Sendable {
     enum Outcome {
         case running
         case failed(String)
-        /// With the agents that answered *on* to the last action, and the slowest one's time for it.
+        /// The work is done, with the agents that answered *on* to the last action, and the slowest one's
+        /// time for it.
         case done(stillOn: [FenceAgent], took: TimeSpan)
     }
 

@@ -17,7 +17,7 @@ struct Verification: Sendable {
     var stage = Stage.asked
     /// The host as it was just before *off*.
     var before: IncarnationsReport.Host?
-    /// Why it has failed; the agents are told *on* all the same.
+    /// Why the verification has failed; the agents are told *on* all the same.
     var failure: String?
 
     /// A server's firmware can need many minutes.

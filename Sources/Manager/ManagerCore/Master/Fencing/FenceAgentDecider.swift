@@ -71,7 +71,7 @@ package struct FenceAgentDecider: Sendable {
         calls.orders = []
     }
 
-    /// Whether it waits for the daemon's next answers, so that the shell should ask often.
+    /// Whether the decider waits for the daemon's next answers, so that the shell should ask often.
     package var isBusy: Bool {
         powerOffs.values.contains { !$0.isOver } || health.values.contains { $0.awaitsVerdict }
             || verification != nil

@@ -19,7 +19,7 @@ extension VMEntry {
     /// The hold for a disk that its definition has, and that it has left.
     var outdatedDisk: Hold? { holds.first { $0.ends(with: .trailCompared) } }
 
-    /// The pool restarted it before it learnt that the lost run had left; only the operator ends this.
+    /// The pool restarted the VM before it learnt that the lost run had left; only the operator ends this.
     var mayRunTwice: Bool { hasLeft && handovers?.isDepartureLate == true }
 
     /// Continues a sentence about the VM with its holds and their remedies.
@@ -100,7 +100,7 @@ extension Evidence {
 }
 
 extension Ownership.Refusal {
-    /// Whether the next reports may well end it, as they do right after a migration or a stop.
+    /// Whether the next reports may well end the refusal, as they do right after a migration or a stop.
     var mayPass: Bool {
         switch self {
         case .notRecorded, .inUse, .wantedOn: true

@@ -105,7 +105,7 @@ struct CopyMonitor: Sendable {
 
     /// The beats of the VM's host since each copy was seen.
     private var beats: [Copy: Set<UInt64>] = [:]
-    /// They are at least a second apart, and a working manager reports a guest's end within three.
+    /// The beats are at least a second apart, and a working manager reports a guest's end within three.
     static let beatsNeeded = 8
 
     var isWaiting: Bool { !beats.isEmpty }

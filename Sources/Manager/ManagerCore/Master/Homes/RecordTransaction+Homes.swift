@@ -63,7 +63,7 @@ extension RecordTransaction {
     mutating func followEdits() {
         for vm in record.vms
         where vm.startOrders.isEmpty && vm.holds.contains(where: { $0.ends(with: .definitionFits) }) {
-            // Its home has a smaller one now, or reports the large one again.
+            // The VM's home has a smaller one now, or reports the large one again.
             guard let host = vm.home?.host, vm.release?.host == host, evidence.hasShownEpoch(host) != nil,
                 let edits = input.reports[host]?.hypervisor?.edits
             else { continue }
@@ -156,7 +156,7 @@ extension RecordTransaction {
             let former = all.filter { input.reports[$0]?.copy(of: vm)?.wasHome == true }
             let hosts = former.isEmpty ? all : former
             if let host = hosts.count == 1 ? hosts.first : hosts.first(where: { $0 == vm.homeHost }) {
-                // Its start waits until that host has reported its definition.
+                // The VM's start waits until that host has reported its definition.
                 return amend(vm.name) {
                     $0.home = Home(host: host, token: Home.found)
                     $0.checkedFrom = version

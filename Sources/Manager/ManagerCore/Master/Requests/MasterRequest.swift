@@ -7,7 +7,7 @@ protocol MasterRequest: Request {
     var subject: String? { get }
     /// For the ledger, such as "stop it".
     var words: String { get }
-    /// The same with the values that it replaces.
+    /// The request in words, with the values that it replaces.
     func words(before record: PoolRecord) -> String
     /// Why the request cannot be applied; nil if it can. Its `subject` exists, unless it is a `Registration`.
     func refusal(_ transaction: RecordTransaction) -> String?
@@ -94,7 +94,7 @@ extension [String: String] {
     /// Settings as an operator types them.
     var words: String { words(were: nil) }
 
-    /// The same, each with its former value.
+    /// The settings in words, each with its former value.
     func words(were old: [String: String]?) -> String {
         sorted(by: <).map { key, value in
             let former = old.map { $0[key] ?? "" }.map { " (was \($0.isEmpty ? "not set" : $0.prefix(80)))" }

@@ -11,7 +11,7 @@ package struct Claim: Codable, Hashable, Sendable {
         case running
         /// The pool migrates the guest, so the destination's order says where it is.
         case sent
-        /// Its departure is noted, but the hypervisor's list is not that new yet.
+        /// The guest's departure is noted, but the hypervisor's list is not that new yet.
         case left
     }
 
@@ -24,11 +24,11 @@ package struct Claim: Codable, Hashable, Sendable {
     var boot: String
     /// What the hypervisor has logged before this time is about another run; in seconds since 1970.
     var since: Int64
-    /// The request or move for which it was made.
+    /// The request or move for which the claim was made.
     var id = ""
     /// The UUIDs of the pool's other VMs whose disks the domain uses.
     var sharesWith: [String] = []
-    /// Whether it writes to those disks, or only reads them.
+    /// Whether the domain writes to those disks, or only reads them.
     var sharing = Ownership.Entry.rival
     /// The domain's disks at its start, if it shares any.
     var disks: [String]?
@@ -43,7 +43,7 @@ package struct Claim: Codable, Hashable, Sendable {
 
     var isArriving: Bool { entry == .arrival && stage == .admitted }
 
-    /// It is for the definition of a stopped VM, so it names no domain and starts nothing.
+    /// The claim is for the definition of a stopped VM, so it names no domain and starts nothing.
     var isForColdMove: Bool { name.isEmpty }
 
     /// Whether the pool would not know where the guest is if it had gone.
@@ -73,15 +73,15 @@ package struct Claim: Codable, Hashable, Sendable {
 package struct Handovers: Codable, Hashable, Sendable {
     /// The `HomeChange.number` of its newest arrival.
     var number: UInt64 = 0
-    /// By the row of each host that it has moved on from: that host's last `ManagerReport.beat` before.
+    /// By the row of each host that the VM has moved on from: that host's last `ManagerReport.beat` before.
     var beats: [Int: UInt64] = [:]
-    /// The hosts that have failed with it, and have not run it since; each may still report a departure.
+    /// The hosts that have failed with the VM, and have not run it since; each may still report a departure.
     var lostOn: [Int]?
     /// One of them has done so after the VM was restarted.
     var isDepartureLate = false
     /// By row: the `OtherDisks.digest` of a copy that the VM has overtaken, by running on its recorded disks.
     var overtakenCopies: [Int: String]?
-    /// Its home before it was moved while off.
+    /// The VM's home before it was moved while off.
     ///
     /// That host may have had an edit that it had not reported yet.
     var formerHome: Int?
@@ -136,7 +136,7 @@ extension VMEntry {
 }
 
 extension HomeReport {
-    /// How its claims concern the VM with this UUID.
+    /// How the host's claims concern the VM with this UUID.
     func entries(for uuid: String) -> [Ownership.Entry] {
         (claims ?? []).compactMap { claim in
             guard claim.uuid == uuid else { return claim.sharesWith.contains(uuid) ? claim.sharing : nil }

@@ -22,13 +22,13 @@ package struct HomeChange: Codable, Hashable, Sendable {
     package indirect enum Kind: Codable, Hashable, Sendable {
         /// The VM joins the pool.
         case protect(Registration)
-        /// It leaves the pool.
+        /// The VM leaves the pool.
         case release
-        /// Somebody has moved it here from this home, with this definition.
+        /// Somebody has moved the VM here from this home, with this definition.
         case arrival(from: Home, NewDefinition, sources: Sources)
-        /// It has left this host without a known end; `wasArriving` if the host has never seen it run.
+        /// The VM has left this host without a known end; `wasArriving` if the host has never seen it run.
         case departure(wasArriving: Bool)
-        /// Somebody has started or stopped it while no master followed.
+        /// Somebody has started or stopped the VM while no master followed.
         case power(isOn: Bool)
         /// The host has switched its autostart off.
         case autostart
@@ -38,7 +38,7 @@ package struct HomeChange: Codable, Hashable, Sendable {
 
     /// What a host knew when a VM arrived there.
     package struct Sources: Codable, Hashable, Sendable {
-        /// Its own boot, during which its claim has excluded every other start.
+        /// The host's own boot, during which its claim has excluded every other start.
         var boot: String
         var seen: RecordVersion
         /// As in `Handovers`.
@@ -72,19 +72,19 @@ package struct ReleasedVM: Codable, Hashable, Sendable {
 
 /// What a host reports about stored definitions.
 package struct HomeReport: Codable, Hashable, Sendable {
-    /// Those that the pool record does not have yet, oldest first.
+    /// The changes that the pool record does not have yet, oldest first.
     package var changes: [HomeChange] = []
-    /// What its hypervisor has besides the VMs whose home it is; nil until that has answered.
+    /// What the host's hypervisor has besides the VMs whose home it is; nil until that has answered.
     package var others: [KnownDomain]?
-    /// The UUIDs of its VMs that its hypervisor no longer has.
+    /// The UUIDs of the host's VMs that its hypervisor no longer has.
     package var missing: [String] = []
     /// The UUIDs that other hosts had reported as `missing` before this host made the list in `others`.
     var sought: [String] = []
-    /// The UUIDs of its VMs that it has yet to define.
+    /// The UUIDs of the host's VMs that it has yet to define.
     package var unsettled: [String] = []
     /// By UUID: its stopped copies of other hosts' VMs that write other disks than the recorded definitions.
     var otherDisks: [String: OtherDisks]?
-    /// Nil if it has none.
+    /// Nil if the host has none.
     package var claims: [Claim]?
     /// Nil if a death certificate of the host would cover its guests.
     var mode: Mode?
@@ -149,12 +149,12 @@ extension HomeStore {
 extension ManagerReport {
     var homes: HomeReport? { hypervisor?.homes }
 
-    /// Whether it has admitted a migration of the VM by hand, and has not seen the outcome.
+    /// Whether the host has admitted a migration of the VM by hand, and has not seen the outcome.
     func isReceiving(_ vm: VMEntry) -> Bool {
         homes?.claims?.contains { $0.uuid == vm.uuid && $0.isArriving && !$0.isForColdMove } == true
     }
 
-    /// Its hypervisor's stored definition of a VM whose home it is not.
+    /// The reporting host's stored definition of a VM whose home it is not.
     func copy(of vm: VMEntry) -> KnownDomain? { homes?.others?.first { $0.uuid == vm.uuid && $0.isDefined } }
 }
 

@@ -13,9 +13,9 @@ package struct Ownership: Sendable {
         package enum Kind: Hashable, Sendable {
             /// The host has a start order that is not known to be over.
             case order
-            /// It reports a guest.
+            /// The host reports a guest.
             case guest
-            /// It has announced or admitted an emulator, and has not reported the outcome.
+            /// The host has announced or admitted an emulator, and has not reported the outcome.
             case claim(Entry)
         }
 
@@ -31,7 +31,7 @@ package struct Ownership: Sendable {
         case order
         /// Somebody starts, creates or restores it, or its host does so at boot.
         case start
-        /// It migrates to the host.
+        /// The VM migrates to the host.
         case arrival
         /// Another domain starts that writes to one of its disks.
         case rival
@@ -54,11 +54,11 @@ package struct Ownership: Sendable {
 
     /// What is proved about a definition on a host that is not the owner.
     package enum Copy: Hashable, Sendable {
-        /// The VM has moved on from it, and the pool record has had all that it says.
+        /// The VM has moved on from the copy, and the pool record has had all that it says.
         case leftBehind
-        /// Somebody has made it, and it says nothing that the pool record has not had.
+        /// Somebody has made the copy, and it says nothing that the pool record has not had.
         case recorded
-        /// It may have an edit.
+        /// The copy may have an edit.
         case unknown(hasSameDisks: Bool)
     }
 
@@ -70,9 +70,9 @@ package struct Ownership: Sendable {
 
     /// The VM's home; nil until the master has chosen one.
     package var owner: Int?
-    /// It has left a host without a known end, and has not been found.
+    /// The VM has left a host without a known end, and has not been found.
     package var hasLeft = false
-    /// Its disks are in doubt.
+    /// The VM's disks are in doubt.
     package var isHeld = false
     /// The guest writes another disk than its hypervisor names, and so than a migration would open.
     package var hasOutdatedDisk = false
@@ -81,7 +81,7 @@ package struct Ownership: Sendable {
     package var isWantedOn = false
     /// The number of the newest arrival that was taken.
     package var arrivalNumber: UInt64 = 0
-    /// The hosts from which it is known to have moved on, and which may report that late.
+    /// The hosts from which the VM is known to have moved on, and which may report that late.
     package var formerHosts: Set<Int> = []
     package var uses: [Use] = []
     /// The owner's hypervisor says that it runs the VM, and migrates nothing.

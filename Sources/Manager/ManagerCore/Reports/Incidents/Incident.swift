@@ -4,7 +4,7 @@ import PoolModel
 
 /// A line of an incident's history, such as a restart.
 package struct IncidentNote: Equatable, Sendable {
-    /// When it happened, in seconds since 1970.
+    /// When the event happened, in seconds since 1970.
     package var wallSeconds: Int64
     package var text: String
 
@@ -29,18 +29,18 @@ package struct Incident: Equatable, Sendable {
     package var closedWallSeconds: Int64?
     /// The highest level of its problems so far.
     package var level: AlertLevel
-    /// The title of its first problem of that level.
+    /// The title of the incident's first problem of that level.
     package var title: String
     package var problems: [Problem] = []
     /// The newest lines of its history, oldest first.
     package var notes: [IncidentNote] = []
     /// How many earlier lines were dropped.
     package var omittedNoteCount = 0
-    /// An earlier master or manager has opened it.
+    /// An earlier master or manager has opened the incident.
     package var isContinued = false
     /// Grows with each change on this host.
     package var revision = 0
-    /// When this host opened or closed it.
+    /// When this host opened or closed the incident.
     var stateSince = MonotonicInstant.distantPast
 
     package init(id: String, openedWallSeconds: Int64, level: AlertLevel, title: String) {

@@ -40,6 +40,6 @@ extension Problem {
 }
 
 extension EventKind {
-    /// It reports something that lasts, not its end or a single event.
+    /// The event reports something that lasts, not its end or a single event.
     var isProblem: Bool { Problem.words[self] != nil }
 }
