@@ -6,7 +6,8 @@ package import PoolModel
 /// time, so a dead server holds one thread and delays no other lane. The schedule keeps each subject's last
 /// finding. What a missing finding permits is for its user to say.
 package struct ProbeSchedule<Subject: Hashable & Sendable, Finding: Sendable>: Sendable {
-    private struct Lane {
+    /// If it is private, Swift 6.3 makes optimised code in other modules that does not link.
+    package struct Lane: Sendable {
         var dueAt: [Subject: MonotonicInstant] = [:]
         /// No subject is due before this.
         var next = MonotonicInstant.distantFuture

@@ -64,7 +64,9 @@ final class GuestController: LoopPart {
             )
             if let mark = end.cause == .destroyed ? .byHand : kill?.mark { core?.mark(orderID, as: mark) }
             // The daemon may have killed the guest since it was last asked.
-            if end.cause == .crashed, ((try? daemon.liveset()) ?? view.liveset)?.isFencing == true {
+            if end.cause == .crashed, let now = (try? daemon.liveset()) ?? view.liveset,
+                now.isFencing || now.phase == .fenced
+            {
                 core?.mark(orderID, as: .fenced)
             }
             let since = end.unwatched.map { host.wallSeconds - $0.nanoseconds / 1_000_000_000 - 1 }
