@@ -142,7 +142,10 @@ struct SettingNote {
             "Mail: send only with TLS.",
             unset: "`true`, except on loopback"
         ),
-        Self("alerts.receivers.NAME.url-file", "HTTP: a file with the URL, if that is the secret."),
+        Self(
+            "alerts.receivers.NAME.url-file",
+            "HTTP: a file with the URL, for a URL that contains a secret."
+        ),
         Self("alerts.receivers.NAME.token-file", "HTTP: a file with a bearer token."),
     ]
 
@@ -155,7 +158,7 @@ struct SettingNote {
             Self("host.name", "This host's name in the pool.", unset: setUp),
             Self(
                 "host.weight",
-                "How much it counts when the network splits evenly; 1 to 65535.",
+                "How much this host counts when the network splits evenly; 1 to 65535.",
                 "\(host.weight)"
             ),
             Self("host.hardware-id-file", "The UUID in which a clone differs.", host.hardwareIDFile),

@@ -63,7 +63,7 @@ extension AlertSettings {
         func span(_ key: String, _ least: Double, _ most: Double, _ why: String) -> TimeSpan? {
             table.timeSpan(key, in: TimeSpan.seconds(least)...TimeSpan.seconds(most), why)
         }
-        resolveAfter = span("resolve-after", 5, 3600, "the calm that ends an incident") ?? resolveAfter
+        resolveAfter = span("resolve-after", 5, 3600, "the quiet time after an incident") ?? resolveAfter
         var pace = AlertPace()
         pace.groupWait = span("group-wait", 0, 600, "the wait before the first message") ?? pace.groupWait
         pace.updateInterval =

@@ -189,7 +189,7 @@ extension Condition.Kind {
             .heartbeatsLate,
             .error,
             "the heartbeats of {host} have stopped",
-            consequence: "It is removed unless they return.",
+            consequence: "The host is removed unless its heartbeats return.",
             remedy: ""
         ),
         Self(

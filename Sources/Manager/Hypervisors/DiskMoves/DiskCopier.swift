@@ -189,7 +189,7 @@ struct DiskCopier {
         try sync()
         for copy in copies {
             guard try connection.isSuspended(move.uuid) else {
-                throw DiskMoveError("the guest could not be kept paused for the switch")
+                throw DiskMoveError("the guest could not be kept paused while it switched disks")
             }
             try connection.endJob(of: copy.device, in: move.uuid, pivots: true)
         }

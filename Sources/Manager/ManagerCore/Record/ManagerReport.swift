@@ -43,8 +43,7 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
         case heartbeat
         /// The start was refused to protect the guest's data.
         case doubted
-        /// The guest ended while its host fenced itself.
-        case fenced
+
     }
 
     package init(orderID: StartOrderID, vm: String, outcome: Outcome, ranSeconds: Int64, text: String) {

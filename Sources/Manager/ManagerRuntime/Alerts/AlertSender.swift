@@ -212,7 +212,7 @@ package final class AlertSender: Sendable {
         }
         let what = "the message about incident \(incident.id) (\(incident.state.rawValue))"
         if let error, former?.error == nil || former?.failedCount == 0 {
-            let next = incident.state == .test ? "" : "; it is sent again until it does"
+            let next = incident.state == .test ? "" : "; it is sent again until it arrives"
             log.error("\(what) did not reach '\(name)': \(error)\(next)")
         } else if error == nil {
             log.info("\(what) reached '\(name)'")

@@ -63,12 +63,6 @@ final class GuestController: LoopPart {
                 kill?.why ?? end.text
             )
             if let mark = end.cause == .destroyed ? .byHand : kill?.mark { core?.mark(orderID, as: mark) }
-            // The daemon may have killed the guest since it was last asked.
-            if end.cause == .crashed, let now = (try? daemon.liveset()) ?? view.liveset,
-                now.isFencing || now.phase == .fenced
-            {
-                core?.mark(orderID, as: .fenced)
-            }
             let since = end.unwatched.map { host.wallSeconds - $0.nanoseconds / 1_000_000_000 - 1 }
             core?.date(orderID, at: host.wallSeconds, lastSeenAt: stalls.watchedAt, unwatchedSince: since)
         }

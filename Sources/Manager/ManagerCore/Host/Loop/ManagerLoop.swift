@@ -390,6 +390,8 @@ package final class ManagerLoop: LoopPart {
     // MARK: Deciding
 
     private func decide(_ inputs: IdleMonitor.Inputs, _ now: MonotonicInstant) {
+        // The master would take the ends of the guests for crashes, and order them back to this host.
+        guard view.liveset?.isFencing != true else { return }
         core?.answers = inputs.answers
         core?.hypervisor = hypervisor
         let running = controller.listed(driver.guests())

@@ -212,7 +212,7 @@ extension RestartDecider {
             if let refusal = transaction.evidence.refusal(of: startOrder, by: source) {
                 reason = refusal
             } else if isSilent {
-                reason = "\(transaction.name(startOrder.host)) did not prepare for it"
+                reason = "\(transaction.name(startOrder.host)) did not prepare for the migration"
             } else {
                 return
             }
