@@ -113,7 +113,7 @@ class Pair:
             if not command.startswith(self.programs):
                 continue
             command = command.replace("nfs://10.0.0.10/export/holdfast", self.statefile).replace("TOKEN", token)
-            if command.startswith("holdfast pool"):
+            if command.startswith(("apt", "holdfast pool")):
                 command += " --yes" + " --allow-softdog" * (self.hosts[0].watchdog == "softdog")
                 command += f" --uses {count - 1}" * ("create" in command and count > 2)
             for host in self.hosts[1:] if "join" in command else [self.hosts[number - 1]]:

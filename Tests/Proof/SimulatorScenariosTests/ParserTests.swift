@@ -49,7 +49,7 @@ struct ParserTests {
     static let mistakes: [(line: String, message: String)] = [
         (
             "at 60s cut storag of lab1",
-            "f:5: 'storag' is not understood here; allowed: 'storage', 'network', 'link', 'portal'"
+            "f:5: 'storag' is not understood here; allowed: 'storage', 'network', 'link', 'mirror', 'portal'"
         ),
         ("at 60s cut storage of lab4", "f:5: 'lab4' is not in a pool of 3; allowed: lab1 to lab3"),
         ("at 60s cut storage of", "f:5: the line ends too early; allowed: hosts such as 'lab1, lab2', all"),
