@@ -5,6 +5,7 @@ usage: Benchmarks/mirror.py PROGRAMS      (root; after scripts/prepare-cases.sh)
 """
 
 import statistics
+import subprocess
 import sys
 import time
 
@@ -27,7 +28,8 @@ def stalls(pair, victim, *guests):
 with Bench(sys.argv[1], "mirror") as site:
     pair = Pair(site)
     (disk := site.work / "shared.img").write_bytes(boot_sector(3, reports=True).ljust(1 << 20, b"\0"))
-    site.spawn("ip", "netns", "exec", site.switch, "qemu-nbd", "--persistent", "--shared=0", "-f", "raw", "-b", pair.address, disk)
+    site.spawn("ip", "netns", "exec", site.switch, "qemu-nbd", "--persistent", "--shared=0", "-f", "raw", "-b", pair.address, disk,
+               stderr=subprocess.DEVNULL)
     shared = ReportingGuest(site, "shared", pair.first, f"<source protocol='nbd'><host name='{pair.address}' port='10809'/></source>")
     pair.first.shell("holdfast vm protect shared")
     # Both guests die with the same host, and restart together.

@@ -329,8 +329,12 @@ def back_to_a_file_and_on(pair, first, second):
 def another_partner(pair, first, second):
     third, = set(pair.hosts) - {first, second}
     refuses(first, f"{third.name} has no copy of vda", f"holdfast vm migrate web --host {third.name}")
+    first.shell("""qemu-img create -q /var/lib/libvirt/images/second.img 2M
+        && virsh attach-disk web /var/lib/libvirt/images/second.img vdb --persistent""")
+    says(first, "second.img")
     first.shell(f"holdfast vm move-disk web --mirror {third.name} --volume-group vg0")
     pair.wait_until_protected()
+    assert [mirror["device"] for mirror in pair.ask("mirror list")["mirrors"] if mirror["isUsed"]] == ["vda", "vdb"]
     primary_dies(pair, first, third)
 
 
