@@ -328,7 +328,7 @@ def back_to_a_file_and_on(pair, first, second):
 
 def another_partner(pair, first, second):
     third, = set(pair.hosts) - {first, second}
-    refuses(first, f"{third.name} has no copy of vda", f"holdfast vm migrate web --host {third.name}")
+    refuses(first, f"{third.name}: has no copy of vda", f"holdfast vm migrate web --host {third.name}")
     first.shell("""qemu-img create -q /var/lib/libvirt/images/second.img 2M
         && virsh attach-disk web /var/lib/libvirt/images/second.img vdb --persistent""")
     says(first, "second.img")
