@@ -36,7 +36,7 @@ extension StackTool {
         guard let own = header.host(named: settings.host.name), var slot = look.slots[own.row] else {
             throw StackReply(
                 .invalidStatefile,
-                "this host's slot cannot be read; the host is not excluded; see 'dumpstatefile'"
+                "this host's state cannot be read from the statefile; the host is not excluded; see 'dumpstatefile'"
             )
         }
         let sign = Dom0.signOfGuests()
@@ -49,15 +49,18 @@ extension StackTool {
         if rule == .guestsMayRun {
             throw StackReply(
                 .invalidHostState,
-                "VMs may run on this host without a watchdog (\(sign ?? "")), so it can neither leave nor join;"
-                    + " the pool does not restart them; shut them down and try again,"
+                "VMs may run on this host without a watchdog (\(sign ?? "")), so the host can neither leave nor"
+                    + " join the pool; the pool does not restart these VMs; shut them down and try again,"
                     + " or disable and enable HA"
             )
         }
         guard slot.phase != .left else { return }
         if rule == .stillCoordinator {
             // This is no error code, in case systemd did not tell of a shutdown.
-            throw StackReply(.success, "this host stays live, because its XAPI is still the coordinator")
+            throw StackReply(
+                .success,
+                "this host does not leave the pool, because it is still XAPI's coordinator"
+            )
         }
         let directory = settings.paths.stateDirectory
         guard case (var record, let binding)? = try IncarnationFile(directory: directory).readBound(),

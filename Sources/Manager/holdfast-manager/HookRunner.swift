@@ -57,7 +57,9 @@ final class HookRunner: Sendable {
             defer { state.dropped = 0 }
             return (state.events.isEmpty ? nil : state.events.removeFirst(), state.dropped)
         }
-        if dropped > 0 { log.warning("\(dropped) events got no hooks: too many waited") }
+        if dropped > 0 {
+            log.warning("\(dropped) events got no hooks: too many waited; look for a slow hook")
+        }
         return event
     }
 

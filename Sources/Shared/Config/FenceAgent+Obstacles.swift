@@ -22,29 +22,30 @@ extension FenceAgent {
         if let obstacle = placeObstacle(folder: folder) { return obstacle }
         guard !FenceAgent.cutNoPower.contains(name) else {
             return
-                "it cuts no power, so a host that it calls off can still run; use a management board or a PDU"
+                "this agent cuts no power, so a host reported as off can still run; use a management board or a PDU"
         }
         if let key = (Array(options.keys) + secretFiles.keys).sorted().first(where: {
             runsOtherProgram($0, folder)
         }) {
             return
-                "\(key) would make it run a program of the configuration's choice; name only a program in \(folder)"
+                "\(key) would let the agent run any program; remove that option, or name only a program in \(folder)"
         }
         let given = Dictionary(options.map { ($0.key.replacing("-", with: "_"), $0.value) }) { $1 }
         if given["plug_separator"] != nil
             || ["plug", "port"].contains(where: { given[$0]?.contains(",") == true })
         {
-            return "some agents switch only the first outlet of a list, and still say off; write one"
+            return
+                "some agents switch only the first outlet of a list, and still report the host as off; write one"
                 + " [[fencing.agent]] of the same level for each outlet, with plug = 1 and plug = 2"
         }
         if name == "fence_redfish", given["systems_uri"] == nil {
             return
-                "without systems_uri it switches the last system behind the address; add that option, such as"
+                "without systems_uri the agent switches the last system behind the address; add that option, such as"
                 + " systems_uri = \"/redfish/v1/Systems/1\""
         }
         let twin = agents.first { $0.host != host && $0.program == program && $0.options == options }
         return twin.map {
-            "\($0.host) has the same options, so both name one device; correct the address or the plug"
+            "\($0.host) has the same options, so both agents would switch one device; correct the address or the plug"
         }
     }
 
@@ -65,6 +66,7 @@ extension FenceAgent {
         let isPackaged =
             name.hasPrefix("fence_") && ["/usr/sbin/", "/usr/local/sbin/"].contains { $0 + name == program }
         guard !isPackaged, program != folder + "/" + name || name.hasPrefix(".") else { return nil }
-        return "a host runs only /usr/sbin/fence_*, /usr/local/sbin/fence_* and the programs in \(folder)"
+        return "a host runs only /usr/sbin/fence_*, /usr/local/sbin/fence_* and the programs in \(folder);"
+            + " install the agent in one of these places"
     }
 }

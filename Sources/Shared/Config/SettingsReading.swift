@@ -158,7 +158,7 @@ extension PolicySettings {
                 table.timeSpan(
                     "storage-loss-limit",
                     in: TimeSpan.seconds(10)...TimeSpan.seconds(7 * 86_400),
-                    "or \"never\"; a shorter one would fence a host that its peers can still vouch for"
+                    "or \"never\"; a shorter one would fence a host that its peers can still keep alive"
                 ) ?? .forever
         }
         channelLimit =

@@ -7,7 +7,7 @@ extension StatefileSettings {
         source.lateWriteWait = table.timeSpan(
             "late-write-wait",
             in: TimeSpan.zero...TimeSpan.seconds(3600),
-            "how long the storage may hold back writes of a former life of this host"
+            "how long the storage may hold back writes that this host sent before a restart"
         )
         saysThatPathRepeatsWrites = table.truth("path-may-repeat-writes")
         source.initiatorName = StatefileSettings.initiatorName(reading: table)

@@ -119,9 +119,9 @@ package enum OwnFileError: Error, Hashable, Sendable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .cannotRead(let error):
-            "\(error); this host acts as if its last incarnation had been admitted; check the disk and the permissions"
+            "\(error); this host acts as if it had been a member before its restart; check the disk and the permissions"
         case .damaged(let path, let why):
-            "\(path) is damaged: \(why); this host acts as if its last incarnation had been admitted; check the disk; "
+            "\(path) is damaged: \(why); this host acts as if it had been a member before its restart; check the disk; "
                 + "the next start rewrites the file"
         case .cannotWrite(let error, let path):
             "\(path) was not written: \(error); the old content remains and this host does not join until it can be "

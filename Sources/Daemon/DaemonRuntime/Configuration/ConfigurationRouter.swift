@@ -42,7 +42,7 @@ enum ConfigurationRouter {
 
     private static func status(_ requests: OperatorRequests) throws(AdminFailure) -> EngineStatus {
         guard let status = try requests.parts().engine.status.read() else {
-            throw AdminFailure(.notReady, "the engine has not published its first status yet; ask again")
+            throw AdminFailure(.notReady, "the daemon is still starting; ask again")
         }
         return status
     }

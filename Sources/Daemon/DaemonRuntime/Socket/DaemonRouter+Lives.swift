@@ -12,7 +12,7 @@ extension DaemonRouter {
         router.on(LivesCommand.self) { _, _ throws(AdminFailure) in
             let parts = try requests.parts()
             guard let status = parts.engine.status.read() else {
-                throw AdminFailure(.notReady, "the engine has not published its first status yet; ask again")
+                throw AdminFailure(.notReady, "the daemon is still starting; ask again")
             }
             return IncarnationsReport(status, hosts: parts.header.hostNames)
         }

@@ -107,7 +107,7 @@ enum DaemonRouter {
             }
             if command.hasWritten { shared.parts?.areaNews?.announce() }
             if let parts = shared.parts, !shared.showGuests(to: parts.engineClient) {
-                throw AdminFailure(.timedOut, "the engine's inbox is full; report again")
+                throw AdminFailure(.timedOut, "the daemon has too many requests waiting; report again")
             }
             return Accepted(message: mayRun ? "guests run here" : "no guest runs here")
         }
@@ -141,7 +141,7 @@ enum DaemonRouter {
         }
         do throws(AdminFailure) {
             guard requests.shared.showGuests(to: parts.engineClient) else {
-                throw AdminFailure(.timedOut, "the engine's inbox is full; ask again")
+                throw AdminFailure(.timedOut, "the daemon has too many requests waiting; ask again")
             }
             guard parts.engineClient.refreshStatus() else {
                 throw AdminFailure(
@@ -252,13 +252,13 @@ enum DaemonRouter {
             guard status?.phase == .left else {
                 throw AdminFailure(
                     .wrongPhase,
-                    "this host has not left the liveset: there is nothing to join again"
+                    "this host has not left the pool: there is nothing to join again"
                 )
             }
             // A new run takes a new incarnation; the unit, or the lab, starts it at once.
             requests.log.note(.operatorRequest, .notice, "this host joins again: its daemon restarts")
             kill(getpid(), SIGTERM)
-            return Accepted(message: "this host joins the liveset again; 'holdfast status' shows when it has")
+            return Accepted(message: "this host joins the pool again; 'holdfast status' shows when it has")
         }
         router.on(EmergencyDisableCommand.self) { command, peer throws(AdminFailure) in
             try requests.mustConfirm(

@@ -23,7 +23,8 @@ extension StatefileReport {
         isHanging = age > facts.settings.timing.derived.hangingIOAge
         guard isHanging else { return }
         let hang =
-            "the storage thread hangs \(words), so far for \(age); rounds wait for it; the fence and the engine do not"
+            "the storage thread hangs \(words), so far for \(age); this host cannot use the statefile meanwhile,"
+            + " but network heartbeats and fencing still work; check the path to the storage"
         error = error.map { "\(hang); before that: \($0)" } ?? hang
     }
 }
@@ -59,9 +60,9 @@ extension StatefileProgress.Activity {
         case .idle: nil
         case .opening: "in opening the statefile"
         case .writingSlot: "in the write of this host's state"
-        case .writingBallot: "in the write of a ballot record"
+        case .writingBallot: "in the write of this host's vote on the pool's members"
         case .readingSlots: "in the read of the hosts' states"
-        case .readingBallots: "in the read of the ballot records"
+        case .readingBallots: "in the read of the hosts' votes on the pool's members"
         }
     }
 }

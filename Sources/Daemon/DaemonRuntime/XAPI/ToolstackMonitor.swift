@@ -57,7 +57,8 @@ struct ToolstackMonitor {
                     break
                 }
                 fence(
-                    "XAPI keeps failing (\(failure)), and the new coordinator restarts no VM while it waits for it"
+                    "XAPI keeps failing (\(failure)), and the new coordinator restarts no VM while it waits for"
+                        + " this host's XAPI"
                 )
             case .handOver: handOver()
             case .fence: fence("XAPI keeps failing (\(failure)), and xapi.on-failure is \"fence\"")
@@ -140,7 +141,10 @@ struct ToolstackMonitor {
     /// From the first step on, `ha_propose_master` waits. So an XAPI that starts meanwhile cannot act.
     private func handOver() {
         _ = service.rule { $0.isHandingOver = true }
-        note(.error, "XAPI keeps failing on the coordinator; this host ends it and hands mastership on")
+        note(
+            .error,
+            "XAPI keeps failing on the coordinator; this host stops XAPI so that another host takes over"
+        )
         guard endXAPI() else {
             return fence(
                 "XAPI did not end within \(ToolstackMonitor.killTimeout), and could still restart VMs"
@@ -182,14 +186,14 @@ struct ToolstackMonitor {
         let (domains, error) = Dom0.guestDomains()
         let unknown = StackSession.domainRecord.unknown(among: domains).joined(separator: ", ")
         if let doubt = error
-            ?? (unknown.isEmpty ? nil : "it may not have recorded the domains [\(unknown)]")
+            ?? (unknown.isEmpty ? nil : "XAPI may not have recorded the domains [\(unknown)]")
         {
             return fence("\(failure), and the pool could start a VM of this host again: \(doubt)")
         }
         note(
             .error,
             "\(failure); the pool knows this host's VMs, so they keep running; repair XAPI, because this"
-                + " host is fenced if the new coordinator has to wait for it before it can restart a VM"
+                + " host is fenced if the new coordinator has to wait for this XAPI to restart a VM"
         )
     }
 

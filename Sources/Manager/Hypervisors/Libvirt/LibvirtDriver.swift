@@ -148,7 +148,7 @@ package final class LibvirtDriver: HypervisorDriver {
     package var summary: String {
         let group =
             settings.guestCgroup.map { "a fence kills \($0)" }
-            ?? "without a cgroup: their end cannot be proved"
+            ?? "without a cgroup: Holdfast cannot check that they have stopped"
         return
             "libvirt driver at \(address.uri), \(settings.totalMiB) MiB for guests, files in \(settings.directory),"
             + " \(group)"

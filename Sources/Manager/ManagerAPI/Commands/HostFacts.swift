@@ -65,7 +65,7 @@ package struct HostFacts: Codable, Hashable, Sendable {
             return
         }
         guard status.statefile.isLive else {
-            let error = status.statefile.error ?? "no round succeeded lately"
+            let error = status.statefile.error ?? "no access to the statefile succeeded lately"
             obstacles.append(Condition(.statefileUnusable, ["path": status.statefile.path, "error": error]))
             return
         }

@@ -22,7 +22,7 @@ package enum RecordError: Error, Hashable, Sendable, CustomStringConvertible {
         case .restless(let row):
             "the record area of row \(row) changed each time it was read; it is read again"
         case .unsettled:
-            "the statefile took writes of the pool record without an answer, and they may still land; the next "
+            "the statefile took writes of the pool record without an answer, and they may still arrive; the next "
                 + "one waits until the path to it is reconnected"
         case .device(let reason): reason
         }

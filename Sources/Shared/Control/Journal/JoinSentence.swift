@@ -14,8 +14,8 @@ package enum JoinSentence {
         return
             "The host does not join: another host runs under its name. That host's address is \(address), its"
             + " boot id \(other.incarnation.boot.uuid). Was this host's disk or configuration copied?"
-            + " Give each host a name of its own in holdfast.toml. If it is a former run of this host, end it"
-            + " [INC-2]."
+            + " Give each host a name of its own in holdfast.toml. If the other host is an old copy of this one,"
+            + " switch the copy off [INC-2]."
     }
 
     /// The sentence for `obstacle`, which is about the hosts `names` (`none` when about nobody).
@@ -27,7 +27,7 @@ package enum JoinSentence {
                 : "The host could not join the pool because it reads and writes another copy of the statefile than:"
                     + " \(names); compare the statefile's path and device on these hosts."
         case .quarantine:
-            "The host waits before it joins: writes of its former life may still land on the statefile"
+            "The host waits before it joins: writes from before its daemon started may still reach the statefile"
                 + " [VIEW-3]."
         case .notHeard:
             "The host could not join the pool because it does not hear, or is not heard by: \(names);"
@@ -37,10 +37,10 @@ package enum JoinSentence {
             "The host waits for the pool to be enabled. Every configured host must join first; missing: \(names)."
         case .notCertified:
             "The host cannot form the pool: these former members may still run:"
-                + " \(names). If they run, wait until they admit it. If they are off,"
+                + " \(names). If they run, wait until they admit this host. If they are off,"
                 + " start them, or confirm that they are off with 'holdfast host confirm-dead NAME'."
         case .heldOut:
-            "The host stays out by itself, with fencing disarmed, because it flapped or fenced itself too"
+            "The host stays out by itself, with fencing disarmed, because it was removed or fenced itself too"
                 + " often in a row; find the cause, then run 'holdfast host clear-hold-out'."
         case .poolDisabled:
             "The pool is disabled; run '\(isUnderXAPI ? "xe pool-ha-enable" : "holdfast pool ha-enable")'"
@@ -49,20 +49,20 @@ package enum JoinSentence {
             "The host cannot join: its version of Holdfast is too old for the pool's protocol. Upgrade it to"
                 + " the version of the other hosts ('holdfast --version')."
         case .earlierLife:
-            "The host waits before it joins: an earlier life of it may still run VMs, or another host may have its"
-                + " name [INC-2]. That takes a failover's time, plus timing.majority-lease while most hosts are silent."
-                + " If it takes longer, and you know that no such host runs,"
+            "The host waits before it joins: VMs from before its restart may still run, or another host may have its"
+                + " name [INC-2]. The wait takes a failover's time, plus timing.majority-lease while most hosts are"
+                + " silent. If it takes longer, and you know that no such host runs,"
                 + " run 'holdfast host confirm-dead' with this host's own name, on this host."
         case .otherLife:
             "The host does not join: another host runs under its name [INC-2]. Give each host a name of its own"
                 + " in holdfast.toml."
         case .guestsFromBefore:
             "The host cannot join while it still runs VMs that were started earlier: the pool may count them"
-                + " as lost and start them elsewhere. Stop them, or move them to another host; it then joins"
+                + " as lost and start them elsewhere. Stop them, or move them to another host; this host then joins"
                 + " by itself."
         case .watchdog:
             "The host could not join the pool because its watchdog could not be opened; it runs no"
-                + " protected VM until it is armed."
+                + " protected VM until the watchdog works. Check the watchdog's device and driver."
         }
     }
 }

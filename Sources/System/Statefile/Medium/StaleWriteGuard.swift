@@ -40,18 +40,20 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
             switch self {
             case .noLockFile(let error):
                 "\(error): the lock that detects a former daemon cannot be created; the host does not join"
+                    + " until its run directory is writable"
             case .lockTaken(let path):
                 "\(path) is locked: the former daemon process still hangs in an I/O, or another daemon runs; "
-                    + "the host joins when it is gone"
+                    + "the host joins when that process has ended; find the process with 'pgrep -a holdfastd'"
             case .waiting(let until):
-                "writes of this host's former lives may still land until \(until) of this boot's clock "
+                "writes from before this daemon started may still reach the statefile until \(until) after boot "
                     + "(statefile.late-write-wait); the host joins then"
             case .client(let reason):
-                "writes of this host's former lives may still land until their Ceph clients are blocklisted: \(reason)"
+                "writes from before this daemon started may still reach the statefile; the host joins when its "
+                    + "former Ceph clients are blocklisted: \(reason)"
             case .path(let path, let until):
-                "writes of this host's former lives may still land through \(path), which was not reached since this "
-                    + "daemon started; the host joins when it is reached"
-                    + (until.map { ", or at \($0) of this boot's clock (statefile.late-write-wait)" }
+                "writes from before this daemon started may still reach the statefile through \(path), which was "
+                    + "not reached since then; the host joins when that path works"
+                    + (until.map { ", or at \($0) after boot (statefile.late-write-wait)" }
                         ?? "; if that path is gone for good, set statefile.late-write-wait to the longest time for "
                         + "which the storage may hold a write back")
             }

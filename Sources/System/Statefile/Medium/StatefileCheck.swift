@@ -51,7 +51,7 @@ package enum StatefileProblem: Hashable, Sendable, CustomStringConvertible {
             "this filesystem refuses O_DIRECT: reads go through this host's page cache; on storage that several hosts "
                 + "mount, use one that allows it"
         case .slow(let longest, let deadline):
-            "the slowest request took \(longest), and the pool's I/O deadline is \(deadline): rounds will fail; "
+            "the slowest request took \(longest), and the pool's I/O deadline is \(deadline): requests will fail; "
                 + "choose a slower timing profile or a faster path"
         }
     }

@@ -78,7 +78,7 @@ package enum StatefileError: Error, Equatable, Sendable, CustomStringConvertible
             "statefile \(path): a former daemon process of this host is still there, or another daemon runs; nothing "
                 + "is opened before it is gone"
         case .closed(let path):
-            "statefile \(path): it is not open; it will be reopened before the next round"
+            "statefile \(path): it is not open; it will be reopened before the next access"
         }
     }
 

@@ -124,7 +124,7 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
                 + "remove what is not Holdfast's, and give the statefile a folder of its own"
         case .noOwnFile(let place, let folder):
             "statefile \(place): this run has no file of its own in \(folder) at the moment, so nothing was written; "
-                + "it is made at the next round"
+                + "it is made at the next access"
         case .closed(let place):
             "statefile \(place): the connection was given up; it will be reopened"
         }

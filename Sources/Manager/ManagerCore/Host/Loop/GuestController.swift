@@ -421,7 +421,7 @@ final class GuestController: LoopPart {
         }
         var barred = [liveset.own: "has lost the disk"]
         for (row, report) in reports where report.facts?.gaps?.storages.contains(disk) != false {
-            barred[row] = "may have lost it too"
+            barred[row] = "may have lost the disk too"
         }
         // A host that logs in to such storage reports a loss as an obstacle, which the plan heeds.
         for (row, report) in reports where needsLogin && report.hypervisor?.inspection.clientIP == nil {
@@ -466,7 +466,7 @@ final class GuestController: LoopPart {
             && listed(guests).contains { $0.guest.mayLeaveBeforeReset }
         let step = supervisor.resetStep(isUnproved: isUnproved, canMigrate: canMigrate, now: now)
         hypervisor.awaitsReset = step != nil
-        let why = "the end of a VM's writes cannot be proved"
+        let why = "a VM that had to stop may still have disk writes in flight"
         settle(
             .guestStorage,
             step.map { _ in
