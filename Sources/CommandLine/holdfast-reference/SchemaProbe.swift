@@ -11,7 +11,7 @@ final class SchemaProbe {
         if let scalar = Self.scalar(type) { return scalar.schema }
         let name = String(reflecting: type).split(separator: ".").dropFirst().joined(separator: ".")
         if definitions[name] == nil {
-            // It is listed before it is filled, because a type may hold itself.
+            // The schema is listed before it is filled, because a type may hold itself.
             let object = JSONSchema(type: "object")
             definitions[name] = object
             _ = try type.init(from: Reader(probe: self, object: object, name: name))

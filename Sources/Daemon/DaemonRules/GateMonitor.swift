@@ -12,7 +12,7 @@ package protocol GateBarriers: GatePort {
     var sealedAt: MonotonicInstant { get set }
     /// Whether this or a former run has put the filter on the ports.
     var isInPlace: Bool { get }
-    /// Puts the filter on each port that lacks it; false if a port that had it has lost it.
+    /// Puts the filter on each port that lacks it; false if a port has lost its filter.
     func cover() throws(GateObstacle) -> Bool
     func uncover()
     var hasSeal: Bool { get }
@@ -24,7 +24,8 @@ package protocol GateBarriers: GatePort {
 
 /// Puts a host's gate in place, watches it, and removes it when no peer relies on it ([GATE-1], [GATE-2]).
 ///
-/// The daemon and the simulator run it. It never moves the deadline: only the fence loop does that.
+/// The daemon and the simulator run this type. The monitor never moves the deadline: only the fence loop does
+/// that.
 package struct GateMonitor {
     /// Whether the gate is in force, as far as the monitor can publish; nil while that is unknown.
     package private(set) var holds: Bool?

@@ -3,7 +3,8 @@ package import PoolModel
 
 /// Tracks whether guests run here, from the manager's reports, the kernel and the permitted starts.
 ///
-/// It is pure. One source is enough for *running*. The manager and the kernel must agree on *none*.
+/// The ledger is a pure value. One source is enough for *running*. The manager and the kernel must agree on
+/// *none*.
 package struct GuestLedger: Equatable, Sendable {
     /// The manager's latest report; nil before the first.
     package private(set) var managerSays: Bool?
@@ -24,16 +25,16 @@ package struct GuestLedger: Equatable, Sendable {
     /// The manager's latest word that was not `unknown`: a VM does not start before its disks are examined.
     package private(set) var settledPassage = GatePassage.unknown
 
-    /// How long that word counts; the manager repeats it every 2 s.
+    /// How long the manager's report counts that no guest here is the pool's; the report repeats every 2 s.
     private static let wordLife = TimeSpan.seconds(6)
 
     /// Creates the ledger; set `mayHaveInherited` if this run resumes an incarnation of the same boot.
     package init(mayHaveInherited: Bool) { self.mayHaveInherited = mayHaveInherited }
 
-    /// The manager reports.
+    /// Records a report of the manager.
     ///
-    /// It reports *running* from before it asks for a permit, so *none* also says that no start is pending
-    /// ([ACT-1]).
+    /// The manager reports *running* from before it asks for a permit, so *none* also says that no start is
+    /// pending ([ACT-1]).
     package mutating func managerReported(
         running: Bool,
         hasOnlyOthers: Bool = false,

@@ -56,7 +56,7 @@ extension StackTool {
         }
         guard slot.phase != .left else { return }
         if rule == .stillCoordinator {
-            // This is no error code, in case systemd did not tell of a shutdown.
+            // Answer with success, in case systemd did not report a shutdown.
             throw StackReply(
                 .success,
                 "this host does not leave the pool, because it is still XAPI's coordinator"

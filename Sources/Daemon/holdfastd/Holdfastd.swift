@@ -32,7 +32,7 @@ struct Holdfastd: ParsableCommand {
     )
     var checkConfig = false
 
-    /// Only a daemon that ends asks for this (decision 0061).
+    /// Only a daemon that ends passes this flag (decision 0061).
     @Flag(help: .private)
     var feedWatchdog = false
 

@@ -1,7 +1,7 @@
 /// A cursor that writes little-endian fields into bytes lent to it.
 ///
-/// It holds only a position, so it can be used alongside a `MutableSpan`. Buffers are sized before anything
-/// is written, so writing past the end is a bug and traps. The writer never allocates.
+/// The cursor holds only a position, so it can be used alongside a `MutableSpan`. Buffers are sized before
+/// anything is written, so writing past the end is a bug and traps. The writer never allocates.
 public struct ByteWriter: BitwiseCopyable, Sendable {
     /// Where the next field goes.
     public private(set) var offset: Int

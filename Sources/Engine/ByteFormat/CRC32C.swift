@@ -1,8 +1,8 @@
 /// The CRC-32C checksum (Castagnoli polynomial, reflected 0x82F63B78), as iSCSI and ext4 use it.
 ///
-/// It detects torn or corrupt records; the message code protects against forgery. It uses slicing-by-16: each
-/// step processes sixteen bytes with sixteen tables. The tables (16 KiB) are built once per process, on first
-/// use. Computing a checksum does not allocate.
+/// The checksum detects torn or corrupt records; the message code protects against forgery. The computation
+/// uses slicing-by-16: each step processes sixteen bytes with sixteen tables. The tables (16 KiB) are built
+/// once per process, on first use. Computing a checksum does not allocate.
 public struct CRC32C: BitwiseCopyable, Sendable {
     private var state: UInt32 = .max
 

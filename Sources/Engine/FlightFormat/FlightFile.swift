@@ -19,7 +19,7 @@ public struct FlightHead: Sendable, Equatable {
     public var hostNames: [String]
     /// The version of Holdfast that made the recording.
     public var product: String
-    /// CLOCK_REALTIME when it was saved, in nanoseconds since 1970, for display only.
+    /// CLOCK_REALTIME when the recording was saved, in nanoseconds since 1970, for display only.
     public var savedAtUnixNanoseconds: Int64
     /// The boot clock at the same time.
     public var savedAt: MonotonicInstant

@@ -6,7 +6,7 @@ import PoolModel
 public struct PlayedStep: Sendable {
     /// Whether the replaying engine made the same decision as the recorded one.
     public enum Verdict: Sendable, Equatable {
-        /// The same orders, in the same order.
+        /// The replay gave the recorded orders, in the recorded sequence.
         case same
         /// Different orders, because the version differs or the recording was changed.
         case different

@@ -3,7 +3,7 @@ import PoolModel
 
 /// A hash of one step's orders; equal hashes mean that two engines made the same decision.
 ///
-/// It is the `StateCoder.hash` of the words of `Orders.takeOut(in:)`.
+/// The value is the `StateCoder.hash` of the words of `Orders.takeOut(in:)`.
 public struct OrderHash: Sendable {
     private var words: StateCoder
 

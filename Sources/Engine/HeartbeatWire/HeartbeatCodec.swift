@@ -186,7 +186,7 @@ public struct HeartbeatCodec: BitwiseCopyable, Sendable {
     }
 
     private var viewFlag: UInt8 { 32 }
-    /// It is in the byte of the phase.
+    /// The flag of an isolated host, which shares a byte with the phase.
     private var isolatedBit: UInt8 { 128 }
 
     @inline(__always)

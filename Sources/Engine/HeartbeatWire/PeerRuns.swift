@@ -103,8 +103,8 @@ struct PeerRuns: BitwiseCopyable, Sendable {
 
     /// The table index for a new run.
     ///
-    /// It prefers an unused entry, then the oldest retired run, then the oldest provisional run. One of these
-    /// always exists, because at most one run is confirmed.
+    /// The choice prefers an unused entry, then the oldest retired run, then the oldest provisional run. One
+    /// of these always exists, because at most one run is confirmed.
     private func place() -> Int {
         var best = 0
         var bestRank = UInt64.max

@@ -1,7 +1,7 @@
 /// Why a datagram was dropped; each cause has a counter.
 ///
-/// The cases are in the order of the verifier's checks. Those before `wrongCode` cost a few comparisons, so a
-/// flood of garbage is cheap. Those after it apply to datagrams that a holder of the pool key made.
+/// The cases are in the order of the verifier's checks. The checks before `wrongCode` cost a few comparisons,
+/// so a flood of garbage is cheap. The later checks apply to datagrams that a holder of the pool key made.
 public enum RejectionCause: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     /// Shorter than any heartbeat.
     case tooShort = 0
@@ -41,7 +41,7 @@ public enum RejectionCause: UInt8, BitwiseCopyable, Sendable, CaseIterable {
 public struct HeartbeatCounters: BitwiseCopyable, Sendable {
     /// Handed to the engine.
     public internal(set) var accepted: UInt64 = 0
-    /// The same heartbeat again, within the last 64: the copies over the other networks.
+    /// Counts repeats of one of the last 64 heartbeats, such as the copies over the other networks.
     public internal(set) var duplicates: UInt64 = 0
     /// Accepted or duplicate heartbeats signed with the previous key, a sign that rotation is not complete.
     public internal(set) var underPreviousKey: UInt64 = 0

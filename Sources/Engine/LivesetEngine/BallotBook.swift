@@ -57,7 +57,7 @@ struct BallotBook: BitwiseCopyable {
 
     /// Prepares the write of `next`; nil when no sub-block may be used now.
     ///
-    /// It never uses the sub-block of the newest record, or one with a write that may still land.
+    /// The write never uses the sub-block of the newest record, or one with a write that may still land.
     mutating func prepare(_ next: BallotRecord, unsettled: UInt8, _ mutation: Mutation = Mutation())
         -> BallotWrite?
     {

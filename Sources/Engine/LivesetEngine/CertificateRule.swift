@@ -8,7 +8,7 @@ struct DepartureBook: Sendable {
     private let hostCount: Int
     var terms: [MonotonicInstant]
 
-    /// Not seen yet in an epoch that leaves B out.
+    /// Marks a host that was not yet seen in an epoch that leaves B out.
     private static let unseen = MonotonicInstant.distantFuture
 
     init(hostCount: Int) {

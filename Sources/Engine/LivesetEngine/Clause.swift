@@ -196,7 +196,7 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case fault8GaveWay
     /// The removal of a member that is known to be dead is proposed.
     case fault9Dead
-    /// The same view admits its new life.
+    /// The view that removes a dead member also admits that host's new life.
     case fault9Readmitted
     /// The removal of a host that fell silent after its notice is proposed.
     case fault10Silent
@@ -336,15 +336,16 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case join3Anew
     /// A disabled host that runs VMs comes back under its number.
     case join3Back
-    /// The pool did not wait for it, or its watchdog did not open: it stays disabled; its VMs keep running.
+    /// A host stays disabled, with its VMs running, because the pool did not wait or the watchdog did not
+    /// open.
     case join3StaysDisabled
-    /// It may not come back before its VMs are stopped.
+    /// A host may not come back before its VMs are stopped.
     case join3GuestsFromBefore
     /// A joiner waits for certificates of the last members.
     case join4NotCertified
     /// A member of the last view proposes the next one.
     case join4Formed
-    /// It lists a member that never armed as removed.
+    /// The forming view lists a member that never armed as removed.
     case join4FormedAround
     /// A member of the last view was certified by time.
     case join4Expired

@@ -23,7 +23,7 @@ package struct VictimLease: BitwiseCopyable {
 package struct VoucherState: BitwiseCopyable {
     /// The voucher's newest good round is younger than Ts.
     package var isStorageLive: Bool
-    /// Writes of its former lives can no longer land.
+    /// Writes of the voucher's former lives can no longer land.
     package var isQuarantineOver: Bool
     /// The voucher has adopted the view that leaves the victim out.
     package var hasAdoptedRemoval: Bool
@@ -71,11 +71,11 @@ package struct VoucherSlot: BitwiseCopyable {
 package struct CertifierMemory: BitwiseCopyable {
     /// When the certifier first saw the current version of the victim's slot.
     package var victimSeenAt: MonotonicInstant
-    /// That version of the victim's slot.
+    /// The version of the victim's slot that was first seen at `victimSeenAt`.
     package var victimContent: UInt64
     /// When the certifier first saw the current version of the voucher's slot.
     package var voucherSeenAt: MonotonicInstant
-    /// That version of the voucher's slot.
+    /// The version of the voucher's slot that was first seen at `voucherSeenAt`.
     package var voucherContent: UInt64
     /// The newest version of the voucher's slot that it saw.
     package var voucherSlot: VoucherSlot

@@ -24,7 +24,7 @@ extension Engine {
     /// The ballot record that the next round writes, if any.
     mutating func prepareBallot() -> BallotWrite? {
         round.stage = .idle
-        // A host that disarms during its ballot finishes it, or it would repeat its rounds without a pause.
+        // A host that disarms still finishes its ballot. Otherwise its rounds would repeat without a pause.
         guard round.isQuarantineOver, round.hasSurveyed,
             life == .member || life == .joining || life == .disabled
                 || life == .unguarded && proposer.isWriting

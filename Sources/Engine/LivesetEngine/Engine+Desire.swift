@@ -5,7 +5,7 @@ struct Desire: BitwiseCopyable {
     var view: View
     /// The first host that the view removes or admits.
     var host: HostIndex?
-    /// Why that host leaves; nil for a join or another change.
+    /// Why `host` leaves; nil for a join or another change.
     var reason: RemovalReason?
     /// The members that stay: the lowest storage-live one among them proposes first.
     var staying: HostSet
@@ -147,7 +147,7 @@ extension Engine {
         }
     }
 
-    /// L; it is never shorter than the stall that the times allow for.
+    /// How long a host may lack one of its two channels (L); never less than the tolerated stall.
     var channelLimit: TimeSpan { max(settings.channelLimit, timing.grace) }
 
     /// How long a member may lack the storage that this host has ([FAULT-4]).
@@ -187,8 +187,8 @@ extension Engine {
 
     /// Whether `host` went unheard while this host lived without storage, and has not written since.
     ///
-    /// Watching its slot for G would only delay the recovery. Had it kept its storage, it would have removed
-    /// this host, or a peer would hear it.
+    /// Watching the slot of `host` for G would only delay the recovery. Had `host` kept its storage, it would
+    /// have removed this host, or a peer would hear it.
     private func wasLostInOutage(_ host: HostIndex, now: MonotonicInstant) -> Bool {
         round.outageEndedAt != .distantPast && peers[host.row].freshAt <= round.outageEndedAt
             && now - peers[host.row].heardAt >= timing.grace && adopted.restarting != host

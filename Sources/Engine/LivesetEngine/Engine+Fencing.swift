@@ -254,7 +254,8 @@ extension Engine {
 
     /// Keeps the host disabled because the pool did not wait for it or its watchdog did not open.
     ///
-    /// Its VMs keep running. No peer certifies it dead by time, because its slot always showed *disabled*.
+    /// The host's VMs keep running. No peer certifies the host dead by time, because its slot always showed
+    /// *disabled*.
     mutating func stayDisabled(into orders: inout Orders) {
         mark(.join3StaysDisabled)
         isLeaving = false

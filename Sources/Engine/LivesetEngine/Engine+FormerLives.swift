@@ -4,7 +4,8 @@ import PoolModel
 extension Engine {
     /// The status of the newest life that the statefile shows under this host's name.
     enum FormerLife: BitwiseCopyable, Equatable {
-        /// There was none, it left cleanly, or it was an earlier run of this boot that gave its number up.
+        /// No former life exists, or that life left cleanly or was an earlier run of this boot that gave its
+        /// number up.
         case over
         /// The former life's tombstone shows that it fenced itself.
         case fenced
@@ -12,7 +13,7 @@ extension Engine {
         case earlierBoot
         /// The former life may have run in this boot under an unknown number (decision 0008).
         case presentBoot
-        /// It is unknown which machine it ran on, and whether it is over.
+        /// Nothing shows on which machine the former life ran, or whether that life is over.
         case unknown
         /// The slot is unreadable too, so the life may have run in this boot or on another machine.
         case untraced
@@ -48,11 +49,11 @@ extension Engine {
         guard isOver(standing, former, now: now) else { return }
         round.isWanted = true
         if standing.mayBeElsewhere, !mutation.formerPromisesForgotten {
-            // That life may have made promises long after this run's start ([DEAD-1] (b) and (c)).
+            // The former life may have made promises long after this run's start ([DEAD-1] (b) and (c)).
             for host in others { peers[host.row].promisedAt = now }
         }
         if standing.mayBeElsewhere, !mutation.quarantineOnlyOnce {
-            // That life may have issued writes after this run's quarantine ended ([VIEW-3]).
+            // The former life may have issued writes after this run's quarantine ended ([VIEW-3]).
             (round.isQuarantineOver, round.hadGoodAfterQuarantine) = (false, false)
             round.restartsQuarantine = true
         }
@@ -66,7 +67,7 @@ extension Engine {
     /// How many numbers a run skips, at least, when it cannot prove that the earlier life was its own.
     private static let leastLeap: UInt32 = 1001
 
-    /// Whether the own file comes from such a run, which no view has admitted yet.
+    /// Whether the own file comes from a run that skipped numbers and that no view has admitted yet.
     ///
     /// That file proves nothing about the life in the view. Otherwise a clone would only have to restart.
     private var hasLeaptSinceLastView: Bool {
@@ -144,7 +145,7 @@ extension Engine {
         return former.phase == .fenced ? .fenced : .over
     }
 
-    /// Whether that life has been silent for as long as its status requires ([INC-2]).
+    /// Whether the former life has been silent for as long as its status requires ([INC-2]).
     private mutating func isOver(_ standing: FormerLife, _ former: Slot, now: MonotonicInstant) -> Bool {
         // For a life of this boot, the operator cannot override the wait for the watchdog.
         if isFormerLifeCleared && !standing.mayBeThisBoot { return true }
@@ -158,8 +159,8 @@ extension Engine {
             let allowance = known.restarting == own ? settings.restartAllowance : .zero
             span = timing.formerLifeWatch(watchdog: former.watchdog) + allowance
         case .presentBoot, .untraced:
-            // If that life armed a watchdog, it is now unfed and resets this host within D. If VMs are
-            // running, the pool was disabled and no watchdog was armed (decision 0039).
+            // If the former life armed a watchdog, the device is now unfed and resets this host within D. If
+            // VMs are running, the pool was disabled and no watchdog was armed (decision 0039).
             mark(.inc1Unreadable)
             watch.waitsForGuests = hasGuests && !mutation.guestsForgotten
             if watch.waitsForGuests { return false }
@@ -183,8 +184,8 @@ extension Engine {
 
     /// Whether the earlier life may hold a lease although its row does not change ([INC-2]).
     ///
-    /// It can live on vouches, or on [LEASE-A] while no member reaches the statefile. Only another member
-    /// that writes its slot, and does not hear that life, rules both out.
+    /// The earlier life can live on vouches, or on [LEASE-A] while no member reaches the statefile. Only
+    /// another member that writes its slot, and does not hear that life, rules both out.
     private func mayLiveWithoutStorage(_ former: Slot, _ newest: IncarnationNumber, now: MonotonicInstant)
         -> Bool
     {

@@ -4,7 +4,7 @@ import PoolModel
 extension Engine {
     /// Whether a host may run VMs under `number` without a watchdog, so that its silence proves nothing.
     ///
-    /// Its slot says so. An unreadable slot may have said so, unless the pool is active
+    /// The host's slot shows this state. An unreadable slot may have shown it, unless the pool is active
     /// (decision 0091).
     func mayRunGuestsUnarmed(_ host: HostIndex, _ number: IncarnationNumber) -> Bool {
         let isUnknown = known.state != .active && peers[host.row].verdict != .valid

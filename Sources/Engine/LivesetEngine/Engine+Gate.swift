@@ -152,7 +152,8 @@ extension Engine {
         orders.append(.permitIsolation(until: gate.permitUntil))
     }
 
-    /// Keeps the gate of an isolated host open while it is empty, for its other VMs and its statefile.
+    /// Keeps the gate of an isolated host open while the host runs no VM of the pool, for its other VMs and
+    /// its statefile.
     ///
     /// The lease is over by then, so no VM of the pool can start ([GATE-6]).
     mutating func keepGateOpen(now: MonotonicInstant, into orders: inout Orders) {

@@ -42,7 +42,7 @@ extension Engine {
 
     /// Whether `host` has no majority from the view on that its heartbeats, but not its slot, have shown.
     ///
-    /// It takes no more lease under an older view: a later run of it needs a good round first.
+    /// `host` takes no more lease under an older view: a later run of its daemon needs a good round first.
     private func hasLeftMajoritiesBehind(_ host: HostIndex, stopped: HostSet) -> Bool {
         let record = peers[host.row]
         guard record.newest.number == known.entries[host].number, record.heartbeatEpoch > record.slot.epoch

@@ -145,7 +145,8 @@ extension Engine {
 
     /// Whether peers may know a smaller D for this number than the current timing needs ([LEASE-G]).
     ///
-    /// It may be true if the former run left another W or none, until a good round publishes this run's D.
+    /// The result may be true if the former run left another W or none, until a good round publishes this
+    /// run's D.
     var isLargerDUnpublished: Bool {
         guard round.lastGood == .distantPast, !mutation.largerTimesAtOnce else { return false }
         return start.inheritedWatchdog != settings.timing.watchdog

@@ -86,7 +86,7 @@ extension Engine {
                 if !hasGuests {
                     take(incarnation.number.next, into: &orders)
                 } else if known.epoch == .zero, round.hasSurveyed, watchdog == .closed, !fence.isUnguarding {
-                    // Its VMs run unarmed, so it enters the first view as from a disabled pool ([JOIN-3]).
+                    // This host's VMs run unarmed, so it joins as from a disabled pool ([JOIN-3]).
                     life = .disabled
                 }
             }
@@ -114,7 +114,7 @@ extension Engine {
                 comeBack(now: now, into: &orders)
             }
         case .unguarded:
-            // Its echoes help the others only in their epoch.
+            // This host's echoes help its peers only if they carry the peers' epoch.
             if isIn, known.epoch > adopted.epoch { adopt(known, now: now, into: &orders) }
         case .surveying, .numbering, .holding, .renouncing, .departing, .gone, .fencing:
             break

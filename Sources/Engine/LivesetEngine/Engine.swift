@@ -129,7 +129,7 @@ public struct Engine: ~Copyable {
 
     /// The first slot sequence of a run ([INC-3]).
     ///
-    /// It exceeds every sequence of an earlier run of this boot, because no run writes 1024 slots per
+    /// The number exceeds every sequence of an earlier run of this boot, because no run writes 1024 slots per
     /// millisecond.
     static func firstSequence(at now: MonotonicInstant) -> UInt64 {
         UInt64(max(0, now.nanoseconds / 1_000_000)) << 10

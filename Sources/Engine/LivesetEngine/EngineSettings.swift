@@ -139,7 +139,7 @@ public enum OperatorRequest: BitwiseCopyable, Sendable, Equatable {
     case confirmOff(HostIndex)
     /// [DEAD-4]: fence agents confirmed that the life which the view `removedIn` removed is off.
     ///
-    /// It is refused for any other life, so it may arrive arbitrarily late.
+    /// The request is refused for any other life, so it may arrive arbitrarily late.
     case confirmRemovedOff(HostIndex, removedIn: Epoch)
     /// [DEAD-5]: the operator confirms that the host is dead.
     ///

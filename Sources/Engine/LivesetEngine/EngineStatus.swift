@@ -69,7 +69,7 @@ public struct PeerStatus: BitwiseCopyable, Sendable {
     public var lastWords = LastWords()
     /// The machine that wrote its slot.
     public var origin = SlotOrigin.unknown
-    /// The newest feature level that it supports; nil if it never wrote its slot.
+    /// The newest feature level that the peer supports; nil if it never wrote its slot.
     public var featureLevel: UInt16?
     /// The peer's version of Holdfast.
     public var release = Release.unknown
@@ -130,7 +130,7 @@ public struct EngineStatus: BitwiseCopyable, Sendable {
     public var mayRestart = false
     /// Peers may rely on this host's gate, so it must stay in place ([GATE-1]).
     public var mayBeGated = false
-    /// The end of its last lease, while it waits behind its gate ([GATE-2]).
+    /// The end of this host's last lease, while the host waits behind its gate ([GATE-2]).
     public var isolatedSince: MonotonicInstant?
     /// When the outage began that ended at `returnedAt`.
     public var cutOffAt = MonotonicInstant.distantPast

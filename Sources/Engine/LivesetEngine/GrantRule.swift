@@ -13,7 +13,7 @@ struct GrantRule {
         /// The host knows no view newer than its own, and has decided none that is not published and binds
         /// it.
         var hasNewestView: Bool
-        /// Writes of its former lives can no longer land ([VIEW-3]).
+        /// Writes of the giver's former lives can no longer land ([VIEW-3]).
         var isQuarantineOver: Bool
         /// This run itself completed a good round after the quarantine.
         var hadGoodAfterQuarantine: Bool

@@ -54,7 +54,7 @@ extension EngineStart: StateCodable {
 }
 
 extension WatchdogOutcome: StateCodable {
-    /// Codes whether it is open, then the read-back timeout.
+    /// Codes whether the watchdog is open, then the read-back timeout.
     public mutating func code(in coder: inout StateCoder) {
         var isOpen = false
         var timeout = TimeSpan.zero
@@ -69,7 +69,7 @@ extension WatchdogOutcome: StateCodable {
 }
 
 extension OperatorRequest: StateCodable {
-    /// Codes the request's number, its host and its configuration; what it does not have is 0.
+    /// Codes the request's number, host and configuration; a missing part is 0.
     ///
     /// An epoch shares the first word with the number, so that all requests keep the same width.
     public mutating func code(in coder: inout StateCoder) {

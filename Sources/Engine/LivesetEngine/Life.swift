@@ -18,7 +18,8 @@ enum Life: UInt8, BitwiseCopyable, Equatable {
     case resuming
     /// Has adopted a view.
     case member
-    /// Removed at its own request: it records *spent*, writes the tombstone, then disarms ([LEAVE-1]).
+    /// The host was removed at its own request, and records *spent*, writes the tombstone, then disarms
+    /// ([LEAVE-1]).
     case departing
     /// The host has left and disarmed.
     case gone
@@ -36,7 +37,7 @@ extension Life {
 
     /// Whether the host runs statefile rounds.
     ///
-    /// It runs none after it has left, or while it writes a new number to its own file.
+    /// The host runs no round after it has left, or while it writes a new number to its own file.
     var doesRounds: Bool {
         switch self {
         case .gone, .numbering: false

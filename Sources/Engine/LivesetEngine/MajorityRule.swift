@@ -2,8 +2,8 @@ import PoolModel
 
 /// Decides whether a silent host may still live on as part of a majority ([LEASE-Q], [DEAD-1] (d)).
 ///
-/// That depends on the view that the host holds, which may be older than the one that removed it. So this
-/// type remembers the members of recent views.
+/// The answer depends on the view that the host holds, which may be older than the view that removed the
+/// host. So this type remembers the members of recent views.
 struct MajorityRule: BitwiseCopyable {
     /// Both are indexed by the epoch, modulo their length.
     private var epochs = InlineArray<8, Epoch>(repeating: .zero)
@@ -50,7 +50,7 @@ struct MajorityRule: BitwiseCopyable {
 
     /// Whether the life of `host` that `newest` names can find a majority without the hosts in `stopped`.
     ///
-    /// `slot` is the newest valid one of `host`. That life holds the view that its slot shows, or a later
+    /// `slot` is the newest valid slot of `host`. That life holds the view that its slot shows, or a later
     /// one.
     func mayHaveMajority(
         _ host: HostIndex,

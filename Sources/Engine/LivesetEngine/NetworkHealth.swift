@@ -2,9 +2,9 @@ import PoolModel
 
 /// netOK: whether this host's links are healthy (section 6, [FAULT-3]).
 ///
-/// It turns false as soon as a carrier or ping target fails. It turns true only after they have been up for 2
-/// Tn + 2h without a break. A reconnected cable therefore never decides a partition before a heartbeat has
-/// crossed it.
+/// netOK turns false as soon as a carrier or ping target fails. It turns true only after all carriers and
+/// targets have been up for 2 Tn + 2h without a break. A reconnected cable therefore never decides a
+/// partition before a heartbeat has crossed it.
 struct NetworkHealth: BitwiseCopyable {
     private var isUp = true
     private var upSince: MonotonicInstant

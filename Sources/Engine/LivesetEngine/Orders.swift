@@ -178,8 +178,8 @@ public struct FenceFigures: BitwiseCopyable, Sendable, Equatable {
 
 /// The buffer that one step of the engine fills.
 ///
-/// It is created once and reused without allocating. Heartbeat and round are stored outside the list, because
-/// they are large and a step has at most one of each.
+/// The buffer is created once and reused without allocating. Heartbeat and round are stored outside the list,
+/// because they are large and a step has at most one of each.
 public struct Orders: Sendable {
     /// The orders of this step, in the order in which they are to be carried out.
     public private(set) var list: [Order]

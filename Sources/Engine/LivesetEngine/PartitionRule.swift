@@ -12,7 +12,7 @@ enum PartitionVerdict: BitwiseCopyable, Equatable {
 
 /// Decides partitions and holds ([FAULT-2], [FAULT-3]).
 ///
-/// It watches the hear-graph of the storage-live members until the graph is settled.
+/// The rule watches the hear-graph of the storage-live members until the graph is settled.
 struct PartitionRule: BitwiseCopyable {
     /// A snapshot of the members.
     struct Picture: BitwiseCopyable {
@@ -187,8 +187,8 @@ struct PartitionRule: BitwiseCopyable {
 
     /// Whether the hear-graph is *settled* ([FAULT-2]).
     ///
-    /// It must be unchanged for Tn, every row must be newer than the last change, and the first loss must be
-    /// at least Tn old. The wait ends after 3 Tn in any case.
+    /// The graph must be unchanged for Tn, every row must be newer than the last change, and the first loss
+    /// must be at least Tn old. The wait ends after 3 Tn in any case.
     private mutating func isSettled(_ picture: Picture, timing: Timing, now: MonotonicInstant) -> Bool {
         var hash: UInt64 = 0xcbf2_9ce4_8422_2325
         func mix(_ word: UInt64) { hash = (hash ^ word) &* 0x9e37_79b9_7f4a_7c15; hash ^= hash >> 29 }

@@ -84,7 +84,7 @@ struct PeerRecord: BitwiseCopyable {
     var tombstone = Incarnation.none
     /// The number under which it published *unguarded*; [DEAD-1] never certifies that number.
     var unguarded = IncarnationNumber.none
-    /// When that was last seen; `distantPast` if only the own file says so.
+    /// When the phase *unguarded* was last seen; `distantPast` if only the own file says so.
     var unguardedSeenAt = MonotonicInstant.distantPast
     /// The peer has confirmed the emergency disable of this host ([LEAVE-4]).
     var hasConfirmedUnguarded = false
@@ -239,9 +239,10 @@ struct PeerRecord: BitwiseCopyable {
 
     /// Checks whether the newest life proves that the earlier ones are over ([DEAD-3]).
     ///
-    /// It does if it watched for them before it took its number ([INC-2]) and this host has heard none of
-    /// them since. If its slot does not say so, the earlier lives count as over at `unprovedEnd`. In both
-    /// cases it must have written its slot after the last sign of an earlier life.
+    /// The proof holds if the newest life watched for earlier lives before it took its number ([INC-2]) and
+    /// this host has heard none of them since. If the peer's slot does not say so, the earlier lives count as
+    /// over at `unprovedEnd`. In both cases the newest life must have written its slot after the last sign of
+    /// an earlier life.
     mutating func judgeEarlierLives(at now: MonotonicInstant, _ timing: Timing, unprovedEnd: MonotonicInstant)
     {
         guard onlyLife < newest.number, verdict == .valid, slot.incarnation.number == newest.number else {

@@ -2,7 +2,7 @@ import PoolModel
 
 /// This host's stage in deciding the next view ([VIEW-1], [VIEW-2], [VIEW-2a]).
 enum BallotStage: UInt8, BitwiseCopyable {
-    /// Not balloting.
+    /// The host runs no ballot.
     case idle
     /// The slot shows the ballot flag, but the write is not acknowledged yet.
     case flagging

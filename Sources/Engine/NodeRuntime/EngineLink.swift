@@ -42,7 +42,7 @@ public struct EngineLoopStatistics: BitwiseCopyable, Sendable {
 ///
 /// Reading any of it never makes the engine thread wait.
 public final class EngineLink: Sendable {
-    // These are not in an array, because each element access would cost a retain on every turn.
+    // The inboxes are not in an array, because each element access would cost a retain on every turn.
     private let bridgeInbox = Ring<EngineInput>(capacity: 64)
     private let persisterInbox = Ring<EngineInput>(capacity: 64)
     private let stopperInbox = Ring<EngineInput>(capacity: 64)

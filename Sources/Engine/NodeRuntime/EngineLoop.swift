@@ -9,9 +9,9 @@ public import PoolModel
 /// datagrams, and a tick if one is due. The clock is read *after* each piece of evidence is received
 /// ([TIME-4]). Excess input waits for the next turn. The loop never catches up on missed ticks.
 ///
-/// Its own thread, or a simulator, calls `begin()` once and then `turn()` repeatedly. Between turns it sleeps
-/// until the returned instant, a wake or a readable socket. A turn is a series of acts. A simulator may call
-/// `act()` directly and pause the thread between acts. No turn blocks or allocates.
+/// The loop's thread, or a simulator, calls `begin()` once and then `turn()` repeatedly. Between turns the
+/// caller sleeps until the returned instant, a wake or a readable socket. A turn is a series of acts. A
+/// simulator may call `act()` directly and pause the thread between acts. No turn blocks or allocates.
 public struct EngineLoop<
     Clock: HostClock & ~Copyable,
     Transport: HeartbeatTransport & ~Copyable,

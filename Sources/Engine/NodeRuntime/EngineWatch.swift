@@ -17,7 +17,7 @@ public struct HostLoss: BitwiseCopyable, Sendable {
     public var certifiedAt = MonotonicInstant.distantFuture
     /// The host's next life was heard in the same boot: it has withdrawn, and was never off ([LEAVE-5]).
     public var hasStayedUp = false
-    /// Why the view left it out; nil if its next life has taken its place.
+    /// Why the view left the host out; nil if the host's next life has replaced the lost life.
     public var removal: RemovalReason?
     /// Why the host has fenced itself, if one of its last heartbeats said so.
     public var fence: SelfFenceReason?
@@ -53,7 +53,7 @@ public struct EngineFigures: BitwiseCopyable, Sendable {
 
 /// Derives `EngineFigures` from the heartbeats and orders that pass the engine loop.
 ///
-/// It reads no clock and does not allocate.
+/// This type reads no clock and does not allocate.
 struct EngineWatch {
     private struct Silence: BitwiseCopyable {
         var lastSignAt: MonotonicInstant
@@ -61,7 +61,7 @@ struct EngineWatch {
     }
     private struct Peer: BitwiseCopyable {
         var heardAs = Incarnation.none
-        /// When that life and run was first heard.
+        /// When the incarnation `heardAs` was first heard.
         var heardSince = MonotonicInstant.distantFuture
         var unheard: Silence?
         var stale: Silence?
@@ -71,7 +71,8 @@ struct EngineWatch {
         var outlived = IncarnationNumber.none
         /// The peer's newest life that has said that it fences itself.
         var fence: (number: IncarnationNumber, reason: SelfFenceReason, at: MonotonicInstant)?
-        /// By network: its newest sequence, and which of its last 64 heartbeats came after a gap.
+        /// For each network, the peer's newest sequence, and which of the last 64 heartbeats came after a
+        /// gap.
         var arrivals = InlineArray<4, (sequence: UInt64, gaps: UInt64)>(repeating: (0, 0))
     }
 

@@ -14,12 +14,12 @@ public import PoolModel
 /// `Order.fire`, or if it notices the expiry more than W late, which means that the host slept. It calls
 /// reboot(2) only if no watchdog is open or the watchdog's reset is overdue (decision 0020).
 ///
-/// With a gate, the loop also stores each lease in it. After the lease it feeds only while the engine permits
-/// that and a fresh check shows that nothing can leave the host ([GATE-2]).
+/// If the host has a gate, the loop also stores each lease there. After the lease the loop feeds only while
+/// the engine permits that and a fresh check shows that nothing can leave the host ([GATE-2]).
 ///
-/// Its own thread, or a simulator, calls `turn()` repeatedly and sleeps until the returned instant or a wake.
-/// A simulator may call the two halves, `look()` and `act()`, and pause between them. Nothing here allocates,
-/// locks, logs or calls the engine.
+/// The loop's thread, or a simulator, calls `turn()` repeatedly and sleeps until the returned instant or a
+/// wake. A simulator may call the two halves, `look()` and `act()`, and pause between them. Nothing here
+/// allocates, locks, logs or calls the engine.
 public struct FenceLoop<
     Clock: HostClock & ~Copyable,
     Watchdog: WatchdogPort & ~Copyable,

@@ -5,7 +5,8 @@ public import PoolModel
 
 /// Records the engine's inputs and their times, so that another engine can replay them.
 ///
-/// It also records a hash of each step's orders, which shows whether the replay makes the same decisions.
+/// The recorder also records a hash of each step's orders, which shows whether the replay makes the same
+/// decisions.
 ///
 /// The engine loop owns the recorder. A step is recorded *before* it runs, so after a trap the recording ends
 /// with the step that trapped. When a segment is full or is being read, a new one begins with a checkpoint of

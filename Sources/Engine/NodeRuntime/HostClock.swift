@@ -2,7 +2,7 @@ public import PoolModel
 
 /// The host's boot clock, as the loops read it.
 ///
-/// A loop reads it only after it has received its evidence ([TIME-4]). Reading does not block or allocate.
+/// A loop reads the clock only after receiving its evidence ([TIME-4]). Reading does not block or allocate.
 public protocol HostClock: ~Copyable {
     /// The current instant; never earlier than one given before.
     func now() -> MonotonicInstant

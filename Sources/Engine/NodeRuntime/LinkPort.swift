@@ -13,7 +13,7 @@ public final class SharedLinkState: Sendable {
     fileprivate static let (isKnown, allUp, allDown): (UInt8, UInt8, UInt8) = (1, 2, 4)
     fileprivate let bits = Atomic<UInt8>(0)
 
-    /// Creates it; nothing is known yet.
+    /// Creates a state in which nothing is known yet.
     public init() {}
 
     /// Shows whether every network has a carrier, and whether every network has lost it.

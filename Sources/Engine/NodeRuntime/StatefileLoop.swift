@@ -4,7 +4,8 @@ public import StatefileLayout
 
 /// Runs statefile rounds by executing each step of a `StatefileRound` on a blocking port.
 ///
-/// It needs its own thread, because `perform` blocks as long as the port does. It does not allocate.
+/// The loop needs its own thread, because `perform` blocks as long as the port does. The loop does not
+/// allocate.
 public struct StatefileLoop<
     Clock: HostClock & ~Copyable,
     Port: StatefilePort & ~Copyable,

@@ -47,7 +47,7 @@ public enum StatefileStep: BitwiseCopyable, Hashable, Sendable {
 
 /// The state machine of a round, which decides what to write and read, and in which order.
 ///
-/// Its driver performs the I/O. `StatefileLoop` uses a blocking port; a simulator may delay each answer.
+/// The caller performs the I/O. `StatefileLoop` uses a blocking port; a simulator may delay each answer.
 /// Every I/O is timestamped *before* it is issued ([TIME-2]). A failed step does not end the round. After the
 /// I/O deadline, the remaining steps are skipped. They count as failed, because a write that was never issued
 /// cannot land. The engine, not this type, checks that the slot reads back as written.

@@ -35,7 +35,7 @@ public struct Echo: BitwiseCopyable, Hashable, Sendable {
 
 /// The network's sign of life: one datagram to every peer over every network (section 11).
 public struct Heartbeat: BitwiseCopyable, Equatable, Sendable {
-    /// Who sends it.
+    /// The host that sends the heartbeat.
     public var sender: HostIndex
     /// The life that sends it.
     public var incarnation: Incarnation

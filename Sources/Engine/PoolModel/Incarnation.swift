@@ -34,7 +34,7 @@ public struct BootID: BitwiseCopyable, Hashable, Sendable {
     /// No boot: the slot was never written.
     public static let none = BootID(0)
 
-    /// As /proc/sys/kernel/random/boot_id writes it.
+    /// The boot id as /proc/sys/kernel/random/boot_id writes it.
     public var uuid: String { UUIDText.of(rawValue) }
 }
 

@@ -161,7 +161,7 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
     public var grace: TimeSpan
     /// W of this host.
     public var watchdog: TimeSpan
-    /// The instance it is balloting in; `.zero` when none ([VIEW-1]).
+    /// The instance in which the slot's owner runs a ballot; `.zero` when none ([VIEW-1]).
     public var ballotInstance: Epoch
     /// The physical links below a heartbeat interface are up, and the ping target answers (section 6).
     public var netOK: Bool

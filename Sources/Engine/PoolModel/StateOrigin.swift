@@ -9,11 +9,11 @@ public struct StateOrigin: Sendable {
     public enum Series: Int, CaseIterable, Sendable {
         /// Rounds of the statefile that its engine started.
         case rounds
-        /// Slots that it wrote.
+        /// Slots that the host wrote.
         case slots
         /// Ballot records that it wrote.
         case ballots
-        /// Heartbeats that its present run sent.
+        /// Heartbeats that the host's present run sent.
         case heartbeats
     }
 

@@ -83,9 +83,9 @@ public struct MonotonicInstant: BitwiseCopyable, Hashable, Comparable, Sendable,
     /// Creates an instant from nanoseconds since boot.
     public init(nanoseconds: Int64) { self.nanoseconds = nanoseconds }
 
-    /// Before everything that ever happened on this host.
+    /// An instant before everything that ever happened on this host.
     public static let distantPast = MonotonicInstant(nanoseconds: .min / 4)
-    /// After everything that will ever happen on this host.
+    /// An instant after everything that will ever happen on this host.
     public static let distantFuture = MonotonicInstant(nanoseconds: .max / 2)
 
     /// Earlier first.

@@ -4,7 +4,7 @@ public enum TimingChoice: Hashable, Sendable {
     case conservative
     /// D about 21 s.
     case standard
-    /// For a quiet array and network: D is about 11 s.
+    /// The profile for a quiet array and network: D is about 11 s.
     case fast
     /// Derived from the longest storage stall that a host must survive.
     case storageStallTolerance(TimeSpan)
@@ -55,7 +55,7 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
 
     /// L, unless the operator sets another: how long a host may lack one of its two channels ([FAULT-2]).
     ///
-    /// It outlasts the 90 s for which slow LACP uses a dead link.
+    /// The limit outlasts the 90 s for which slow LACP uses a dead link.
     public static let standardChannelLimit = TimeSpan.seconds(100)
 
     /// A: how much longer the watchdog waits during a planned restart of the daemon ([RESTART-1]).

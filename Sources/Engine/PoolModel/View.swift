@@ -31,7 +31,7 @@ public enum PoolState: UInt8, BitwiseCopyable, Sendable {
 
 /// Why a view left a host out (section 6).
 public enum RemovalReason: UInt8, BitwiseCopyable, Sendable, CaseIterable {
-    /// Nobody heard it, its slot did not change, and nobody vouched for it ([FAULT-1]).
+    /// Nobody heard the host, its slot did not change, and nobody vouched for it ([FAULT-1]).
     case silent = 1
     /// The host was on the wrong side of a network partition ([FAULT-2], [FAULT-3]).
     case partitioned = 2
@@ -51,7 +51,7 @@ public enum RemovalReason: UInt8, BitwiseCopyable, Sendable, CaseIterable {
 public enum HostStanding: UInt8, BitwiseCopyable, Sendable {
     /// Not in the liveset, and none of its lives still needs a death certificate.
     case absent = 0
-    /// In the liveset.
+    /// The host is in the liveset.
     case member = 1
     /// Left out by this or an earlier view and not certified dead by that view's proposer.
     case removed = 2
@@ -69,9 +69,10 @@ public struct ViewEntry: BitwiseCopyable, Hashable, Sendable {
     public var removedIn: Epoch
     /// No host of the pool has this row ([CONF-1]).
     public var isVacant = false
-    /// That incarnation may run guests without a watchdog, so no time proves it dead ([LEAVE-4]).
+    /// The entry's incarnation may run guests without a watchdog, so no time proves it dead ([LEAVE-4]).
     public var isUnguarded = false
-    /// That incarnation closes a gate when its lease ends, and may get a lease again afterwards ([GATE-1]).
+    /// The entry's incarnation closes a gate when its lease ends, and may get a lease again afterwards
+    /// ([GATE-1]).
     public var isGated = false
 
     /// Creates the row from its fields.

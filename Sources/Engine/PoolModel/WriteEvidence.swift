@@ -46,7 +46,7 @@ public struct WriteEvidence: Hashable, Sendable {
     public var areThreadsGone = false
     /// Each of their files and devices has since answered a flush and a read, if only with an error.
     public var haveDisksAnswered = false
-    /// One of those answers was late, or an I/O error.
+    /// A disk's answer to the flush or the read was late, or an I/O error.
     public var hadDiskFault = false
     /// No socket that they may have left holds data.
     public var areSocketsEmpty = false

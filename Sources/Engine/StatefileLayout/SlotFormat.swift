@@ -42,7 +42,7 @@ public import PoolModel
 enum SlotFormat {
     /// The size of the optional fields after the rows.
     static let tailBytes = 10
-    /// Their first bytes, which tell them from an appendix.
+    /// The first bytes of the optional fields, which distinguish those fields from an appendix.
     static let tailMark: UInt32 = 0x7663_4648
 
     static func byteCount(hostCount: Int) -> Int { 368 + 12 * hostCount + RecordEnvelope.trailerBytes }

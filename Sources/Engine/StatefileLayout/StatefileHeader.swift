@@ -94,7 +94,7 @@ public enum HostTableError: Error, Hashable, CustomStringConvertible {
     case longName(String, byteCount: Int)
     /// A name with a space or a control character.
     case unprintableName(row: Int)
-    /// The same name twice.
+    /// Two hosts have the same name.
     case doubleName(String)
 
     /// The error message, including the remedy.

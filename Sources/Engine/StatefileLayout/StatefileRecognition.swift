@@ -118,7 +118,7 @@ extension StatefileHeader {
 
 /// Why a header cannot be used.
 public enum StatefileHeaderError: Error, BitwiseCopyable, Hashable, CustomStringConvertible {
-    /// It is not an intact, authentic header of this format.
+    /// The bytes are not an intact, authentic header of this format.
     case unreadable(RecordRejection)
     /// *Format* was interrupted.
     case unfinishedFormat

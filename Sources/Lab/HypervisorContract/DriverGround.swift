@@ -15,7 +15,7 @@ package protocol DriverGround: AnyObject {
 
 /// A guest that the contract needs.
 package enum SampleGuest: Hashable, Sendable {
-    /// Runs until it is asked to stop.
+    /// The guest runs until it is asked to stop.
     case runs
     /// No driver can start it.
     case impossible

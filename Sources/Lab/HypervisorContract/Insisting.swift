@@ -15,8 +15,8 @@ extension HypervisorDriver {
         }
     }
 
-    /// Tries until it succeeds, fails for good, or the guest runs; `between` is called after each try that
-    /// only needed time.
+    /// Tries until the call succeeds, fails for good, or the guest runs; `between` is called after each try
+    /// that only needed time.
     package func insist(
         on name: String,
         timeout: DriverTimeouts,

@@ -15,6 +15,6 @@ package enum DeviceControl {
 
 /// The error number of a device command that failed.
 package struct DeviceRefusal: Error, Equatable, Sendable {
-    /// As in errno.
+    /// The error's code, as in errno.
     package var errorNumber: Int32
 }

@@ -3,7 +3,7 @@ import Glibc
 
 /// The reply to one kernel request.
 ///
-/// It must be sent exactly once, at any later time.
+/// The reply must be sent exactly once, at any later time.
 @safe
 package final class FuseReply {
     private let request: fuse_req_t

@@ -2,8 +2,8 @@ import LabPlatform
 
 /// The main loop of a bench process: a helper that serves a host's hardware or disk as a FUSE volume.
 ///
-/// It reads one command per line and answers each with a `done ...` line. It may print `event ...` lines at
-/// any time. It exits when its input closes, so it never outlives the lab.
+/// The process reads one command per line and answers each with a `done ...` line. It may print `event ...`
+/// lines at any time. It exits when its input closes, so it never outlives the lab.
 struct Bench {
     struct Parts {
         let volume: FuseVolume

@@ -58,7 +58,7 @@ final class BenchProcess {
         return events
     }
 
-    /// Closes its input, which makes it unmount and exit.
+    /// Closes the process's input, which makes the process unmount and exit.
     func finish() {
         input.close()
     }

@@ -112,7 +112,7 @@ package struct EmulatedWatchdog: Sendable {
 
     /// Whether the watchdog fires now.
     ///
-    /// It then stops counting, because the host is being reset.
+    /// A watchdog that fires stops counting, because the host is being reset.
     package mutating func fires(at now: Int64) -> Bool {
         guard isArmed, let deadline, now >= deadline else { return false }
         isArmed = false

@@ -1,7 +1,7 @@
 /// The record that a lab guest writes to its disk: its name, host, boot id and a rising counter.
 package struct GuestRecord: Equatable, Sendable {
     package var vm: String
-    /// The host it says it runs on.
+    /// The host on which the guest says it runs.
     package var host: String
     /// The boot of that host.
     package var boot: String

@@ -3,8 +3,8 @@ package import LabPlatform
 
 /// The emulated hardware of one host: a watchdog card and a sysrq file.
 ///
-/// It runs in its own process and knows nothing about the daemon. It keeps counting while the host is frozen,
-/// and resets the host without help from other lab processes.
+/// The emulation runs in its own process and knows nothing about the daemon. It keeps counting while the host
+/// is frozen, and resets the host without help from other lab processes.
 package final class Hardware: FuseFiles {
     private var watchdog = EmulatedWatchdog()
     private let host: String
@@ -96,7 +96,7 @@ package final class Hardware: FuseFiles {
         return outcome
     }
 
-    /// Closing it disarms it only after a magic character.
+    /// Closing the watchdog disarms it only after a magic character.
     package func close(_ number: UInt64) {
         guard number == Number.watchdog else { return }
         // After a reset the card is already closed, so there is nothing to report.

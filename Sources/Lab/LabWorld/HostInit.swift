@@ -2,7 +2,7 @@ package import LabPlatform
 
 /// The first process of a host, which starts the daemon and the manager and restarts them when they exit.
 ///
-/// It is PID 1 of its own PID namespace, so reboot(2) there ends only this host. It refuses to
+/// This process is PID 1 of its own PID namespace, so reboot(2) there ends only this host. It refuses to
 /// start anything without that isolation.
 package struct HostInit {
     private let boot: HostBoot

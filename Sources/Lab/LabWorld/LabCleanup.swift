@@ -3,7 +3,7 @@ import LabPlatform
 
 /// Removes everything that a lab left on this machine, even after a crash.
 ///
-/// It is safe to repeat.
+/// The cleanup is safe to repeat.
 package enum LabCleanup {
     /// Removes a plan's mounts, namespaces and cgroups, but not its folder.
     static func remove(_ plan: LabPlan) {

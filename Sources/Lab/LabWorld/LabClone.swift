@@ -1,7 +1,7 @@
 /// A second host with the name of a lab host, as from a cloned disk, copied configuration or restored image.
 ///
-/// It starts with a copy of the original's configuration and state directory, and has a path to the storage.
-/// It has its own boot id, run directory, watchdog, cables and address.
+/// The clone starts with a copy of the original's configuration and state directory, and has a path to the
+/// storage. It has its own boot id, run directory, watchdog, cables and address.
 package struct LabClone: Codable, Equatable, Sendable {
     /// The clone has the original's hardware UUID, as happens with some boards and virtual hosts.
     package var sharesHardwareId: Bool
@@ -20,7 +20,7 @@ package struct LabClone: Codable, Equatable, Sendable {
 
     /// The clone's name in the lab and in the write logs.
     ///
-    /// Its own programs use the original's name.
+    /// The programs on the clone use the original's name.
     package static func name(of host: String) -> String { host + "-clone" }
 
     /// A file of a host as its clone needs it: with the clone's own addresses and cgroup.

@@ -3,8 +3,8 @@ package import LabPlatform
 
 /// One host's disk service: a process that serves the files shared by all hosts as a FUSE volume.
 ///
-/// It serves `statefile` and `guests/NAME.disk`. It logs the arrival and landing time of every guest write,
-/// so the checker does not have to trust the guest.
+/// The volume holds `statefile` and `guests/NAME.disk`. The service logs the arrival and landing time of
+/// every guest write, so the checker does not have to trust the guest.
 package final class LabDisk: FuseFiles {
     private struct Request {
         enum Work {

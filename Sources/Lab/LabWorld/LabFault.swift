@@ -180,7 +180,7 @@ package struct LabHostStatus: Codable, Sendable {
     /// The boot id of its present or last life.
     package var boot: String
     package var bootCount: Int
-    /// What ended its last life: `power-off`, `watchdog`, `sysrq`, ...
+    /// What ended the host's last life: `power-off`, `watchdog`, `sysrq`, ...
     package var lastEnd: String?
     /// The lab time of `lastEnd`.
     package var lastEndAt: Int64?

@@ -31,7 +31,7 @@ package struct LabPlan: Codable, Equatable, Sendable {
     package var id: String
     /// 2 to 64.
     package var hostCount = 3
-    /// From a reset to the start of the next boot.
+    /// The time from a reset to the start of the next boot.
     package var bootDelayMilliseconds = 1000
     /// How long after a reset in-flight writes may still land; zero drops them.
     package var lateWriteMilliseconds = 0
@@ -60,7 +60,7 @@ package struct LabPlan: Codable, Equatable, Sendable {
 
     /// The default folder of a lab.
     ///
-    /// It is short because socket paths have a length limit.
+    /// The path is short because socket paths have a length limit.
     package static func usualDirectory(id: String) -> String {
         "/run/holdfast-lab/\(id)"
     }

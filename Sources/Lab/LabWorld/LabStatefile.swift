@@ -2,7 +2,7 @@
 package enum LabStatefile: String, Codable, Sendable, CaseIterable {
     /// A file of the disk services, reached by each host over its own path.
     case file
-    /// The same file, through a loop device on each host.
+    /// The shared file, reached through a loop device on each host.
     case block
     /// A logical unit of a real tgtd with two portals, behind real cables.
     case iscsi
@@ -26,7 +26,7 @@ package enum LabStatefile: String, Codable, Sendable, CaseIterable {
 package enum ServerFault: String, Codable, Sendable, CaseIterable {
     /// The server is paused (SIGSTOP).
     ///
-    /// Its connections stay open.
+    /// The server's connections stay open.
     case stopped
     /// The server was killed, and with it every connection.
     case killed

@@ -55,7 +55,7 @@ package struct NetworkPlan: Sendable {
         "02:77:0\(link.number):00:00:\(host < 10 ? "0" : "")\(host)"
     }
 
-    /// For `ip -n SWITCH -batch -`: the bridges.
+    /// The commands for `ip -n SWITCH -batch -` that make the bridges.
     package var switchBatch: String {
         let bridges = LabLink.allCases.flatMap { link in
             [
@@ -69,7 +69,7 @@ package struct NetworkPlan: Sendable {
         return (["link set lo up"] + bridges).joined(separator: "\n") + "\n"
     }
 
-    /// For `ip -n SWITCH -batch -`: a host's cables; those that are pulled stay down.
+    /// The commands for `ip -n SWITCH -batch -` that make a host's cables; pulled cables stay down.
     package func cableBatch(_ host: Int, pulled: Set<LabLink>) -> String {
         LabLink.allCases.flatMap { link in
             [
@@ -80,7 +80,7 @@ package struct NetworkPlan: Sendable {
         }.joined(separator: "\n") + "\n"
     }
 
-    /// For `ip -n HOST -batch -`: the host's side.
+    /// The commands for `ip -n HOST -batch -` that set up the host's side.
     package func hostBatch(_ host: Int) -> String {
         let links = LabLink.allCases.flatMap { link in
             ["addr add \(added(host, on: link)) dev \(link.interface)", "link set \(link.interface) up"]

@@ -22,7 +22,7 @@ struct StorageNetwork: Sendable {
     /// The switch's end of a portal's cable.
     private func port(_ portal: Int) -> String { "portal\(portal)" }
 
-    /// For `ip -n SWITCH -batch -`: the server's cables.
+    /// The commands for `ip -n SWITCH -batch -` that make the server's cables.
     var cableBatch: String {
         StorageNetwork.portals.flatMap { number in
             [
@@ -33,7 +33,7 @@ struct StorageNetwork: Sendable {
         }.joined(separator: "\n") + "\n"
     }
 
-    /// For `ip -n SERVER -batch -`: the server's side.
+    /// The commands for `ip -n SERVER -batch -` that set up the server's side.
     var serverBatch: String {
         let links = StorageNetwork.portals.flatMap { number in
             ["addr add \(portal(number))/24 dev eth\(number)", "link set eth\(number) up"]

@@ -45,7 +45,7 @@ final class StorageServer {
         }
     }
 
-    /// Makes its disk, its namespace and its cables, and starts it.
+    /// Makes the server's disk, namespace and cables, and starts the server.
     init(plan: LabPlan, topology: Topology) throws(LabError) {
         self.plan = plan
         paths = LabPaths(root: plan.directory)
@@ -101,7 +101,7 @@ final class StorageServer {
         refused = hosts
     }
 
-    /// Fills its disk to the last block, or frees what filled it.
+    /// Fills the server's disk to the last block, or frees that space again.
     private func setFull(_ isFull: Bool) {
         let ballast = paths.serverDisk + "/ballast"
         guard isFull else {
@@ -157,8 +157,8 @@ final class StorageServer {
 
     /// Starts a program in the server's namespaces, after `preparation` in its mount namespace.
     ///
-    /// It runs with real-time priority if permitted, because load on this machine would not delay a real
-    /// array.
+    /// The program runs with real-time priority if permitted, because load on this machine would not delay a
+    /// real array.
     private func run(_ program: String, after preparation: String) throws(LabError) -> Int32 {
         let script = "\(preparation); rt=; chrt --rr 2 true && rt='chrt --rr 2'; exec $rt \(program)"
         var start = ProgramStart(
@@ -190,7 +190,7 @@ final class StorageServer {
     ///
     /// The LUN is created before logins are allowed.
     private func startTarget() throws(LabError) {
-        // Its control socket is in a folder of its own, so that several labs have one each.
+        // tgtd's control socket is in a folder of its own, so that several labs have one each.
         let pid = try run(
             "tgtd -f -C 0 --iscsi portal=0.0.0.0:3260",
             after: "mkdir -p /var/run/tgtd; mount -t tmpfs tgtd /var/run/tgtd"

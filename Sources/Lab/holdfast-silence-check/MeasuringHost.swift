@@ -7,7 +7,7 @@ struct MeasuringHost: ~Copyable {
     private struct Peer {
         var heardAt: MonotonicInstant
         var longestSilence = TimeSpan.zero
-        /// When that silence ended.
+        /// When the longest silence ended.
         var end: MonotonicInstant
     }
 

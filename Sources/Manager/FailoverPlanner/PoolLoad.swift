@@ -64,7 +64,7 @@ package struct PoolLoad: Hashable, Sendable {
     /// The VMs that have no host, largest first.
     package var homeless: [Int] { largestFirst { $0 == nil } }
 
-    /// The same VMs, with those in front that cannot go everywhere.
+    /// Reorders `list` so that the VMs that cannot run on every host come first.
     func restrictedFirst(_ list: [Int]) -> [Int] {
         func isFree(_ vm: Int) -> Bool { !bonds.binds(vm) && reach(of: vm) == alive }
         return list.allSatisfy(isFree) ? list : list.filter { !isFree($0) } + list.filter(isFree)
@@ -128,14 +128,14 @@ package struct PoolLoad: Hashable, Sendable {
         loads[host.row] = 0
     }
 
-    /// The same pool after these hosts failed at once.
+    /// A copy of the pool after `hosts` failed at once.
     func without(_ hosts: HostSet) -> PoolLoad {
         var left = self
         for host in hosts { left.fail(host) }
         return left
     }
 
-    /// The same pool without these VMs.
+    /// A copy of the pool without the named VMs.
     func without(_ names: Set<String>) -> PoolLoad {
         let kept = vms.indices.filter { !names.contains(vms[$0].name) }
         let left = kept.map { index in
@@ -146,7 +146,7 @@ package struct PoolLoad: Hashable, Sendable {
         return PoolLoad(alive: alive, free: free, vms: left, bonds: bonds.keeping(kept)).without(failed)
     }
 
-    /// The same pool with `memory` added to `host`.
+    /// A copy of the pool with `memory` added to `host`.
     func adding(_ memory: Int, to host: HostIndex) -> PoolLoad {
         var larger = self
         larger.free[host.row] += memory

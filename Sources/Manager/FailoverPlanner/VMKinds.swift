@@ -5,7 +5,7 @@ import PoolModel
 struct VMKinds: Hashable, Sendable {
     /// The VM indices, largest first; VMs of one kind are adjacent.
     let largestFirst: [Int]
-    /// The kind of each VM: those of one kind have one size, and can run on the same hosts.
+    /// The kind of each VM: VMs of one kind have the same size, and can run on the same hosts.
     let kinds: [Int]
     /// The sets of hosts on which VMs can run, each once.
     let reaches: [HostSet]

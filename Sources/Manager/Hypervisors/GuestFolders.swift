@@ -6,7 +6,7 @@ extension DriverSettings {
     package func prepare() throws(HypervisorError) {
         if let group = guestCgroup {
             let parent = group.split(separator: "/").dropLast().map { "/" + $0 }.joined()
-            // Create it only below a cgroup. Elsewhere it would be an ordinary directory.
+            // Create the group only below a cgroup. Elsewhere it would be an ordinary directory.
             if SmallFile.exists(parent + "/cgroup.procs"), !SmallFile.exists(group) {
                 try? Folder.make(group)
             }

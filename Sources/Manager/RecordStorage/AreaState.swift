@@ -17,7 +17,7 @@ struct AreaState {
     var copies = Array(repeating: Copy(), count: StatefileGeometry.poolCopies)
     /// The bytes that `payload` was made from.
     var source: [UInt8] = []
-    /// It has only the report.
+    /// The area's payload, reduced to the report.
     var payload: RecordPayload?
     /// Nil while the area is blank.
     var head: RecordHead?

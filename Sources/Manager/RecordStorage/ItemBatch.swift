@@ -35,7 +35,7 @@ struct ItemBatch {
         }
     }
 
-    /// The same items in batches of about `limitBytes`.
+    /// Splits the items into batches of about `limitBytes`.
     func split(limitBytes: Int, _ coding: any RecordCoding) -> [ItemBatch] {
         let count = min(bytes.count / limitBytes, items.count)
         guard count > 1 else { return items.isEmpty ? [] : [self] }

@@ -39,7 +39,7 @@ extension RecordAreas where Authenticator: ~Copyable {
 
     /// Writes the present content again in fewer pages; false if that is impossible.
     private func makeRoom() throws(RecordError) -> Bool {
-        // It would take back a head that may still land.
+        // Rewriting would take back a head that may still land.
         guard pinnedPages.isEmpty, var present = areas[own].payload, areas[own].head != nil
         else { return false }
         present.master = ownRecord.record

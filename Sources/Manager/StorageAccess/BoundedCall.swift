@@ -10,7 +10,7 @@ package enum BoundedCall {
 
     /// The result of `body`; nil if it takes longer than `limit`.
     ///
-    /// Its thread is then left behind.
+    /// The thread that runs `body` is then left behind.
     package static func within<Value: Sendable>(_ limit: TimeSpan, _ body: @escaping @Sendable () -> Value)
         -> Value?
     {

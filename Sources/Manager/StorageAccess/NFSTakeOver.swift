@@ -1,9 +1,9 @@
 /// The NFSv4.1 requests that make a server drop everything that a client holds (RFC 8881, 18.35 and 18.36).
 ///
-/// They say what the client would say after a reboot: its name with a new verifier. The server drops the old
-/// state when CREATE_SESSION confirms that. The last two requests remove the new, empty client again.
+/// The requests say what the client would say after a reboot: its name with a new verifier. The server drops
+/// the old state when CREATE_SESSION confirms that. The last two requests remove the new, empty client again.
 ///
-/// It only makes and reads bytes. libnfs speaks NFSv4.0, where servers refuse this.
+/// This type only makes and reads bytes. libnfs speaks NFSv4.0, where servers refuse this.
 package struct NFSTakeOver: Sendable {
     /// The operations, by their numbers on the wire.
     package enum Step: UInt32, Sendable {

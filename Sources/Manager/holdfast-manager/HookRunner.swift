@@ -30,7 +30,7 @@ final class HookRunner: Sendable {
         waker = try Waker()
     }
 
-    /// Starts its thread, which lives as long as the process.
+    /// Starts the runner's thread, which lives as long as the process.
     func start() throws(SystemError) {
         _ = try PlatformThread.start(name: "hf-hooks") {
             while true {

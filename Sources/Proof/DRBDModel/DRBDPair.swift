@@ -8,7 +8,7 @@ package struct DRBDPair: Hashable, Sendable {
         package var device = MirrorDevice()
         /// The fence handler succeeds.
         package var isPermitted = false
-        /// The truth: its volume has every acknowledged write.
+        /// Whether this side's volume really has every acknowledged write.
         package var hasAllWrites = true
         /// What the disk becomes when it is attached; nil without a volume.
         var stored: MirrorDevice.Disk?

@@ -11,7 +11,7 @@
                 .higherBallotIgnored, .adoptedUnpublished, .majorityIgnored,
             ] + ownership + mirror
 
-        /// Only the search is known to find these.
+        /// The mutants that only the search is known to find.
         package static let mirror = Mutant.allCases.filter { $0.rawValue.hasPrefix("mirror") }
 
         private static let ownership: [Mutant] = [

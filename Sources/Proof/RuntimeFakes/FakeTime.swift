@@ -30,6 +30,6 @@ public final class CountingWaker: LoopWaker {
     public init() {}
     /// Counts the call.
     public func wake() { wakes.add(1, ordering: .relaxed) }
-    /// How often it was called.
+    /// How often the waker was called.
     public var count: Int { wakes.load(ordering: .relaxed) }
 }

@@ -4,7 +4,8 @@ public import PoolModel
 
 /// The shared state of a fake watchdog and a fake trigger: recorded calls and configured faults.
 ///
-/// Like a real device, it counts as having reset the host if it is armed and not fed within its timeout.
+/// Like a real device, the fake counts as having reset the host if it is armed and not fed within its
+/// timeout.
 public final class FencingHardware {
     let time: FakeTime
     /// Whether the device is open.

@@ -3,7 +3,7 @@ public import PoolModel
 
 /// A network between simulated hosts.
 ///
-/// Its queues are bounded and preallocated, so sending a datagram allocates nothing.
+/// The queues are bounded and preallocated, so sending a datagram allocates nothing.
 public final class MemoryNetwork {
     /// How many networks there are.
     public let networkCount: Int

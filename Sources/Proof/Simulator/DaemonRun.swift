@@ -35,7 +35,7 @@ final class DaemonRun {
     var leaseSeen: MonotonicInstant?
     /// The latch reason that is already in the trace.
     var notedFence: SelfFenceReason?
-    /// It is frozen until another host writes a ballot record.
+    /// The daemon is frozen until another host writes a ballot record.
     var awaitsRival = false
 
     /// What the persister is writing.
@@ -46,7 +46,7 @@ final class DaemonRun {
     /// What the engine last heard about guests.
     var reportedGuests = (running: false, isEmpty: false)
     var gateMonitor = GateMonitor()
-    /// When its next turn is due, in nanoseconds of the world.
+    /// When the gate monitor's next turn is due, in nanoseconds of the world.
     var gateTurnAt: Int64 = 0
     /// What the monitor said last, and what the engine was told.
     var gateHolds: Bool?
@@ -165,7 +165,7 @@ struct StorageStanding: BitwiseCopyable, Sendable {
     var logins: UInt8 = 0
     /// The I/O that is in flight, in the world's pool.
     var current: Int?
-    /// When that I/O is given up, in simulated nanoseconds; 0 while no event is scheduled for that.
+    /// When the I/O in flight is given up, in simulated nanoseconds; 0 while no timeout is scheduled.
     var deadline: Int64 = 0
     /// A request was given up, and its session with it.
     var needsSession = false

@@ -34,7 +34,7 @@ struct FeatureLog {
     /// Short events since the last sample.
     var marked: Set<Feature> = []
     var sampled: [Feature] = []
-    /// In nanoseconds of the world.
+    /// When the next sample is due, in nanoseconds of the world.
     var nextSampleAt: Int64 = 0
 }
 

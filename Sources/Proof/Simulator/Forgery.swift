@@ -26,6 +26,6 @@ package enum WatchdogLateness: UInt8, CaseIterable, BitwiseCopyable, Sendable {
     case byChance
     /// Exactly at the timeout.
     case none
-    /// After the longest delay that the driver allows.
+    /// The watchdog fires after the longest delay that the driver allows.
     case full
 }

@@ -39,7 +39,7 @@ package struct Interruption: Sendable {
         case powerOff
         /// The host's storage path hangs; the host itself continues.
         case stallStorage
-        /// Its storage path hangs as soon as the next slot write is acknowledged: the reads after it fail.
+        /// The host's storage path hangs as soon as the next slot write is acknowledged: later reads fail.
         case stallAfterSlot
     }
 

@@ -6,7 +6,7 @@ struct StorageOperation: BitwiseCopyable, Sendable {
     enum Kind: UInt8, BitwiseCopyable, Sendable {
         case ballotWrite, slotWrite, slotRead, ballotRead
     }
-    /// Whose blocks it reads or writes.
+    /// The host whose blocks the operation reads or writes.
     var host: UInt8
     /// The machine that issued it: the host itself, or a clone of it.
     var machine: UInt8

@@ -18,8 +18,8 @@ struct SendBuffers: Sendable {
     private static let asking = TimeSpan.seconds(3)
     /// How long the kernel caches an unconfirmed address.
     ///
-    /// That is the remainder of 15 to 45 s since the last answer (0.5 to 1.5 times base_reachable_time), plus
-    /// 8 s of probing.
+    /// The time is the remainder of 15 to 45 s since the last answer (0.5 to 1.5 times base_reachable_time),
+    /// plus 8 s of probing.
     private static let knowing = TimeSpan.seconds(3)...TimeSpan.seconds(50)
 
     private let hostCount: Int

@@ -28,7 +28,7 @@ struct NextIO: BitwiseCopyable, Sendable {
 /// The watchdog device of a host: knows nothing of the daemon.
 struct SimulatedWatchdog: BitwiseCopyable, Sendable {
     var isArmed = false
-    /// W, as it was set.
+    /// The watchdog's timeout (W), as the daemon set it.
     var timeout = TimeSpan.zero
     /// When the watchdog times out, in simulated nanoseconds.
     var deadline: Int64 = 0
@@ -60,7 +60,7 @@ final class SimulatedHost {
     var watchdog = SimulatedWatchdog()
     /// Nil if this boot cannot have one.
     var gate: SimulatedGate?
-    /// What becomes of its I/O: the state of its cable, or a stall if it reaches no portal.
+    /// What becomes of the host's I/O: the state of its cable, or a stall if the host reaches no portal.
     var path = PathState.healthy
     var cable = PathState.healthy
     var portals = PortalState()

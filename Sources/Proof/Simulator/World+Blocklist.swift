@@ -47,7 +47,7 @@ extension World {
         }
         for twin in hosts + clones where twin.index == host.index {
             guard let other = twin.run?.storage.client, other.number < client.number else { continue }
-            // Its next write fails, and it goes on as a new client.
+            // The twin's next write fails, and it goes on as a new client.
             twin.run?.storage.client = nil
             twin.nextIO.failsWrite = true
         }

@@ -51,7 +51,7 @@ package final class World {
     /// How often each VM has begun to run.
     var vmRuns: [Int]
     var truth = VMTruths()
-    /// By path.
+    /// The mirrors by path.
     var mirrors: [String: SimulatedMirror] = [:]
     var explainedOrders: Set<LedgerKey> = []
     var finishedOrders: Set<StartOrderID> = []

@@ -25,7 +25,7 @@ package struct StorageManners: Sendable {
     package var blockBytes = 512
     /// Over how many portals a host reaches it: 1 to 4.
     package var portals = 1
-    /// It is RADOS: a run blocklists its predecessors instead of waiting for their writes.
+    /// The storage is RADOS: a run blocklists its predecessors instead of waiting for their writes.
     package var blocklists = false
     /// The kernel reaches it, as with a LUN or a mount, so a closed gate cuts it.
     package var isBehindKernel = false
@@ -63,11 +63,11 @@ package struct NetworkManners: Sendable {
 
 /// The behaviour of the simulated hosts.
 package struct HostManners: Sendable {
-    /// From reset or power to a running kernel and daemon.
+    /// The time from reset or power to a running kernel and daemon.
     package var bootTime = TimeSpan.seconds(2)...TimeSpan.seconds(6)
-    /// From a daemon's crash to its next start.
+    /// The time from a daemon's crash to its next start.
     package var daemonRestartTime = TimeSpan.seconds(0.1)...TimeSpan.seconds(0.5)
-    /// The same for a restart with the long watchdog ([RESTART-1]); nil for `daemonRestartTime`.
+    /// The daemon's downtime in a restart with the long watchdog ([RESTART-1]); nil for `daemonRestartTime`.
     package var plannedRestartTime: ClosedRange<TimeSpan>?
     /// In a world without managers, the hosts that never run a VM of the pool ([LEAVE-5]).
     package var empty = HostSet()

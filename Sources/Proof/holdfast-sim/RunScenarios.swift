@@ -43,7 +43,7 @@ struct RunScenarios: ParsableCommand {
         let holds: Bool
         let failures: [String]
         let simulatedSeconds: Double
-        /// With `--trace` only.
+        /// The run's decisions; set only with `--trace`.
         let decisions: [String]?
     }
 

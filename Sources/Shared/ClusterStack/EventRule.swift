@@ -53,7 +53,7 @@ package struct EventRule: Sendable {
         kept = Array((kept + events.map { ($0, status.takenAt) }).suffix(2 * HostIndex.limit))
         guard let master = status.view.master else { return [] }
         guard master != status.own else { return exchange(&kept, with: []) }
-        // Its slot is no proof: after a stall, a dead host's last write looks new.
+        // The master's slot is no proof: after a stall, a dead host's last write looks new.
         let heardAt = status.peers[master].lastHeartbeat ?? .distantPast
         kept.removeAll { heardAt > $0.at + EventRule.interval * 3 }
         return []

@@ -5,7 +5,7 @@ import Statefile
 
 /// This host's copies of the pool configuration: the one in use, and proposals that it has agreed to.
 ///
-/// They hold the pool's keys, so only root can read them. Every call blocks on the disk.
+/// The copies hold the pool's keys, so only root can read them. Every call blocks on the disk.
 package struct ConfigurationFolder: Sendable {
     private let directory: String
     private static let currentName = "configuration.json"

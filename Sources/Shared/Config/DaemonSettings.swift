@@ -8,7 +8,7 @@ package struct DaemonSettings: Sendable, Equatable {
     /// The group with read-only access to the daemon and the manager (systemd/sysusers.d).
     package static let lookers = "holdfast"
 
-    /// The file it was read from.
+    /// The file the settings were read from.
     package var file = ""
     package var host = HostSettings()
     /// `[pool]`: where this host's own key is; under XAPI, the pool's key.

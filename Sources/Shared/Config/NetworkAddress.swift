@@ -40,7 +40,7 @@ package struct NetworkAddress: Hashable, Sendable, CustomStringConvertible {
         zone = String(name)
     }
 
-    /// The same address with `port` as its zone.
+    /// A copy of the address with `port` as its zone.
     func behind(_ port: String?) -> NetworkAddress {
         var address = self
         address.zone = port

@@ -2,7 +2,7 @@ import MessageAuthentication
 
 /// The pool's keys from the key file: the secret that authenticates heartbeats and records.
 ///
-/// They are never logged; `description` hides them.
+/// The keys are never logged; `description` hides them.
 package struct PoolKeys: Sendable, Equatable, CustomStringConvertible {
     /// The key to sign with: 32 bytes.
     package let current: [UInt8]

@@ -118,7 +118,7 @@ struct XHAConfiguration {
         xapi.checkTimeout = seconds("XapiHealthCheckTimeout", 10)
         xapi.restartTimeout = seconds("XapiRestartTimeout", 30)
         xapi.restartAttempts = number(root, place + "XapiRestartAttempts", default: 1, in: 0...1000)
-        // These are only checked. Holdfast derives its own intervals and watchdog timeout from T.
+        // These parameters are only checked. Holdfast derives its own intervals and watchdog timeout from T.
         let unused = [
             "StateFileInterval", "HeartbeatWatchdogTimeout", "StateFileWatchdogTimeout",
             "XapiLicenseCheckTimeout",

@@ -150,7 +150,7 @@ package enum EventKind: String, Sendable, CaseIterable {
     case fenceAgentVerified = "fence-agent-verified"
     /// A critical condition has lasted that has no event of its own; the field CODE names it.
     case condition
-    /// That condition is over.
+    /// A condition that the event `condition` announced is over.
     case conditionEnded = "condition-ended"
 
     /// The journal's MESSAGE_ID: 32 hex digits.

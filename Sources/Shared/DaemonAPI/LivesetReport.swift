@@ -88,7 +88,7 @@ package struct FailedLife: Codable, Hashable, Sendable {
 /// A time in which a host had neither storage nor peers, in nanoseconds of its boot clock.
 package struct CutOff: Codable, Hashable, Sendable {
     package var sinceNanoseconds: Int64
-    /// Nil while it lasts.
+    /// When the cut-off ended; nil while it lasts.
     package var untilNanoseconds: Int64?
 
     package init(sinceNanoseconds: Int64, untilNanoseconds: Int64?) {

@@ -4,7 +4,7 @@ import PoolModel
 
 /// The files that connect scripts and daemon from `ha_start_daemon` until this host is disarmed.
 ///
-/// They are in /run, so a session never outlives its boot.
+/// The files are in /run, so a session never outlives its boot.
 package enum StackSession {
     package static let directory = "/run/holdfast/xapi"
     package static let socket = directory + "/socket"
@@ -19,7 +19,8 @@ package enum StackSession {
 
     private static let domains = OwnFile(directory: directory, name: "domains", kind: "holdfast-domains 1")
 
-    /// It outlives a restart of the daemon; if it is lost, no domain counts as recorded.
+    /// The record of domains, which outlives a restart of the daemon; without it, no domain counts as
+    /// recorded.
     package static var domainRecord: LockDomainRecord {
         get {
             let pairs = (try? domains.read()) ?? [:]

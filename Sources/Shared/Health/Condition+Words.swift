@@ -64,7 +64,7 @@ extension Condition {
         return ["\(own.text()).", kind.consequence, own.remedy].filter { !$0.isEmpty }.joined(separator: " ")
     }
 
-    /// The same condition, with the remedy for a pool below XAPI.
+    /// A copy of the condition, with the remedy for a pool below XAPI.
     var underXAPI: Condition {
         kind.xapiRemedy == nil ? self : Condition(code, subject, details.merging(["xapi": "true"]) { $1 })
     }

@@ -8,7 +8,8 @@ package struct ChangeNote: Codable, Equatable, Sendable {
     package var epoch = 0
     /// The id of the configuration that this host proposes.
     package var offer: UInt32?
-    /// This host's answer to each proposal: empty if it has stored it and can use it, else the reason.
+    /// This host's answer to each proposal: empty if the host has stored the proposal and can use it, else
+    /// the reason.
     package var answers: [UInt32: String] = [:]
     /// The proposals among those whose `ChangeRefusal` is temporary.
     package var temporary: Set<UInt32>?
@@ -83,7 +84,8 @@ package protocol ChangePort: AnyObject {
     /// Whether somebody has knocked here since the last call.
     func takeKnock() -> Bool
 
-    /// Stores a proposed configuration on this host's disk and tests it; call it until it has a result.
+    /// Stores a proposed configuration on this host's disk and tests it; repeat the call until there is a
+    /// result.
     func examine(_ configuration: PoolConfiguration, members: [String]) -> Examination
     /// Ends the tests of all proposals but these.
     func endExaminations(except ids: Set<UInt32>)

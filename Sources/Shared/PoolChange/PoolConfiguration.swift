@@ -78,7 +78,7 @@ package struct PoolConfiguration: Codable, Equatable, Sendable {
         rows.map { row in hosts.first { $0.row == row.row }?.name ?? "\(row)" }.joined(separator: ", ")
     }
 
-    /// Whether its rows are in range; nothing else may be used of a configuration in which they are not.
+    /// Whether the rows are in range; if they are not, no other part of the configuration may be used.
     package var isWellFormed: Bool {
         (1...HostIndex.limit).contains(room) && (1...room).contains(rowsUsed) && id != 0
             && hosts.allSatisfy { (0..<rowsUsed).contains($0.row) } && largestDNanoseconds > 0

@@ -1,6 +1,6 @@
 /// How to reach a Ceph cluster, and as whom.
 ///
-/// It may hold a key, so it reaches `holdfast-ceph` on standard input and is never logged.
+/// The login may hold a key, so it reaches `holdfast-ceph` on standard input and is never logged.
 package struct CephLogin: Codable, Hashable, Sendable {
     /// The cephx user, without `client.`.
     package var user: String

@@ -14,13 +14,13 @@ package struct CephStopQuestion: CephRequest {
 
     package struct Answer: Codable, Sendable {
         package var monitors: [Daemon] = []
-        /// Without those that are both down and out.
+        /// The OSDs, except those that are both down and out.
         package var osds: [Daemon] = []
         /// The states that placement groups are in, such as `active+clean`.
         package var groupStates: [String] = []
         /// `ceph osd ok-to-stop` has said no.
         package var isRefused = false
-        /// Why that command gave no verdict.
+        /// Why `ceph osd ok-to-stop` gave no verdict.
         package var notChecked: String?
 
         package init() {}

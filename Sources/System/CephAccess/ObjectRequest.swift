@@ -14,7 +14,7 @@ package struct ObjectRequest: BitwiseCopyable, Sendable {
         case write
         /// Fails unless the user may write and blocklist.
         case prove
-        /// Adds this client to its writer's list; the others on it become its predecessors.
+        /// Adds this client to its writer's list; the other listed clients become its predecessors.
         case register
         /// Has the predecessors blocklisted in the background; the answer is how many are left.
         case takeOver

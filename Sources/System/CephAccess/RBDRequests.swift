@@ -55,7 +55,7 @@ package struct RBDInspection: CephRequest {
     package var living: [String] = []
     /// The clients of emulators that are gone.
     ///
-    /// Those that still watch an image are blocklisted. The answer waits at most 5 s for that.
+    /// Clients that still watch an image are blocklisted. The answer waits at most 5 s for the blocklisting.
     package var ended: [String] = []
 
     package init(login: CephLogin, images: [RBDImage]) { (self.login, self.images) = (login, images) }

@@ -16,7 +16,7 @@ package struct Account: Sendable {
 
     /// Why this user could not use the file; nil if it could, or if this process may not ask as that user.
     ///
-    /// It may block. The corresponding C function is `faccessat2`.
+    /// The call may block. The corresponding C function is `faccessat2`.
     package func refusal(toUse path: String, _ use: Use) -> SystemError? {
         // The string lives during the call.
         let result = unsafe hf_access_as(user, group, path, use.rawValue)

@@ -5,7 +5,7 @@ import Synchronization
 
 /// The time since boot, including suspend, unaffected by time daemons.
 ///
-/// It is CLOCK_MONOTONIC_RAW plus the time spent in suspend. Time daemons slew CLOCK_MONOTONIC and
+/// The clock is CLOCK_MONOTONIC_RAW plus the time spent in suspend. Time daemons slew CLOCK_MONOTONIC and
 /// CLOCK_BOOTTIME, chrony by up to 83,333 ppm. A lease allows for only 500 ppm (timing.md, section 8).
 ///
 /// The corresponding C function is `clock_gettime`, in the vDSO: no system call, no allocation.

@@ -20,8 +20,7 @@ package enum PortState: UInt8, BitwiseCopyable, Sendable {
 /// is enough. Missing and unused ports are ignored.
 ///
 /// The kernel reports a lost carrier at once, so nothing is polled. Netlink belongs to this network
-/// namespace, whereas /sys/class/net may show another one. Its owner watches
-/// `descriptor`.
+/// namespace, whereas /sys/class/net may show another one. The monitor's owner watches `descriptor`.
 package struct CarrierMonitor: ~Copyable {
     private struct Port {
         var network: Int

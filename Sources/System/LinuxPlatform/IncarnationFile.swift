@@ -2,7 +2,7 @@ package import PoolModel
 
 /// The host, pool and machine for which an incarnation record is valid ([INC-2]).
 ///
-/// It reveals a copied disk, a restored backup or a changed host name.
+/// The binding reveals a copied disk, a restored backup or a changed host name.
 package struct IncarnationBinding: Hashable, Sendable {
     /// The host's name in the pool.
     package var host: String

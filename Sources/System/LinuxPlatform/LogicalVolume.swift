@@ -6,7 +6,7 @@ import Synchronization
 /// A host's device of a volume is missing or stale after another host has made, grown or moved the volume.
 /// Every call may block.
 package struct LogicalVolume: Hashable, Sendable {
-    /// As `lvchange` takes it: GROUP/VOLUME.
+    /// The volume's name as `lvchange` takes it: GROUP/VOLUME.
     package let name: String
     /// The volume's names in /dev, whether or not it is active.
     private let paths: [String]
@@ -76,7 +76,7 @@ package struct LogicalVolume: Hashable, Sendable {
     private static func all(age: TimeSpan) throws(ToolFailure) -> [LogicalVolume] {
         let (known, now) = (listed.withLock { $0 }, BootClock().now())
         guard now >= known.at + age else { return known.volumes }
-        // Without locks it also lists a shared group whose lockspace is not started.
+        // Without locks, lvs also lists a shared group whose lockspace is not started.
         let fields = "lv_full_name,lv_path,lv_dm_path,vg_uuid,lv_uuid,vg_shared"
         let text = try run([
             "lvs", "--readonly", "--shared", "--noheadings", "--separator", "|", "-o", fields,
@@ -86,7 +86,7 @@ package struct LogicalVolume: Hashable, Sendable {
         return volumes
     }
 
-    /// Activates it, and loads its present extents and size; neither step does the other's work.
+    /// Activates the volume, and loads its present extents and size; neither step does the other's work.
     package func makeCurrent() throws(ToolFailure) {
         // A migration needs the volume on two hosts. lvmlockd allows that only for some types of volumes.
         let isActive = isShared && (try? LogicalVolume.run(["lvchange", "-K", "-asy", name])) != nil
@@ -94,7 +94,7 @@ package struct LogicalVolume: Hashable, Sendable {
         try LogicalVolume.run(["lvchange", "--refresh", name])
     }
 
-    /// Removes its device from this host, and with it a lock of lvmlockd; it fails while the device is open.
+    /// Removes the volume's device and any lock of lvmlockd from this host; fails while the device is open.
     package func deactivate() throws(ToolFailure) { try LogicalVolume.run(["lvchange", "-an", name]) }
 
     @discardableResult

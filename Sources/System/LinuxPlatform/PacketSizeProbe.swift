@@ -17,7 +17,7 @@ package enum PacketSizeProbe {
 
     /// The MTU of an interface; nil if it does not exist.
     ///
-    /// It asks through a socket, because /sys/class/net may show another network namespace.
+    /// The call asks through a socket, because /sys/class/net may show another network namespace.
     package static func mtu(of interface: String) -> Int? {
         // Reads the name up to its 0.
         let mtu = unsafe hf_link_mtu(interface)

@@ -20,7 +20,7 @@ package enum SocketMark {
 package enum OwnHost {
     /// Whether the name or address leads to this host; nil if it cannot be resolved.
     ///
-    /// It may block.
+    /// The call may block.
     package static func isNamed(_ host: String) -> Bool? {
         let answer = unsafe ls_is_own_host(host)
         return answer < 0 ? nil : answer > 0

@@ -4,7 +4,7 @@ import PoolModel
 package enum SystemState {
     /// Whether the system shuts down or reboots; false without systemd.
     ///
-    /// It blocks for at most 3 s.
+    /// The query blocks for at most 3 s.
     package static var isStopping: Bool {
         let deadline = BootClock().now() + .seconds(3)
         let run = try? ProgramRun("/bin/systemctl", ["is-system-running"], deadline: deadline)

@@ -16,7 +16,7 @@ package struct WatchdogDriver: Sendable, Hashable {
     package let stretch: Double
     /// One sentence that an operator should read before relying on the driver.
     package let remark: String
-    /// Parameters of its module that keep it from resetting the host in time.
+    /// Parameters of the driver's module that keep the watchdog from resetting the host in time.
     let limits: [Limit]
 
     /// A module parameter that can prevent or delay the reset.

@@ -6,7 +6,7 @@ package enum WatchdogError: Error, Hashable, Sendable, CustomStringConvertible {
     case busy(path: String)
     /// The device does not answer as a watchdog does.
     case noWatchdog(SystemError)
-    /// Closing it would disarm it: no MAGICCLOSE, and *nowayout* is not set.
+    /// Closing the device would disarm the watchdog: no MAGICCLOSE, and *nowayout* is not set.
     case closingDisarms(path: String, identity: String)
     /// The device is the kernel's software watchdog, which the configuration does not allow.
     case softdogNotAllowed(path: String)

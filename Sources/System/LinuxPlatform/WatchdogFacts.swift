@@ -23,7 +23,7 @@ package struct WatchdogFacts: Hashable, Sendable {
     package var isSoftdog: Bool { identity == WatchdogDriver.softdog.identities.first }
     /// What is known of its driver; nil for one that Holdfast does not know.
     package var driver: WatchdogDriver? { WatchdogDriver.of(identity) }
-    /// What keeps it from resetting the host in time; nil if nothing is found.
+    /// What keeps the watchdog from resetting the host in time; nil if nothing is found.
     ///
     /// Call this only on an ordinary thread. It reads the kernel's log and modprobe's configuration.
     package func findLimit() -> WatchdogLimit? { driver?.limit() }

@@ -5,9 +5,9 @@ package import PoolModel
 /// A small process that feeds a watchdog which cannot be stopped (*nowayout*) while no daemon runs
 /// (decision 0061).
 ///
-/// Its standard input is the open device. Its standard output is a locked file that holds its PID. The lock
-/// is released however the process ends, so a daemon that gets the lock knows that no other process feeds.
-/// The daemon must know this before it joins, because a member's watchdog must expire with its lease
+/// The feeder's standard input is the open device. Its standard output is a locked file that holds its PID.
+/// The lock is released however the process ends, so a daemon that gets the lock knows that no other process
+/// feeds. The daemon must know this before it joins, because a member's watchdog must expire with its lease
 /// ([SAFE-4]).
 package struct WatchdogFeeder: Sendable {
     /// The lock file, in a directory that is emptied at boot.

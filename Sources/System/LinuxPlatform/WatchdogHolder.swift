@@ -63,7 +63,7 @@ package struct WatchdogHolder: Hashable, Sendable, CustomStringConvertible {
 
     /// Whether the process has one of the devices open.
     ///
-    /// It follows only links into /dev, so it never touches a file on a dead server.
+    /// The check follows only links into /dev, so it never touches a file on a dead server.
     private static func holds(_ process: Int32, _ devices: [FileStatus]) -> Bool {
         let folder = "/proc/\(process)/fd"
         for name in (try? Folder.names(in: folder)) ?? [] {

@@ -4,9 +4,9 @@ import CLinux
 package enum WholeFile {
     /// Creates or replaces the file `name` in `directory` with the concatenated `pieces`.
     ///
-    /// It writes a temporary file, syncs it, renames it and syncs the directory. If the write or the rename
-    /// fails, the old file remains and the temporary file is removed. It blocks as long as the file system
-    /// does.
+    /// The call writes a temporary file, syncs it, renames it and syncs the directory. If the write or the
+    /// rename fails, the old file remains and the temporary file is removed. The call blocks as long as the
+    /// file system does.
     package static func write(
         _ pieces: [[UInt8]],
         as name: String,
@@ -28,7 +28,8 @@ package enum WholeFile {
 
     /// Like `write`, but a file of up to one block needs no free space once it has been written.
     ///
-    /// It overwrites a spare file, and swaps the two. A file system that copies on write needs space anyway.
+    /// The call overwrites a spare file, and swaps the two. A file system that copies on write needs space
+    /// anyway.
     package static func swap(in bytes: [UInt8], as name: String, in directory: String) throws(SystemError) {
         let (path, spare) = (directory + "/" + name, directory + "/." + name + ".spare")
         try overwrite(spare, with: bytes)

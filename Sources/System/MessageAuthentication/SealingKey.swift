@@ -32,8 +32,9 @@ package struct SealingKey: Sendable {
 
     /// Signs `message` for the owner of `other`, or recomputes that owner's signature for this key.
     ///
-    /// It is the HMAC-SHA256 under the hash of the secret that the two keys share, cut to 96 bits, in hex
-    /// digits. Only the two can make it, so each knows that the other did. It is nil if `other` is invalid.
+    /// The signature is the HMAC-SHA256 under the hash of the secret that the two keys share, cut to 96 bits,
+    /// in hex digits. Only the two can make it, so each knows that the other did. The result is nil if
+    /// `other` is invalid.
     package func signature(of message: [UInt8], sharedWith other: [UInt8]) -> String? {
         guard let shared = secret(sharedWith: other),
             let key = PoolKey(HMACAuthenticator.hash(Array("holdfast signature".utf8) + shared))

@@ -5,7 +5,7 @@ package import LinuxPlatform
 ///
 /// Nothing here touches a mounted file system, so a dead server cannot block a caller.
 package struct MountTable: Sendable {
-    /// In the kernel's order.
+    /// The mounts, in the kernel's order.
     package private(set) var mounts: [Mount] = []
 
     /// Reads this process's table; `proc` is where procfs is mounted.

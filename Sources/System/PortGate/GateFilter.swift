@@ -33,7 +33,7 @@ package final class GateFilter: Sendable {
 
     /// Loads the program, unless this process has one.
     ///
-    /// It is closed until the next `open`.
+    /// The gate is closed until the next `open`.
     package func load() throws(SystemError) {
         guard !isLoaded else { return }
         var gate = unsafe hf_gate()

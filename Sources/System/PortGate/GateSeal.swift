@@ -4,16 +4,16 @@ import PoolModel
 
 /// The gate's second barrier: nftables chains that drop what the host sends or forwards ([GATE-2]).
 ///
-/// It depends on no port. Its chains drop by their policy, so they stay closed if their rules are flushed.
-/// The host's TCP learns that its peers are unreachable, as behind a pulled cable. So it does not back off
-/// (RFC 6069).
+/// The seal depends on no port. Its chains drop by their policy, so they stay closed if their rules are
+/// flushed. The host's TCP learns that its peers are unreachable, as behind a pulled cable. So TCP does not
+/// back off (RFC 6069).
 package enum GateSeal {
     /// `nft` is missing, or has refused.
     package struct Failure: Error, CustomStringConvertible { package let description: String }
 
     private static let table = "holdfast-gate"
     private static let program = "/usr/sbin/nft"
-    /// By the numbers of NFPROTO_INET and NFPROTO_BRIDGE.
+    /// The seal's chains, whose families are the numbers of NFPROTO_INET and NFPROTO_BRIDGE.
     private static let chains: [(family: Int32, name: String)] = [
         (1, "output"), (1, "forward"), (7, "forward"),
     ]
@@ -25,7 +25,7 @@ package enum GateSeal {
     package static var isWhole: Bool { chains.allSatisfy { unsafe hf_has_chain($0.family, table, $0.name) } }
     package static var hasRemains: Bool { chains.contains { unsafe hf_has_chain($0.family, table, $0.name) } }
 
-    /// Sets it in one transaction; with `isDryRun` the kernel only checks that it could.
+    /// Sets the seal in one transaction; with `isDryRun` the kernel only checks the rules.
     package static func set(sshPorts: [UInt16], isDryRun: Bool = false) throws(Failure) {
         let rules = """
             table inet \(table) {

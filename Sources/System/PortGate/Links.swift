@@ -54,7 +54,7 @@ package struct Links {
 
 /// An IP address of this host.
 package struct PortAddress {
-    /// As `SocketAddress.mapped`.
+    /// The address in the form of `SocketAddress.mapped`.
     package let bits: UInt128
     /// The address ends unless DHCP or a router renews it.
     package let isLeased: Bool

@@ -12,7 +12,7 @@ final class CephConnection: @unchecked Sendable {
     let login: CephLogin
     let handle: rados_t?
 
-    /// These override ceph.conf, which is written for guests.
+    /// These settings override ceph.conf, which is written for guests.
     private static let settings = [
         "admin_socket": "", "log_file": "", "log_to_stderr": "false", "err_to_stderr": "false",
         "ms_async_op_threads": "1", "client_mount_timeout": "10", "rados_mon_op_timeout": "10",

@@ -4,9 +4,10 @@ import LinuxPlatform
 import PoolModel
 import Synchronization
 
-/// Shuts out the clients that wrote a host's blocks before this one ([VIEW-3]).
+/// Shuts out the clients that wrote a host's blocks before this client ([VIEW-3]).
 ///
-/// That needs the monitors, and can take long. It has its own thread, so that rounds go on meanwhile.
+/// Blocklisting needs the monitors, and can take long. The work has its own thread, so that rounds go on
+/// meanwhile.
 final class Succession: Sendable {
     private struct Content {
         var predecessors: Set<String> = []
@@ -28,7 +29,7 @@ final class Succession: Sendable {
         prefix = "client/\(writer)/"
     }
 
-    /// Writes before it reads, so that of two clients at least one sees the other.
+    /// Registers this client before reading the list, so that of two clients at least one sees the other.
     func register() throws(CephError) {
         let own = try objects.ceph.address()
         guard CephConnection.isOneClient(own) else {
@@ -41,7 +42,7 @@ final class Succession: Sendable {
 
     /// Starts an attempt if one is due, and returns how many predecessors may still write.
     ///
-    /// It does not block. It throws the error of the last attempt.
+    /// The call does not block, and throws the error of the last attempt.
     func advance() throws(CephError) -> Int {
         let (count, error) = content.withLock { content in
             if !content.predecessors.isEmpty, !content.isWorking {

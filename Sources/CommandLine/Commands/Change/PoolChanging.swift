@@ -182,7 +182,7 @@ extension PoolSettings {
 
     var tree: ConfigTree { (try? ConfigTree(toml: toml, file: "")) ?? ConfigTree() }
 
-    /// These settings with other values.
+    /// Returns a copy of the settings with other values.
     func setting(_ assignments: [Assignment]) throws(CommandFailure) -> PoolSettings {
         var tree = tree
         for one in assignments { tree.set(one.key, to: one.value) }

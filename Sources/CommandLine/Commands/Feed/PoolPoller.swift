@@ -31,7 +31,7 @@ struct PoolPicture {
     var vms: VMListReport?
     var hosts: HostListReport?
     var promise: PromiseCommand.Reply?
-    /// Only its outages.
+    /// The ledger, reduced to its outages.
     var ledger: LedgerReport?
     /// Oldest first.
     var events: [EventReport] = []

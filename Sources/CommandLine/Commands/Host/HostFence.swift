@@ -33,7 +33,7 @@ struct HostFence: OrderCommand {
     @OptionGroup var output: Output
 
     func run() throws {
-        // With --yes it may be urgent, and the manager may hang.
+        // With --yes the fence may be urgent, and the manager may hang.
         let fall =
             confirmation.yes ? nil : connection.forecast(without: host).map { " Until it is back, \($0)." }
         try confirmation.ask("\(host) will be reset. Every guest on it will be killed.\(fall ?? "")")

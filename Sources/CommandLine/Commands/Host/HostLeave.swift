@@ -91,7 +91,8 @@ struct HostLeave: OrderCommand {
 
     /// While all hosts shut down, keeps this host's part of Ceph running until the others have left too.
     ///
-    /// They need the statefile for that. Without it the slowest would reset instead of powering off.
+    /// The other hosts need the statefile to leave. Without it the slowest host would reset instead of
+    /// powering off.
     private func keepCephForOthers() {
         guard let status = try? connection.ask(.daemon, StatusCommand()),
             status.statefile.path.hasPrefix("rados://")

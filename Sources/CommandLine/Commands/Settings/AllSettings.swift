@@ -56,7 +56,7 @@ struct AllSettings {
         }
     }
 
-    /// These settings with other values, whose places must have been read.
+    /// Returns a copy of the settings with other values, whose places must have been read.
     func setting(_ assignments: [Assignment]) throws(CommandFailure) -> AllSettings {
         var tree = tree
         let known = Array(texts.keys) + AllSettings.keys

@@ -6,7 +6,7 @@ struct OwnAddress {
     let interface: String
     let address: NetworkAddress
 
-    /// All of them, in the kernel's order.
+    /// All addresses of this host, in the kernel's order.
     static func all() throws(CommandFailure) -> [OwnAddress] {
         let ports: OwnPorts
         do throws(SystemError) { ports = try OwnPorts() } catch { throw CommandFailure(.refused, "\(error)") }

@@ -147,7 +147,7 @@ struct WritePermit: ~Copyable {
     let hostName: String?
     /// Why writing is not allowed.
     let refusal: String?
-    /// Kept for its lock.
+    /// The guard is kept for its lock.
     private let lock: StaleWriteGuard?
 
     /// Tries to take the lock of the daemon that uses `source`.

@@ -89,7 +89,7 @@ struct Recovering: ~Copyable {
                     && (answers[row]?.attempt != attempt || answers[row]?.done.map { $0 >= step } != true)
             }
             let waited = clock.now() - begun
-            // A host that is said to be off gets time to contradict. One that is silent does not get more.
+            // A host that is said to be off gets time to contradict. A silent host gets no more time.
             let isSurveyed =
                 step == .survey && waited >= .seconds(4) && missing.allSatisfy { answers[$0] == nil }
             if missing.isEmpty && (step != .survey || off.isEmpty) || isSurveyed || waited >= limit {

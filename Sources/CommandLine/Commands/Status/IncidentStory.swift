@@ -10,7 +10,7 @@ struct IncidentStory {
     private struct Loss {
         var row: Int
         var silentAt: Int64?
-        /// Nil while it is not certain that the host is off.
+        /// When the host was off; nil while that is not certain.
         var offAt: Int64?
         var hasStayedUp = false
         var cause = HostFailure.Cause.silent

@@ -10,7 +10,7 @@ struct Overview: Codable, Equatable {
         var name: String
         var state: String
         var tone: Headline.Tone
-        /// Nil if it is not known.
+        /// The number of VMs; nil if unknown.
         var vmCount: Int?
     }
 

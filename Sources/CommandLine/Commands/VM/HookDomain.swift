@@ -19,7 +19,7 @@ struct HookDomain: Sendable {
         let place: Place
         let use: GuestNeeds.DiskUse
         let isQCOW2: Bool
-        /// It is the overlay that libvirt makes for one run.
+        /// The source is the overlay that libvirt makes for one run.
         let isTransient: Bool
     }
 
@@ -91,7 +91,7 @@ struct HookDomain: Sendable {
 }
 
 extension HookDomain.Source {
-    /// Its file or device on this host; nil if it has none, or that is not known.
+    /// The source's file or device on this host; nil if it has none, or the path is not known.
     var path: String? {
         switch place {
         case .path(let path): path

@@ -111,7 +111,7 @@ struct MirrorChoose: RequestCommand {
                     "\(host) has no copy of \(mirror.device); see 'holdfast mirror list'"
                 )
             }
-            // Its host may be unable to read what the other has said last.
+            // The chosen host may be unable to read the other host's last claim.
             let isOtherAway = !members.contains(other.host)
             guard mirror.state == .split || own.obstacle != nil || mirror.state == .degraded && isOtherAway
             else { continue }

@@ -20,7 +20,7 @@ struct WatchdogRecord: Codable {
 
     static var presentBoot: String { SmallFile.firstLine(of: "/proc/sys/kernel/random/boot_id") ?? "unknown" }
 
-    /// Syncs it to the host's own disk.
+    /// Syncs the record to the host's own disk.
     func write(to directory: String) throws(CommandFailure) {
         do throws(OwnFileError) {
             try WatchdogRecord.file(directory).write([

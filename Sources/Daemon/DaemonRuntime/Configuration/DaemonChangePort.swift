@@ -164,7 +164,7 @@ final class DaemonChangePort: ChangePort {
             }
         }
         let pathProbe = store.state.withLock { $0.pathProbes[id] }
-        // It keeps answering after this host has its result, because the others may not have theirs.
+        // The probe keeps answering after this host has its result, because the others may still need it.
         pathProbe?.step()
         guard let (result, until) = examinations[id], result == .pending else {
             return examinations[id]?.result ?? .pending

@@ -39,7 +39,8 @@ enum PoolCatchUp {
         return newer
     }
 
-    /// Waits for the pool configuration if this host has lost its copy; without it, it has no key.
+    /// Waits for the pool configuration if this host has lost its copy; the configuration holds the pool's
+    /// key.
     static func completing(_ settings: DaemonSettings) throws(ConfigError) -> DaemonSettings {
         guard settings.xapi == nil, settings.pool == nil else { return settings }
         // An error shows when the configuration is stored.

@@ -7,7 +7,7 @@ import PoolModel
 
 /// A watchdog that was disarmed by permit but keeps counting, because its driver has *nowayout*.
 ///
-/// It must be fed as long as this host runs (decision 0061). The main thread calls `feed` until the
+/// The watchdog must be fed as long as this host runs (decision 0061). The main thread calls `feed` until the
 /// fence loop takes over. A `WatchdogFeeder` feeds it while no daemon runs. Main thread only.
 final class DisarmedWatchdog {
     private let settings: DaemonSettings
@@ -82,7 +82,7 @@ final class DisarmedWatchdog {
         return now + timeout / 4
     }
 
-    /// Gives it to the fence loop, whose thread adopts the descriptor; nil when there is none.
+    /// Gives the watchdog to the fence loop, whose thread adopts the descriptor; nil when no device is held.
     func handOver() -> Int32? {
         guard let held = device.take() else { return nil }
         return held.release()

@@ -4,7 +4,8 @@ import LinuxPlatform
 
 /// Finds errors in the configured heartbeat networks.
 ///
-/// It compares the heartbeats received with the configuration to those that the running daemon receives.
+/// The rule compares the heartbeats received with the configuration to those that the running daemon
+/// receives.
 struct HearingRule {
     let networks: [HeartbeatNetwork]
     /// The source address of each host's heartbeats, per network.

@@ -10,7 +10,7 @@ struct StatefileProof {
     let header: StatefileHeader
     /// Where the statefile was found: the pool may have moved.
     let statefile: StatefileSettings
-    /// By row; nil where a slot is not valid.
+    /// The hosts' slots by row; nil where a slot is not valid.
     let slots: [Slot?]
 
     /// Reads the header and the slots.

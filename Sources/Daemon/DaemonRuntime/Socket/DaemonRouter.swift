@@ -120,9 +120,9 @@ enum DaemonRouter {
     ///
     /// The permit enters the ledger first, so that a concurrent fence finds it.
     ///
-    /// It is decided twice. The first decision keeps a leaving host from recording a guest that never starts.
-    /// The second uses a status taken after the engine knows of the guest. From then on the engine neither
-    /// leaves nor disarms.
+    /// The permit is decided twice. The first decision keeps a leaving host from recording a guest that never
+    /// starts. The second uses a status taken after the engine knows of the guest. From then on the engine
+    /// neither leaves nor disarms.
     private static func permit(
         _ command: PermitStartCommand,
         _ requests: OperatorRequests

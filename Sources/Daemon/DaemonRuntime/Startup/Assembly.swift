@@ -267,7 +267,8 @@ struct Assembly {
         )
         let (fence, engine) = (parts.fence, parts.engine)
         try parts.flight?.store.start(pollingEvery: shared.settings.pace.flight) {
-            // A host that withdraws is reset unless its own file is synced in time. That gets the disk first.
+            // A host that withdraws is reset unless its own file is synced in time. That file gets the disk
+            // first.
             let withdraws = engine.status.read().map { $0.peers[$0.own].mayWithdraw } == true
             return withdraws && !fence.isGuestStopOrdered ? fence.fenceLimit * 0.5 : .zero
         } isFencing: {

@@ -149,7 +149,7 @@ struct HostCheck {
             "statefile \(proof.statefile.path) of the hosts \(header.hostList)"
         )
         lookAtPeers(proof.header, own)
-        // The running daemon watches the portals. One that the file no longer names does not count.
+        // The running daemon watches the portals. A portal that the file no longer names does not count.
         let down = running?.statefile.paths.filter { $0.state != .active && $0.state != .standby }.map(
             \.name
         )

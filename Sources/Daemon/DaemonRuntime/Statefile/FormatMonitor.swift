@@ -12,8 +12,8 @@ import StatefileLayout
 
 /// Restarts the daemon when the statefile is formatted again, because an engine cannot switch statefiles.
 ///
-/// It polls only while this host is disarmed, as in a disabled pool. It runs on a
-/// separate thread, because the storage may hang.
+/// The monitor polls only while this host is disarmed, as in a disabled pool. It runs on a separate thread,
+/// because the storage may hang.
 struct FormatMonitor: Sendable {
     let shared: DaemonSharedState
     let log: DaemonLog

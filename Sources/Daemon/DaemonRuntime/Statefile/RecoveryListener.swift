@@ -7,7 +7,7 @@ import PoolModel
 
 /// The heartbeat sockets of a daemon without an engine, on which it answers `pool recover`.
 ///
-/// They close with this value, so that the engine can open them.
+/// The sockets close with this value, so that the engine can open them.
 struct RecoveryListener: ~Copyable {
     private let endpoints: LiveValue<[NetworkEndpoint]>
     private let keys: LiveKeys

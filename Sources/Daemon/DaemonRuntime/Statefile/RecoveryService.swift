@@ -15,11 +15,11 @@ import Synchronization
 
 /// This host's part in `pool recover`, on a thread that never touches the pool's statefile.
 ///
-/// It also remembers the newest view, and asks the peers for the pool while this host is no member.
+/// The service also remembers the newest view, and asks the peers for the pool while this host is no member.
 final class RecoveryService: Sendable {
     private struct State {
         var memory: StatefileMemory
-        /// From the moment that this run may start an engine.
+        /// True from the moment that this run may start an engine.
         var hasEngine = false
         /// The newest order, and the result of its probe: nil while that runs, empty after a success.
         var order: RecoveryOrder?
@@ -185,7 +185,7 @@ final class RecoveryService: Sendable {
         // An engine that has just started has no status yet.
         if hasEngine, status == nil { return nil }
         if order.attempt == 0, let parts, let status, status.isMember {
-            // It has formed a pool of its own on the former statefile, and the others run its VMs.
+            // This host has formed a pool of its own on the former statefile, and the others run its VMs.
             _ = parts.engineClient.request(.fence(status.own))
             return nil
         }

@@ -53,14 +53,14 @@ struct DaemonFacts: Sendable {
     var quarantine: String?
     /// The peers that have said that they are armed and have the statefile.
     var workingHosts: [String]?
-    /// As in `StatusReport`.
+    /// See the field of this name in `StatusReport`.
     var awaitedStatefile: String?
     /// What is known of the statefile's device; nil before it was opened.
     var device: DeviceFacts?
     var paths: [PathFigures] = []
     /// What the storage thread does now, and since when.
     var activity: (doing: StatefileProgress.Activity, since: MonotonicInstant)?
-    /// In the order of the configuration.
+    /// The heartbeat networks, in the order of the configuration.
     var networks: [NetworkFacts] = []
     var watchdog = DaemonWatchdogState()
     var gateObstacle: GateObstacle?

@@ -12,7 +12,7 @@ import StatefileLayout
 
 /// Logs the engine's announcements, watches for changes, and decides when the daemon may stop.
 ///
-/// It runs on the main thread, and nothing waits for it. A turn drains at most one ring's capacity.
+/// The bridge runs on the main thread, and nothing waits for it. A turn drains at most one ring's capacity.
 struct Bridge {
     let shared: DaemonSharedState
     let parts: RunningParts
@@ -208,7 +208,7 @@ struct Bridge {
     private mutating func act(on announcement: Announcement, _ status: EngineStatus?) {
         switch announcement {
         case .selfFence:
-            // Record it at once: the host may be reset within a second.
+            // Record the self-fence at once: the host may be reset within a second.
             guard !shared.endSigns.isShuttingDown else { break }
             if let number = status?.incarnation.number { returns.noteSelfFence(number) }
         case .phaseChanged(_, let phase):

@@ -9,20 +9,21 @@ import Statefile
 
 /// Follows the ports below the heartbeat addresses, and shows their carriers to the engine and in the status.
 ///
-/// It has a thread of its own, because finding the ports may run a program.
+/// The follower has a thread of its own, because finding the ports may run a program.
 final class LinkFollower {
     private let shared: DaemonSharedState
     private let links: SharedLinkState
     private let log: DaemonLog
     private var monitor: CarrierMonitor?
-    /// By network; they stay while its address is on no interface, as during a restart of the networking.
+    /// The ports of each network, which are kept while the network's address is on no interface, as during a
+    /// restart of the networking.
     private var ports: [[String]] = []
     private var isAllUp = true
     private var setUpWarnings: [Condition] = []
     /// A ping target that has not answered by this time causes a warning.
     private let pingTargetsDue: MonotonicInstant
 
-    /// How often it looks unasked: netlink says nothing of Open vSwitch or of a bond's options.
+    /// How often the ports are polled: netlink says nothing of Open vSwitch or of a bond's options.
     private static let interval = TimeSpan.seconds(5)
 
     /// The ports of NFS, iSCSI, Ceph's monitors, NVMe over TCP, NBD and GlusterFS.

@@ -16,8 +16,8 @@ struct RoundBrake {
 
     /// The end of the pause that follows this round; nil if none does.
     ///
-    /// It counts from the round's beginning, so a slow disk gets none. A round whose reads have worked gets a
-    /// short one, because a ballot may wait.
+    /// The pause counts from the round's beginning, so a slow disk gets none. A round whose reads have worked
+    /// gets a short pause, because a ballot may wait.
     mutating func pause(afterRoundFrom begun: MonotonicInstant, to end: MonotonicInstant, hasRead: Bool)
         -> MonotonicInstant?
     {

@@ -10,7 +10,8 @@ import PoolModel
 
 /// Turns the events of `EventRule`, and losses of protection that last, into messages for XAPI.
 ///
-/// It has its own thread, because the local disk can hang with the storage. The command line makes the calls.
+/// The reporter has its own thread, because the local disk can hang with the storage. The command line makes
+/// the calls.
 struct EventReporter: ~Copyable {
     private let service: StackService
     private var rule: EventRule

@@ -7,7 +7,7 @@ import PoolModel
 
 /// Lets the coordinator notice a member whose XAPI is dead or disabled; that host sends no message itself.
 ///
-/// It asks one member at a time through `holdfast xapi ping`. No call blocks.
+/// The coordinator asks one member at a time through `holdfast xapi ping`. No call blocks.
 struct PeerToolstacks: ~Copyable {
     private struct Peer {
         var dueAt = MonotonicInstant.distantPast
@@ -17,7 +17,7 @@ struct PeerToolstacks: ~Copyable {
         var isEnabled: Bool?
     }
 
-    /// By row.
+    /// The peers by row.
     private var peers: [Int: Peer] = [:]
     private var ping: ChildProcess?
     private var askedRow = 0
@@ -32,7 +32,7 @@ struct PeerToolstacks: ~Copyable {
 
     init(monitorStartedAt: MonotonicInstant) { waitEnd = monitorStartedAt + ToolstackRule.coordinatorWait }
 
-    /// `uuids` are those of the hosts, by row.
+    /// The conditions of the peers whose XAPI fails; `uuids` has the hosts' UUIDs by row.
     func conditions(uuids: [String]) -> [Condition] {
         peers.filter { $1.failures > 0 }.keys.sorted().map { row in
             Condition(.xapiFailed, .host(uuids[row]), ["error": "the coordinator gets no answer"])

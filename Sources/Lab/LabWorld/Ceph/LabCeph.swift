@@ -10,7 +10,7 @@ package enum CephLayout: String, Codable, Sendable, CaseIterable {
 
 /// A lab's real Ceph cluster, with cephx, on the network `stor`.
 ///
-/// Its folder is a tmpfs that outlasts the hosts' boots. cluster.py does all that needs a client.
+/// The cluster's folder is a tmpfs that outlasts the hosts' boots. cluster.py does all that needs a client.
 struct LabCeph {
     /// One monitor, one manager and one OSD.
     private struct Node: Encodable {

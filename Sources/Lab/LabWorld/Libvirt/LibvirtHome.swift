@@ -2,8 +2,8 @@ package import LabPlatform
 
 /// One host's libvirtd: its folders, configuration and start command.
 ///
-/// It runs in its own mount namespace, where the host's folders replace the machine's libvirt folders. A
-/// libvirtd of the machine itself is not affected.
+/// This libvirtd runs in its own mount namespace, where the host's folders replace the machine's libvirt
+/// folders. A libvirtd of the machine itself is not affected.
 package struct LibvirtHome: Sendable {
     /// The host's name, by which two libvirtds tell each other apart.
     package let host: String
@@ -34,14 +34,14 @@ package struct LibvirtHome: Sendable {
     package var uri: String { "qemu+unix:///system?socket=\(run)/libvirt-sock" }
     /// Where other hosts' libvirtd reach it.
     package var migrationURI: String { "qemu+tcp://\(address):\(port)/system" }
-    /// Where its emulators' pid files are.
+    /// The folder with the pid files of this libvirtd's emulators.
     package var pidFiles: String { run + "/qemu" }
     /// The host's path to the shared disks, in the VMs' definitions.
     package static let images = "/var/lib/libvirt/images"
     /// The host's own boot images, in the VMs' definitions.
     package static let bootImages = "/var/lib/libvirt/boot"
 
-    /// The program that starts it, and its arguments; it stays in the foreground.
+    /// The program and arguments that start libvirtd in the foreground.
     package var command: (path: String, arguments: [String]) {
         ("/usr/bin/unshare", ["--mount", "--uts", "/bin/sh", run + "/start.sh"])
     }

@@ -19,7 +19,7 @@ package struct DomainDisk: Sendable {
     /// The disk's path, and those of the backing images that the definition lists.
     package var chain: [String] { layers.compactMap(\.path) }
 
-    /// The same for two definitions that name one disk in the same way; nil for an empty drive.
+    /// A key that is equal for two definitions that name one disk in the same way; nil for an empty drive.
     package var identity: String? {
         if let path {
             let parts = path.split(separator: "/").reduce(into: [Substring]()) { parts, part in

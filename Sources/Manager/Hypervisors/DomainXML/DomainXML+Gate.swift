@@ -1,7 +1,8 @@
 extension DomainXML {
     /// The first part that could write or send past the host's gate; nil if there is none ([GATE-1]).
     ///
-    /// Its `storages` are judged on each host. What is not known to pass counts.
+    /// The domain's `storages` are judged on each host. A part counts as a bypass unless it is known to pass
+    /// the gate.
     var gateBypass: String? {
         if tree["qemu:commandline"] != nil || tree["qemu:override"] != nil {
             return "options of its own for QEMU"

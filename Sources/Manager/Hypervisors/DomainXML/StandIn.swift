@@ -27,7 +27,7 @@ package struct StandIn {
         "emulator", "controller", "sound", "hub", "watchdog", "memballoon", "panic", "iommu", "redirfilter",
     ]
 
-    /// `folder` takes its disks and its UEFI variables.
+    /// Makes a stand-in for `domain`; `folder` takes the stand-in's disks and UEFI variables.
     package init(for domain: DomainXML, uuid: String, folder: String) {
         self.folder = folder
         tree = XMLTree("domain", ["type": domain.tree.attributes["type"] ?? ""])
@@ -155,7 +155,7 @@ package struct StandIn {
         var interface = XMLTree("interface", ["type": hasTap ? "ethernet" : "user"])
         let kept = ["model", "address", "rom"] + (hasTap ? ["driver"] : [])
         interface.children = own.children.filter { kept.contains($0.name) }
-        // That driver belongs to a network of passed-through cards.
+        // The vfio driver belongs to a network of passed-through cards.
         if interface["driver"]?.attributes["name"] == "vfio" { interface["driver"] = nil }
         interface["link"] = XMLTree("link", ["state": "down"])
         return interface

@@ -13,7 +13,7 @@ struct HostProbe: Sendable {
         var obstacle: String?
         /// The interfaces that lead from a network or bridge to other hosts.
         var uplinks: [String] = []
-        /// It is a network that no other host is on.
+        /// The probed network has no other host on it.
         var isLocal = false
         /// A secret's digest, or whatever else shows a change.
         var stamp: String?

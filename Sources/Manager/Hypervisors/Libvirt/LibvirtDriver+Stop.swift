@@ -128,7 +128,7 @@ extension LibvirtDriver {
     func isGone(_ run: DomainRun, _ snapshot: LibvirtSnapshot?) -> Bool {
         if hasDiedInSilence(run, clock.now()) { return true }
         guard !run.isAwaited, let snapshot, snapshot.begun > run.changedAt else { return false }
-        // One that is expected may not have come yet.
+        // An incoming guest may not have arrived yet.
         if run.step == .incoming, !run.isMade, !run.wasStopped { return false }
         return snapshot.domain(run.record.uuid) == nil && run.record.process?.isRunning != true
     }

@@ -18,7 +18,7 @@ extension LibvirtDriver {
         }
     }
 
-    /// Notes their disks, so that no host starts a VM on one of them.
+    /// Notes the disks of unmanaged guests, so that no host starts a VM on one of these disks.
     ///
     /// The same goes for any guest that has files open of which libvirt says nothing.
     func noteUnmanagedDisks(_ snapshot: LibvirtSnapshot?) {

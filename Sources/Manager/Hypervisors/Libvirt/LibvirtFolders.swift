@@ -38,7 +38,8 @@ package struct LibvirtFolders: Sendable {
     struct Stamp: Equatable, Sendable {
         let name: String
         let id: Int32?
-        /// Time and inode of its status, its definition, and the folders of its snapshots and checkpoints.
+        /// Time and inode of a domain's status, its definition, and the folders of its snapshots and
+        /// checkpoints.
         let files: [SIMD2<Int64>?]
         /// The numbers of its emulator's descriptors.
         var descriptors: [String] = []

@@ -6,7 +6,7 @@ import Synchronization
 
 /// Everything that libvirt had running at one moment.
 struct LibvirtSnapshot: Sendable {
-    /// When it was asked for: what was begun later may be missing.
+    /// When the snapshot was requested; anything begun later may be missing.
     let begun: MonotonicInstant
     /// Until when no domain is known to have changed.
     var confirmed: MonotonicInstant

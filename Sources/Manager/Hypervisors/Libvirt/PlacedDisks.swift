@@ -40,7 +40,7 @@ struct PlacedDisks {
             if case .named(let id) = recorded.device, DiskFile.home(of: path)?.device != recorded.device {
                 return [DiskFile(name: name, key: .device(id: id), use: disk.use)]
             }
-            // It is a local file of another host.
+            // The disk is a local file of another host.
             let isElsewhere =
                 recorded.localDevice != nil
                 && DiskFile.home(of: path).map { recorded.admits($0, isHome: vm.isHome) } == false

@@ -245,7 +245,8 @@ final class TrialRunner: Sendable {
             if let part = standIn.untried.first(where: { $0 == "<seclabel>" || $0.hasPrefix("<qemu:") }) {
                 return TrialOutcome(.notTried, "cannot start a stand-in, which lacks \(part): \(reason)")
             }
-            // These say nothing about the VM, which has its own files and is known to the operator's hooks.
+            // These errors say nothing about the VM, which has its own files and is known to the operator's
+            // hooks.
             let own = [
                 "Hook script", "Cannot allocate memory", "master var store", folder, standIn.template,
                 "domain '\(StandIn.name)'", "GDBus", "Timeout was reached",

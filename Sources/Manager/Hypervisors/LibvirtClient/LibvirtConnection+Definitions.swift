@@ -96,7 +96,7 @@ extension LibvirtConnection {
             history.checkpoints.append(text)
             return 0
         }
-        // libvirt lists them in any order.
+        // libvirt lists snapshots and checkpoints in any order.
         history.snapshots.sort()
         history.checkpoints.sort()
         return history

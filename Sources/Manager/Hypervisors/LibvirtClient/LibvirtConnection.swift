@@ -268,7 +268,7 @@ import Synchronization
         try unsafe call(uuid, "shut down") { unsafe virDomainShutdown($0) }
     }
 
-    /// Ends it at once.
+    /// Ends the domain at once.
     ///
     /// The corresponding C function is `virDomainDestroy`.
     package func destroy(_ uuid: String) throws(LibvirtError) {

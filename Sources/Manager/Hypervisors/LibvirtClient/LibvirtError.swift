@@ -15,7 +15,7 @@ package struct LibvirtError: Error, Hashable, Sendable, CustomStringConvertible 
         case busy
         /// The bitmaps of a checkpoint are missing or damaged.
         case checkpoint
-        /// Anything else: it was not done.
+        /// Any other error: libvirt did not carry out the call.
         case refused
     }
 

@@ -120,11 +120,11 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
     package var shutdownSeconds: Int?
     /// The pool's VMs that run, stop or arrive there.
     package var heldVMs: [String]?
-    /// Its shutdown has been announced.
+    /// The host's shutdown has been announced.
     package var isShuttingDown = false
     /// Why the storage that the host serves cannot do without it now; a shutdown waits for that.
     package var dutyObstacle: String?
-    /// What that storage could not be asked.
+    /// What could not be checked about the storage that the host serves.
     package var dutyNotChecked: String?
     /// By VM: how each has left since the maintenance began, to follow its name.
     package var outcomes: [String: String]?

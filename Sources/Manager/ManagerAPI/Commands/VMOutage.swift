@@ -27,7 +27,7 @@ package struct VMOutage: Codable, Hashable, Sendable {
         case diskLost = "disk-lost"
         /// The VM ran behind its host's closed gate.
         case isolated
-        /// A person, its hypervisor or its guest paused it.
+        /// A person, the hypervisor or the guest itself paused the VM.
         case paused
         /// The VM's guest agent fell silent, so its host ended it.
         case hung

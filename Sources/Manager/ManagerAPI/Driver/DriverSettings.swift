@@ -8,7 +8,7 @@ package struct DriverSettings: Sendable {
     package var guestCgroup: String?
     /// Memory of this host for guests, in MiB.
     package var totalMiB: Int
-    /// Without it, hosts compare no secrets.
+    /// Without this digest, hosts compare no secrets.
     package var keyedDigest: KeyedDigest?
 
     package init(boot: String, directory: String, guestCgroup: String?, totalMiB: Int) {

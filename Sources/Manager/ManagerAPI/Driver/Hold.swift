@@ -15,7 +15,7 @@ package enum Hold: Codable, Hashable, Sendable {
     case definitionInDoubt(host: String, disks: [String], recorded: [String])
     case definitionTooLarge(detail: String)
     case boundHostRemoved
-    /// These hosts have died under it, one after the other.
+    /// These hosts have died while they ran the VM, one after the other.
     case crashesHosts(hosts: [String])
     /// The VM has left this host without a known end, and has not been found ([OWN-3]).
     case mayRunAnywhere(from: String)
@@ -169,14 +169,14 @@ extension Hold.Cause {
 }
 
 extension [Hold] {
-    /// All of them in one sentence; nil if there is none.
+    /// All causes in one sentence; nil if there is none.
     package var reason: String? { isEmpty ? nil : map(\.description).joined(separator: "; ") }
 
     package mutating func add(_ hold: Hold) { if !contains(hold) { append(hold) } }
 
     package mutating func end(with event: Hold.Event) { replace(endedBy: event, with: []) }
 
-    /// Ends those that `event` ends and adds `others`; a hold that stays keeps its place.
+    /// Ends the holds that `event` ends and adds `others`; a hold that stays keeps its place.
     package mutating func replace(endedBy event: Hold.Event, with others: [Hold]) {
         removeAll { $0.ends(with: event) && !others.contains($0) }
         for hold in others { add(hold) }

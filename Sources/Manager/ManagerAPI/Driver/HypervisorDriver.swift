@@ -150,7 +150,7 @@ package protocol HypervisorDriver: AnyObject {
 
     /// Watches the hypervisors of other hosts at these addresses, and no others.
     ///
-    /// Those in `polling` are also asked for changes that send no event.
+    /// The hypervisors in `polling` are also asked for changes that send no event.
     func watchPeers(_ addresses: Set<String>, polling: Set<String>)
 
     /// The definition that a guest of a watched host needs at its next start.
@@ -188,8 +188,9 @@ package protocol HypervisorDriver: AnyObject {
     func unpause(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError)
     /// Aborts an outgoing migration.
     ///
-    /// One that the pool has ordered is then reported as failed, unless it completes first. The caller
-    /// repeats the call until the migration is over. `address` is that of the destination's hypervisor.
+    /// A migration that the pool has ordered is then reported as failed, unless it completes first. The
+    /// caller repeats the call until the migration is over. `address` is the address of the destination's
+    /// hypervisor.
     func cancelMigration(_ uuid: String, to address: String?)
     /// Asks the guest's agent, and returns when it last answered; nil for never.
     func askGuestAgent(_ uuid: String) -> MonotonicInstant?

@@ -18,7 +18,8 @@ package struct TrialOutcome: Codable, Hashable, Sendable {
 
 /// When one host has last proved each VM.
 ///
-/// It is one text with 14 characters for each VM, because every host reports it for all VMs of the pool.
+/// The value is one text with 14 characters for each VM, because every host reports it for all VMs of the
+/// pool.
 package struct TrialTimes: RawRepresentable, Codable, Hashable, Sendable {
     package let rawValue: String
 

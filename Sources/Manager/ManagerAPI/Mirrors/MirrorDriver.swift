@@ -53,7 +53,7 @@ package struct MirrorDevice: Codable, Hashable, Sendable {
         case outdated
         /// Whole, and of unknown age, as after a boot.
         case consistent
-        /// Current when it last heard from its peer.
+        /// The copy was current when it last heard from its peer.
         case upToDate
         /// Out of reach, or between two states.
         case unknown

@@ -75,7 +75,7 @@ package struct MirrorRule: Sendable {
         let givesWay =
             peerClaim == .sole && !device.isAhead && (device.disk == .upToDate || device.disk == .consistent)
         guard !isPeerCurrent, !givesWay else {
-            // [MIRROR-3]: with its permit, it may have gone on alone since it has looked.
+            // [MIRROR-3]: a host with a permit may have gone on alone since its last look.
             let isOver = !wasPermitted || mutation.mirrorSharedWithPermit
             return isOver && device.disk != .diskless ? .shared : claim
         }

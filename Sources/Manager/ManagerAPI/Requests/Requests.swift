@@ -140,7 +140,7 @@ package struct MaintenanceRequest: Request {
 package struct ConfirmOffRequest: Request {
     /// The name of a host in maintenance, or of a host of an imported backup.
     package var name: String
-    /// Its row, if the pool has it; the manager fills that in.
+    /// The host's row, if the host is in the pool; the manager fills in the row.
     package var host: Int?
 
     package init(name: String) { self.name = name }

@@ -3,7 +3,7 @@ import Health
 
 /// The pool's settings that only managers read.
 ///
-/// They are in the pool record, so a change needs no view and restarts nothing.
+/// These settings are in the pool record, so a change needs no view and restarts nothing.
 package struct RecordSettings: Codable, Hashable, Sendable {
     /// The maximum number of starts in flight at once on each host.
     package var parallelStarts = 16
@@ -200,7 +200,7 @@ extension RecordSettings: SettingsTable {
         ),
     ]
 
-    /// These settings after a change.
+    /// Returns the settings with `change` applied.
     package func applying(_ change: PoolSettingsChange) throws(SettingError) -> RecordSettings {
         var settings = try applying(change.settings)
         for (name, texts) in change.hosts ?? [:] {

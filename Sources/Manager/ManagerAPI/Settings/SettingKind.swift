@@ -7,7 +7,7 @@ package struct SettingKind<Value: Equatable & Sendable>: Sendable {
     /// Why a value is out of range, to follow "key = value"; nil if it is not.
     var obstacle: @Sendable (Value) -> String? = { _ in nil }
 
-    /// The same for a field that is nil while it has its default, or no value at all.
+    /// A variant of this kind for a field that is nil while it has its default, or no value at all.
     func optional(default standard: Value? = nil) -> SettingKind<Value?> {
         SettingKind<Value?>(
             syntax: syntax,
@@ -17,7 +17,7 @@ package struct SettingKind<Value: Equatable & Sendable>: Sendable {
         )
     }
 
-    /// The same with a word for one special value, which may be out of range.
+    /// A variant of this kind with a word for one special value, which may be out of range.
     func or(_ word: String, for special: Value) -> SettingKind {
         SettingKind(
             syntax: "\(syntax), or \(word)",

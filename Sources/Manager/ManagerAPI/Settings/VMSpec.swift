@@ -114,7 +114,7 @@ extension VMSpec: SettingsTable {
 
 /// What happens to a VM whose host was lost: the operator's `ha-restart-priority`.
 package enum RestartPriority: String, Codable, Sendable, CaseIterable {
-    /// Protected: it is restarted before all others and retried until it runs.
+    /// The VM is protected: it is restarted before all others and retried until it runs.
     case restart
     /// Restarted if the protected VMs leave enough memory.
     case bestEffort = "best-effort"

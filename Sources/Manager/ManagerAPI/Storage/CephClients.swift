@@ -40,16 +40,16 @@ package struct CephClients: Codable, Hashable, Sendable {
 ///
 /// Ceph lists a dead client as a watcher of its image for 30 s, and nobody gets its lock meanwhile.
 package struct FormerClients: Hashable, Sendable {
-    /// Their emulator is proved gone, so they are blocklisted.
+    /// The clients whose emulator is proved gone, and which are therefore blocklisted.
     package var ended: [String] = []
-    /// The IP address of a host that was certified dead before it had recorded them.
+    /// The IP address of a host that was certified dead before it had recorded its Ceph clients.
     ///
     /// Its clients are not blocklisted, because that could hit its next boot.
     package var deadHostIP: String?
 
     package init() {}
 
-    /// Those of an image's watchers that may still write, and therefore forbid a start.
+    /// The watchers of an image that may still write, and therefore forbid a start.
     package func strangers(among watchers: [String]) -> [String] {
         watchers.filter { !ended.contains($0) && CephClients.ip(of: $0) != deadHostIP }
     }

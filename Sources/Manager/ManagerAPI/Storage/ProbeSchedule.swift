@@ -6,7 +6,7 @@ package import PoolModel
 /// time, so a dead server holds one thread and delays no other lane. The schedule keeps each subject's last
 /// finding. What a missing finding permits is for its user to say.
 package struct ProbeSchedule<Subject: Hashable & Sendable, Finding: Sendable>: Sendable {
-    /// If it is private, Swift 6.3 makes optimised code in other modules that does not link.
+    /// If this type is private, Swift 6.3 makes optimised code in other modules that does not link.
     package struct Lane: Sendable {
         var dueAt: [Subject: MonotonicInstant] = [:]
         /// No subject is due before this.
@@ -58,9 +58,10 @@ package struct ProbeSchedule<Subject: Hashable & Sendable, Finding: Sendable>: S
 
     package func nextDue(in lane: String) -> MonotonicInstant { lanes[lane]?.next ?? .distantFuture }
 
-    /// Begins a batch with the subjects that have waited longest; it is empty if the lane is busy or not due.
+    /// Begins a batch with the subjects that have waited longest; the batch is empty if the lane is busy or
+    /// not due.
     ///
-    /// Those that are due within `slack` join it. The caller must `end` each one.
+    /// Subjects that are due within `slack` join the batch. The caller must `end` each subject.
     package mutating func begin(in name: String, limit: Int = .max, slack: TimeSpan, now: MonotonicInstant)
         -> [Subject]
     {

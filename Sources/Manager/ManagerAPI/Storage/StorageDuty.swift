@@ -26,7 +26,7 @@ package struct StorageDuty: Codable, Hashable, Sendable {
 
     /// The host's OSDs and monitors, such as `osd.1` and `mon.a`; empty if Ceph has never said.
     package var daemons: [String] = []
-    /// Why they must not stop now; nil if nothing is known against it.
+    /// Why `daemons` must not stop now; nil if no reason is known.
     package var obstacle: String?
     /// What could not be asked, and why; nil if Ceph has answered everything.
     package var notChecked: String?

@@ -26,7 +26,7 @@ package struct ReadingScope: Hashable, Sendable {
 
 /// All record areas after one reading.
 package struct AreaReading: Hashable, Sendable {
-    /// Which reading it is: as counted by `ManagerState.beginReading`.
+    /// The reading's number, as counted by `ManagerState.beginReading`.
     package var number: UInt64
     /// The content by row.
     package var areas: [AreaContent]

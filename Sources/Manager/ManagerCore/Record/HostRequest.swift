@@ -3,7 +3,7 @@ package import PoolModel
 
 /// A `Request` on its way, through the manager of any host.
 ///
-/// It stands in the asking host's report until its addressees have answered, or until its deadline.
+/// The request stands in the asking host's report until its addressees have answered, or until its deadline.
 /// Each `HostAnswer` stands for as long as the request does. The master's answer is part of the pool record,
 /// and is written together with its effect, so a new master never applies a request again. Every other
 /// addressee answers in its own report.

@@ -77,7 +77,7 @@ package struct ManagerReport: Codable, Hashable, Sendable {
     package var totalMiB = 0
     /// What operators asked through this host and the master has not answered yet.
     package var requests: [HostRequest] = []
-    /// The same for requests to hosts.
+    /// Like `requests`, but addressed to hosts instead of the master.
     package var tasks: [HostRequest]?
     /// This host's answers to the `tasks` of all hosts.
     package var answers: [HostAnswer]?
@@ -176,7 +176,8 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     }
 }
 
-/// A time in which a guest existed and could not work; its host keeps it until a master has taken it.
+/// A time in which a guest existed and could not work; the guest's host keeps this entry until a master has
+/// taken it.
 package struct GuestStall: Codable, Hashable, Sendable {
     /// Grows with each stall of the host that begins, changes or ends.
     var number: Int64 = 0

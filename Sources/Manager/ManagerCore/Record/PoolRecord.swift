@@ -127,7 +127,7 @@ package struct PoolRecord: Codable, Hashable, Sendable {
 
     /// Replaces a VM's definition.
     ///
-    /// Its reserved memory follows, unless the operator has reserved more.
+    /// The VM's reserved memory follows, unless the operator has reserved more.
     package mutating func redefine(_ name: String, _ new: NewDefinition) {
         let hash = ContentHash.of(new.text)
         definitions[hash] = new.text

@@ -6,7 +6,7 @@ package struct RunningSequence: Codable, Hashable, Sendable {
     let by: String
     /// The present step.
     var index = 0
-    /// When that step was begun, in seconds since 1970; nil before.
+    /// When the present step was begun, in seconds since 1970; nil before.
     var begunAt: Int64?
     /// Why a step has failed; only the cleanup follows then.
     var failure: String?

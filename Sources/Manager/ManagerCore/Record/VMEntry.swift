@@ -129,6 +129,6 @@ extension VMEntry {
 extension RunningGuest {
     /// Whether this guest is a run of `vm`.
     ///
-    /// Its name counts only while its UUID is unknown.
+    /// The guest's name counts only while its UUID is unknown.
     package func isRun(of vm: VMEntry) -> Bool { uuid.map { $0 == vm.uuid } ?? (name == vm.name) }
 }

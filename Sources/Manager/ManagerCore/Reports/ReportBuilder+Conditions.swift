@@ -192,7 +192,7 @@ extension ReportBuilder {
         return vm.condition(.vmNotRunning, ["state": state])
     }
 
-    /// Only those that can start a second copy; `pool check` names the others.
+    /// Reports only the autostarts that can start a second copy; `pool check` names the others.
     private func autostarts(_ record: PoolRecord) -> [Condition] {
         var domains: [String: [String]] = [:]
         for row in liveset.members.keys {

@@ -68,7 +68,7 @@ struct AlertDecider {
     private mutating func changes(_ seen: ServiceSnapshot) -> [PoolAlert] {
         let judged =
             conditions?.filter { canJudge($0, seen) } ?? timer.standing.filter { $0.code != .cannotFailOver }
-        // This one needs neither the daemon nor a place in the pool.
+        // The failover condition needs neither the daemon nor a place in the pool.
         let present = [failover.standing].compactMap(\.self) + judged
         let (begun, ended) = timer.update(present, now: seen.now)
         // `FenceAgentDecider` announces a lie itself, with its evidence.

@@ -76,7 +76,7 @@ struct SystemDiskSurvey {
     private var begunAt: MonotonicInstant?
     private var dueAt = MonotonicInstant.distantPast
 
-    /// It is also how long a write may take.
+    /// The time between two test writes, and also the longest that a write may take.
     private static let interval = TimeSpan.seconds(30)
 
     func conditions(on host: String) -> [Condition] {

@@ -9,7 +9,7 @@ struct IncidentText {
     let settings: AlertSettings
     /// The sending host.
     let host: String
-    /// When it is sent, in seconds since 1970.
+    /// When the message is sent, in seconds since 1970.
     let wallSeconds: Int64
 
     /// How many problems a message lists.

@@ -45,7 +45,7 @@ package struct ImageLayer: Hashable, Sendable {
         Array(sequence(first: self) { $0.below(formats: formats) }.prefix(200))
     }
 
-    /// It opens only this image, so the one below may be missing or an inactive volume.
+    /// Opens only this image, so the backing image may be missing or an inactive volume.
     private func info(naming base: String) -> Info? {
         let bytes = try? Descriptor.open(path, .read).read(4096, at: 0, path: path)
         let header = [base.hashValue, bytes.hashValue]
@@ -113,7 +113,7 @@ extension ImageLayer {
             ["--pdeathsig=KILL", ImageLayer.program, "convert"] + options + ["--", path, target],
             deadline: .distantFuture,
             isWanted: { goesOn(percent) },
-            // It prints lines like "(12.00/100%)".
+            // qemu-img prints lines like "(12.00/100%)".
             tail: {
                 percent =
                     $0.split(separator: "(").last.flatMap { Int($0.prefix(while: \.isNumber)) } ?? percent

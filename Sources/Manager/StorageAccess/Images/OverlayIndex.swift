@@ -10,7 +10,7 @@ package final class OverlayIndex: Sendable {
         let folderTime: Int64
         /// By the inode of their base.
         let overlays: [UInt64: [String]]
-        /// When it is made again if the folder has changed, and when in any case.
+        /// When the listing is renewed if the folder has changed, and when in any case.
         let earliest: MonotonicInstant
         let latest: MonotonicInstant
     }

@@ -130,7 +130,7 @@ package struct DRBDResource: Sendable {
             try setup("new-minor", name, minor, "0")
         }
         try metadata("apply-al")
-        // It prints "last agreed size: 8790 KB (17580 sectors)", unless it is blank.
+        // The tool prints "last agreed size: 8790 KB (17580 sectors)", unless the volume is blank.
         let line = try metadata("show-gi").split(separator: "\n").first { $0.hasPrefix("last agreed size") }
         let agreed = line?.split(separator: "(").last.flatMap { Int($0.prefix(while: \.isNumber)) } ?? 0
         func attach(sectors: Int) throws {

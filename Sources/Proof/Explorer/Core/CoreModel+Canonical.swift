@@ -32,7 +32,7 @@ extension CoreModel {
 
     /// Drops the terms of E that precede the first sight of the victim's slot.
     ///
-    /// They never matter, because that instant only moves forward.
+    /// Such terms never matter, because that instant only moves forward.
     private func forgetTerms(_ state: inout CoreState) {
         let oldest = UInt8(plan.oldest)
         if state.ownPromise >= state.seenAge { state.ownPromise = oldest }

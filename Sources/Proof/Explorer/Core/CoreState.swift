@@ -34,7 +34,7 @@ struct CoreState: BitwiseCopyable {
     var isLatched: UInt8 = 0
     /// 0, or 1 + the age of the write that the round in flight issued.
     var round: UInt8 = 0
-    /// That write is on the disk.
+    /// The write of the victim's round in flight is on the disk.
     var roundHasLanded: UInt8 = 0
 
     // The victim's slot: which content
@@ -50,19 +50,19 @@ struct CoreState: BitwiseCopyable {
     var heard: UInt8 = 0
     /// The voucher granted that heartbeat.
     var hasGranted: UInt8 = 0
-    /// Age of its newest good round; Ts: its storage is lost.
+    /// Age of the voucher's newest good round; the value Ts means that its storage is lost.
     var good: UInt8 = 0
     /// The voucher's newest acknowledged slot contains the vouch.
     var isVouchOnDisk: UInt8 = 0
     /// The voucher has adopted the removal.
     var voucherAdopted: UInt8 = 0
-    /// Age of its newest promise, or of its start.
+    /// Age of the voucher's newest promise, or of its start.
     var promise: UInt8 = 0
-    /// Writes of its former life may still land.
+    /// Writes of the voucher's former life may still land.
     var inQuarantine: UInt8 = 0
     /// 0, or 1 + the age of the write that its round in flight issued.
     var voucherRound: UInt8 = 0
-    /// That write is on the disk.
+    /// The write of the voucher's round in flight is on the disk.
     var voucherRoundHasLanded: UInt8 = 0
     /// H12 only: 0, or 1 + the age of a check whose grant is still to be filled in.
     var pendingGrant: UInt8 = 0
@@ -80,25 +80,25 @@ struct CoreState: BitwiseCopyable {
     // Between the voucher or certifier and the victim
     /// 0, or 1 + the age of the heartbeat that the newest grant in flight echoes.
     var grant: UInt8 = 0
-    /// The same for the newest all-lost echo in flight.
+    /// Like `grant`, but for the newest all-lost echo in flight.
     var allLost: UInt8 = 0
 
     // The certifier
     /// Ticks since it first saw the current content of the victim's slot.
     var seenAge: UInt8 = 0
-    /// Ticks since it first saw the current content of the voucher's slot.
+    /// Ticks since the certifier first saw the current content of the voucher's slot.
     var voucherSeenAge: UInt8 = 0
     /// 0, or 1 + the age of the voucher's term of E.
     var departure: UInt8 = 0
     /// 0, or 1 + the age of M.
     var majorityEnd: UInt8 = 0
-    /// Age of its own newest promise.
+    /// Age of the certifier's own newest promise.
     var ownPromise: UInt8 = 0
     /// 0, or 1 + how long ago it adopted the removal.
     var removal: UInt8 = 0
     /// 0, or 1 + the age of the read in flight.
     var read: UInt8 = 0
-    /// Age of its newest completed read, and of the end of its last gap.
+    /// Age of the certifier's newest completed read, and of the end of its last gap.
     var lastRead: UInt8 = 0
     var gapEnd: UInt8 = 0
 }

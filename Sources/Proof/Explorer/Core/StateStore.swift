@@ -1,6 +1,6 @@
 /// All discovered states and their parents, in order of discovery.
 ///
-/// It is also the queue of the breadth-first search.
+/// The store is also the queue of the breadth-first search.
 struct StateStore {
     private(set) var keys: [CoreKey] = []
     private var parents: [UInt32] = []

@@ -26,7 +26,7 @@ struct OwnershipState: Hashable {
         var hasCopy = false
         /// The disk of that copy.
         var copyDisk: UInt8 = 0
-        /// Its guest writes another disk than `definition` has.
+        /// The host's guest writes another disk than `definition` has.
         var hasOutdatedDisk = false
         var hasCarriedOut = false
         /// The first arrival elsewhere that is newer than this report; it stands for the beats.

@@ -7,7 +7,7 @@ struct ExploredHost: Sendable {
 
     // Hardware
     var hasPower = false
-    /// Counts its boots; stands for the kernel's boot id.
+    /// Counts the host's boots; stands for the kernel's boot id.
     var boot: UInt64 = 0
     var file: PersistedIncarnation?
     var pathIsLost = false

@@ -27,7 +27,7 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
     case unguarding
     /// Every path is lost, and the last host is asked for an emergency disable.
     case unguardingAllLost = "unguarding-all-lost"
-    /// That host has disarmed and lost its network too, and the paths of the others have just returned.
+    /// The last host has disarmed and lost its network too, and the paths of the others have just returned.
     case unguarded
     /// The last host runs no VM, and has just lost its path and its network.
     case withdrawing
@@ -37,15 +37,15 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
     case gating
     /// Every host has long been marked as gated.
     case gated
-    /// The last of them has just lost its path and its network.
+    /// The last host has just lost its path and its network.
     case isolated
-    /// All of them wait behind their gates.
+    /// All hosts wait behind their gates.
     case allIsolated = "all-isolated"
-    /// All of them have just lost both channels, and the last one its power.
+    /// All hosts have just lost both channels, and the last host also its power.
     case isolatedStalled = "isolated-stalled"
     /// All others wait behind their gates, and the last one has rebooted and has its path again.
     case isolatedForming = "isolated-forming"
-    /// All of them have just lost both channels, and the last one runs no VM.
+    /// All hosts have just lost both channels, and the last host runs no VM.
     case isolatedSpare = "isolated-spare"
 
     /// Enough steps to exceed every age that a rule compares, so earlier events no longer matter.

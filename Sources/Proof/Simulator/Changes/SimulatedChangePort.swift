@@ -5,14 +5,14 @@ import PoolModel
 
 /// One machine's part in a created pool: its files, and the surroundings of the shipped `ChangeLoop`.
 ///
-/// It reaches the statefile in no time while its path works. Every proposal passes its examination.
+/// The machine reaches the statefile in no time while its path works. Every proposal passes its examination.
 final class SimulatedChangePort: ChangePort {
     unowned let world: World
     unowned let host: SimulatedHost
     private let pool: CreatedPool
     private var row: Int { host.index.row }
 
-    // On its disk
+    // The public key that is stored on the machine's disk.
     let publicKey: String
     var memory = StatefileMemory()
     private(set) var inUse: PoolConfiguration

@@ -78,7 +78,7 @@ extension World {
 
     /// An operator asks these hosts for a change; a new machine asks by itself.
     ///
-    /// It does nothing in a pool with a fixed host table.
+    /// The call does nothing in a pool with a fixed host table.
     package func change(_ wanted: PoolRequest, on askers: HostSet) {
         guard let pool else { return }
         let present = pool.newest

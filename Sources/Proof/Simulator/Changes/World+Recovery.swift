@@ -31,7 +31,7 @@ struct RecoveryRun {
     let off: [Int]
     let isMove: Bool
     let formats: Bool
-    /// When it gives up, in nanoseconds of the world.
+    /// When the recovery gives up, in nanoseconds of the world.
     let deadline: Int64
     var order: RecoveryOrder
 }

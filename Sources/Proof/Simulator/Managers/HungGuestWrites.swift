@@ -4,7 +4,7 @@ import PoolModel
 
 /// Writes of guests that hang in a host's kernel; they outlive their emulators, but not the boot.
 struct HungGuestWrites {
-    /// By VM: where its write hangs.
+    /// Where each VM's write hangs.
     fileprivate(set) var places: [Int: LateWriteRisk] = [:]
     /// The guests that have ended, and that the driver still lists.
     fileprivate var held: [(vm: Int, guest: Guest, end: GuestEnd)] = []

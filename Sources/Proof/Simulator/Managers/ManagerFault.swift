@@ -26,7 +26,7 @@ package enum ManagerFault: String, CaseIterable, Sendable {
     case migrateVMs = "migrate vms of"
     /// `vm move-disk` for the VMs whose home is the host, whether they run or not.
     case moveDisks = "let the pool move disks of vms on"
-    /// The same, to mirrors with the next host.
+    /// Like `moveDisks`, but to mirrors with the next host.
     case mirrorDisks = "mirror disks of vms on"
     case cutMirrors = "cut mirror links of"
     case failVolumes = "fail mirror volumes of"

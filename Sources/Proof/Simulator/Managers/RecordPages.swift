@@ -42,7 +42,7 @@ struct RecordPages {
 struct RecordWrite {
     let offset: Int
     let bytes: [UInt8]
-    /// What its manager wanted to store, for the oracles.
+    /// What the writing manager wanted to store, for the oracles.
     let payload: RecordPayload
 }
 

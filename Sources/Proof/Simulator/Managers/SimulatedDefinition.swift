@@ -2,7 +2,7 @@ import ManagerAPI
 
 /// The definition of a simulated VM; its text is `NAME#VERSION#DISK#SPARES`, or at first only the name.
 struct SimulatedDefinition: Hashable {
-    /// Also its UUID; that of a clone ends with a plus sign.
+    /// The VM's name, which also serves as its UUID; a clone's name ends with a plus sign.
     var name: String
     /// Grows with each edit.
     var version = 0

@@ -99,7 +99,7 @@ extension SimulatedHypervisor {
         } else if !store(definition, as: name) {
             return
         }
-        // The pool has made this disk, so it cannot plead that it never saw it.
+        // The pool has made this disk, so the disk counts as seen by the pool.
         if world.truth[name].seenDisks.contains(old) { world.truth[name].seenDisks.insert(target) }
         guard world.truth[name].hasData(on: old) else { return }
         let former = exchange(&world.truth[name].disk, with: target)

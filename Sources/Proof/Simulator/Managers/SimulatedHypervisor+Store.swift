@@ -19,7 +19,8 @@ extension SimulatedHypervisor {
         return known
     }
 
-    /// Unlike libvirt's, it never changes without a cause, so no sweep can hide a change that was skipped.
+    /// Unlike libvirt's revision, this number never changes without a cause, so no sweep can hide a change
+    /// that was skipped.
     var revision: Int64? {
         guard !isDown else { return nil }
         if revised.files != host.libvirt { revised = (host.libvirt, revised.count + 1) }

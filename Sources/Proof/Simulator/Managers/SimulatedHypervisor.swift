@@ -19,11 +19,11 @@ final class SimulatedHypervisor: HypervisorDriver {
         var definition: SimulatedDefinition
         /// The generation of the disk that a block job copies to.
         var mirror: Int?
-        /// That job is part of `vm move-disk`, so the operator leaves it alone.
+        /// The block job is part of `vm move-disk`, so the operator leaves it alone.
         var hasPoolsJob = false
         /// The generation of the disk that the guest writes, if `definition` still names the one before.
         var unlistedDisk: Int?
-        /// Nil unless its disk is an RBD image.
+        /// The domain's Ceph client; nil unless the disk is an RBD image.
         var cephClient: String?
     }
 

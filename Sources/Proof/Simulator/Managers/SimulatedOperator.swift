@@ -7,7 +7,7 @@ import PoolModel
 
 /// What the operator of a world wants.
 ///
-/// It outlives every manager.
+/// These intents outlive every manager.
 struct OperatorIntents {
     /// Requests that are made once.
     var requests: [any Request] = []

@@ -9,7 +9,7 @@ final class SimulatedProbes {
     private var schedule = ProbeSchedule<String, DiskFault>()
     private var places: Set<String> = []
     private var watched: Set<String> = []
-    /// By lane: the probes that have not ended.
+    /// The probes of each lane that have not ended.
     private var running: [String: [String]] = [:]
 
     init(of host: SimulatedHost) { self.host = host }

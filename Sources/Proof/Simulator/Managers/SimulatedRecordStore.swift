@@ -7,7 +7,7 @@ import RuntimeFakes
 
 /// The storage thread of one manager run: one I/O at a time, over its host's storage path.
 ///
-/// It runs the shipped `RecordAreas` over the bytes of `RecordPages`.
+/// The store runs the shipped `RecordAreas` over the bytes of `RecordPages`.
 final class SimulatedRecordStore: RecordPort {
     private enum Job {
         case open

@@ -26,7 +26,7 @@ struct TrueAccount {
         let dueAt: Double
     }
 
-    /// By VM: the machine on which it works.
+    /// The machine on which each VM works.
     var places: [String: SimulatedHost] = [:]
     var outages: [Outage] = []
     var forecast: Forecast?
@@ -115,7 +115,7 @@ extension World {
         }
     }
 
-    /// Only its host sees a stall, and has it in memory until it reaches the statefile.
+    /// Only a VM's host sees a stall, and keeps the stall in memory until the host reaches the statefile.
     private func mustBeKnown(_ outage: TrueAccount.Outage) -> Bool {
         guard outage.cause == .isolated || outage.cause == .diskLost else { return true }
         return (outage.wasReportable || outage.runs == [outage.host.managerRun, outage.host.runNumber])

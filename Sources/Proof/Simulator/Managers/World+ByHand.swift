@@ -8,7 +8,7 @@ package enum HandAction: String, CaseIterable, Sendable {
     case migrateOut = "migrate vms out of the pool from"
     case migrateBack = "migrate vms back into the pool to"
     case migrateOffline = "migrate vms offline from"
-    /// Only those of which another host has a copy that is as new.
+    /// Undefines only the VMs of which another host has a copy that is as new.
     case undefine = "undefine moved vms on"
     case destroy = "destroy vms on"
     case edit = "edit vms on"

@@ -14,7 +14,7 @@ struct VMTruth {
     var newestVersion = 0
     /// The version of the definition that it last booted with.
     var bootedVersion = 0
-    /// Set while it runs outside the pool.
+    /// The VM's definition while the VM runs outside the pool.
     var outside: SimulatedDefinition?
     /// When the VM left the pool, in nanoseconds of the world.
     var leftAt: Int64 = 0
@@ -48,7 +48,7 @@ struct VMTruths {
 
 /// The checks for a second writer outside the pool, an old disk and a lost definition.
 ///
-/// They pass over one thing, which docs/reference/assumptions.md states: a change of which every trace is
+/// The checks ignore one thing, which docs/reference/assumptions.md states: a change of which every trace is
 /// lost before a manager could report it. The swarm counts those seeds as `unseen`.
 extension World {
     func checkDisk(of definition: SimulatedDefinition, on host: SimulatedHost, isBoot: Bool, _ what: String) {

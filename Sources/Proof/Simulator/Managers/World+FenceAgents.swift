@@ -23,7 +23,7 @@ package enum AgentManner: CaseIterable, Sendable {
 
 /// The power switches and the NFS server of a world, and what the managers have said about them.
 struct FencingDevices {
-    /// By row; an agent without an entry is honest.
+    /// How the agents behave, by row; an agent without an entry is honest.
     var manners: [Int: AgentManner] = [:]
     /// Since when an agent keeps a host off, by row.
     var switchedOff: [Int: Int64] = [:]
@@ -124,7 +124,7 @@ extension World {
         case .on: if switches { at(now) { $0.switchOn(target) } }
         case .status where manner == .cutsCables: answer = .power(isOn: hosts[named].cable == .healthy)
         case .status where manner == .lies && fencing.verifying.contains(HostIndex(named)):
-            // It has the outlet of a machine outside the pool.
+            // The agent has the outlet of a machine outside the pool.
             answer = .power(isOn: !fencing.offs.contains { $0.host == named })
         case .status: answer = .power(isOn: manner != .lies && (hasPower(target) || hasClone(target)))
         case .monitor, .metadata: break

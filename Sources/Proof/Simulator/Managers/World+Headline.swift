@@ -7,12 +7,12 @@ import PoolModel
 
 /// Since when each outage lasts, in nanoseconds of the world.
 struct OutageTimes {
-    /// By VM: it should run, and does not run exactly once.
+    /// For each VM that should run, since when it has not been running exactly once.
     var down: [Int: Int64] = [:]
     /// Fewer than two hosts could start a VM.
     var cornered: Int64?
     var checkedAt: Int64 = 0
-    /// By machine: when its headline was last judged.
+    /// When each machine's headline was last judged.
     var judgedAt: [Int: Int64] = [:]
 }
 
@@ -27,7 +27,7 @@ extension World {
             time - outages.judgedAt[host.place, default: 0] > 1_000_000_000
         else { return }
         outages.judgedAt[host.place] = time
-        // It may have ended since the last look.
+        // An outage may have ended since the last look.
         noteOutages()
         guard let outage = lastingOutage, conditions(on: host)?.isProtected == true else { return }
         broken("HEADLINE", "\(host.index) says \"Protected\", although \(outage)")

@@ -8,7 +8,7 @@ import PoolModel
 
 /// The locks that a dead host leaves on an NFSv4.1 server, and their release by the master.
 ///
-/// Only a dead host's lock refuses a start. That of a living one could hide a VM that runs twice.
+/// Only a dead host's lock refuses a start. A living host's lock could hide a VM that runs twice.
 extension World {
     private static let nfsLease = TimeSpan.seconds(90)
 

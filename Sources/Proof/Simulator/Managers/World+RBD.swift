@@ -3,7 +3,8 @@ import PoolModel
 
 /// The Ceph clients of emulators, and their blocklisting by the master and by each start.
 ///
-/// Only the watchers of dead emulators refuse a start. That of a living one could hide a VM that runs twice.
+/// Only the watchers of dead emulators refuse a start. A living emulator's watcher could hide a VM that runs
+/// twice.
 extension World {
     private static let watchTimeout = TimeSpan.seconds(30)
 

@@ -13,7 +13,7 @@
             package let failure: String?
             /// How many runs that took.
             package let runs: Int
-            /// How long that took.
+            /// How long the runs took.
             package let length: Duration
 
             /// The oracle that fired: `SAFE-1`.

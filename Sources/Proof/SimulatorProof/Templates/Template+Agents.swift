@@ -67,7 +67,7 @@ extension Template {
             world.setAgents(of: victim, .lies)
             world.silenceNetwork(of: victim)
             world.run(atMost: .seconds(20)) { $0.view(of: master).removed.contains(HostIndex(victim)) }
-            // It stalls before it learns of its removal, for less than its watchdog allows.
+            // The victim stalls before it learns of its removal, for less than its watchdog allows.
             world.freeze(victim, for: .seconds(2))
             world.run(for: world.settings.timing.certainlyDead)
             stage.expect(!world.agentOffs.isEmpty, "the agent was asked", in: world)
@@ -95,7 +95,7 @@ extension Template {
             world.rewireAgent(of: victim, .honest)
             world.run(for: .seconds(20))
             world.setAgents(of: victim, manner)
-            // With a full disk it cannot withdraw, so it fences itself when its cables are cut.
+            // With a full disk the victim cannot withdraw, so it fences itself when its cables are cut.
             @Sendable func clearDiskAfterReset(_ world: World) {
                 guard world.fenceCount(of: victim) == 0 else { return world.failPersists(victim, false) }
                 world.at(world.now + .seconds(1), do: clearDiskAfterReset)
@@ -106,7 +106,7 @@ extension Template {
             }
             let isVerified = world.verifyAgent(of: victim, on: (victim + 1) % 3)
             stage.expect(isVerified == (manner == .honest), "only an honest agent passes", in: world)
-            // Its VMs migrate back now.
+            // The victim's VMs migrate back now.
             world.run(atMost: .seconds(60)) { $0.areGuestsPlaced }
             stage.expect(world.areGuestsPlaced, "every VM runs", in: world)
             stage.mend(world)

@@ -153,7 +153,7 @@ extension Template {
                     Interruption(before: .ballotWrite, .awaitRival(.seconds(4)), passing: passing)
                 )
             }
-            // They cannot hear each other, so they propose different views at about the same time.
+            // The proposers cannot hear each other, so they propose different views at about the same time.
             for host in 0..<2 {
                 world.cutLinks(between: host, and: 2)
                 world.request(.confirmOff(HostIndex(host)), of: 2)

@@ -141,7 +141,7 @@ extension Template {
         },
     ]
 
-    /// The host stops between the last check of its lease and the feed, for as long as its watchdog lets it.
+    /// The host stops between the last check of its lease and the feed, for as long as the watchdog allows.
     static func stopBeforeFeed(_ host: Int, _ world: World, _ stage: Stage) {
         let longest = world.settings.timing.watchdog - world.settings.timing.feedPeriod
         stopBeforeFeed(host, world, for: stage.chance.span(longest - .milliseconds(150), longest))

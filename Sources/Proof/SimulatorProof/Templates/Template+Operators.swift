@@ -20,7 +20,7 @@ extension Template {
             world.failPersists(1)
             world.request(.leave, of: 1)
             world.run(for: .seconds(10))
-            // Its lease expires as if it had not asked to leave, because a later run could reuse the number.
+            // Host 1's lease expires as without the request, because a later run could reuse the number.
             stage.expect(world.slotOnDisk(of: 1).phase != .left, "no record, no tombstone", in: world)
             world.failPersists(1, false)
             stage.mend(world)
@@ -73,7 +73,7 @@ extension Template {
             let world = stage.world(hosts: 3, configure: { $0.onStorageLoss = .fence })
             let joins = world.run(atMost: .seconds(30)) { $0.phase(of: 1) == .joining }
             guard stage.expect(joins, "the host asks to be let in", in: world) else { return }
-            // It cannot record that it is held, so the pool stays in *enabling*.
+            // Host 1 cannot record that it is held, so the pool stays in *enabling*.
             world.failPersists(1)
             world.run(atMost: .seconds(60)) { $0.view(of: 2).epoch > .zero }
             world.run(for: stage.chance.span(.seconds(0.6), .seconds(2)))

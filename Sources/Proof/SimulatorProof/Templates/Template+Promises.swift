@@ -158,7 +158,8 @@ extension Template {
         },
     ]
 
-    /// Five hosts; 4 lost its storage and lives on vouches, its sysrq is broken, and 2 does not hear it.
+    /// Makes five hosts, where host 4 has lost its storage and lives on vouches, its sysrq is broken, and
+    /// host 2 does not hear it.
     private static func vouched(_ stage: Stage, _ change: (inout WorldSettings) -> Void = { _ in }) -> World?
     {
         guard let world = stage.pool(hosts: 5, .fast, change) else { return nil }

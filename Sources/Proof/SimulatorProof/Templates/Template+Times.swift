@@ -39,7 +39,7 @@ extension Template {
             world.breakSysrq(1)
             world.setWatchdogLateness(1, .full)
             world.cutStorage(of: 1)
-            // Enough others hear it and vouch for it; this one hears nothing of its larger D.
+            // Enough other hosts hear host 1 and vouch for it; host 0 never hears of the larger D.
             world.cutLinks(between: 0, and: 1)
             restart(1, with: .standard, world, for: stage.chance.span(.seconds(1), .seconds(3)))
             isolate(1, world)

@@ -6,7 +6,7 @@ package import PoolModel
 /// A template passes with every seed on the unmodified engine. It catches a mutant if it fails with that
 /// mutant. A clause is reached when a run executes it.
 package struct Template: Sendable {
-    /// Its name, as commands and lists use it.
+    /// The template's name, as commands and lists use it.
     package let name: String
     /// What happens in it, as a sentence.
     package let about: String

@@ -126,7 +126,7 @@ extension FaultSource {
         case 1: strike(host, .fillDisk, thenMend: .clearDisk)
         default:
             fault(.spoilFile, host)
-            // It is read at the next start.
+            // The file is read at the next start.
             fault(chance.oneIn(2) ? .reboot : .crashDaemon, host, after: span(.zero, timing.grace))
         }
     }

@@ -118,7 +118,7 @@ struct SwarmManners {
             let upgraded = HostSet(first: 1 + chance.below(plan.hosts))
             settings.append(.make("protocol-level of {hosts} {number255}", .hosts(upgraded), .number(2)))
         }
-        // These have a generator of their own, so that the other draws of a seed stay as they are.
+        // These draws have a generator of their own, so that the other draws of a seed stay as they are.
         var own = SeededRandom(seed: plan.seed ^ 0x5041_5448_4C4F_5353)
         if !own.oneIn(4) {
             add("path-loss-limit {span}", .span(Timing(plan.timing).grace * (1 + own.below(4))))

@@ -12,7 +12,7 @@ package struct MatrixRow: Sendable {
     package let xhad: String
     /// What happened in the run.
     package let outcome: String
-    /// Why that is safe, or better.
+    /// Why the outcome is safe, or better than xhad's.
     package let why: String
     /// How much of the pool the fault touches.
     package let extent: FaultExtent

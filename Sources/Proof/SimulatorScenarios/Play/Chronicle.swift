@@ -40,8 +40,8 @@ package struct Restart: Equatable, Sendable {
 package struct Chronicle: Sendable {
     /// The trace entries that record a decision.
     ///
-    /// They cover views (each once), fences, death certificates, masters, holds, storage loss and recovery,
-    /// lifelines and VMs.
+    /// The entries cover views (each once), fences, death certificates, masters, holds, storage loss and
+    /// recovery, lifelines and VMs.
     package private(set) var decisions: [TraceEntry] = []
     /// Every fence.
     package private(set) var fences: [Fence] = []

@@ -10,7 +10,7 @@ package struct Playback: Sendable {
         package let kind: String
         /// Whether a promise of the protocol was broken, not an expectation of the scenario.
         package let isPromise: Bool
-        /// When it was found.
+        /// When the failure was found.
         package let time: TimeSpan
         /// What was expected and what was seen, in words.
         package let reason: String
@@ -46,7 +46,7 @@ package struct Playback: Sendable {
     /// The statistics of this run.
     package var tally: Tally { Tally(self) }
 
-    /// As a finding of the scenario; nil when all held.
+    /// The first failure as a finding of the scenario; nil when nothing failed.
     package var finding: Scenario.Finding? {
         failures.first.map { Scenario.Finding(broke: $0.kind, time: $0.time, traceHash: traceHash) }
     }

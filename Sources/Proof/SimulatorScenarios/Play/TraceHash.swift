@@ -2,7 +2,7 @@ import Simulator
 
 /// A number that two runs share only if their traces are the same, entry by entry (FNV-1a, 64 bits).
 ///
-/// It is made of the text of the entries, so that it does not depend on the machine.
+/// The hash is made of the text of the entries, so that it does not depend on the machine.
 struct TraceHash {
     private(set) var value: UInt64 = 0xCBF2_9CE4_8422_2325
 

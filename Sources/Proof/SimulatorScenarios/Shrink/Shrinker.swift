@@ -8,7 +8,7 @@ import Simulator
 package struct Shrinker {
     /// The smallest scenario so far that fails.
     package private(set) var smallest: Scenario
-    /// How it fails.
+    /// How the scenario fails.
     package private(set) var failure: Playback.Failure
     /// How many runs it took.
     package private(set) var runs = 0

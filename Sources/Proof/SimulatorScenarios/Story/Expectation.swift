@@ -71,7 +71,8 @@ package enum StateClaim: Equatable, Sendable {
     case waits(HostSet, JoinObstacle)
     /// No daemon of the pool counts any of these hosts as possibly alive.
     case inNoLiveset(HostSet)
-    /// The same, except for a host that was lost in a planned restart, whose D is longer ([RESTART-2]).
+    /// Like `inNoLiveset`, except for a host that was lost in a planned restart, whose D is longer
+    /// ([RESTART-2]).
     case inNoLivesetUnlessRestarting(HostSet)
     /// Every protected VM runs somewhere.
     case vmsRun

@@ -8,7 +8,7 @@ package enum LinkFault: String, CaseIterable, Sendable {
     case plug = "plug link from {hosts} to {hosts}"
     /// No host of the first hears one of the second, and the other way round; carriers stay.
     case split = "split {hosts} from {hosts}"
-    /// They hear each other again.
+    /// The two groups of hosts hear each other again.
     case join = "join {hosts} with {hosts}"
     /// Datagrams from the first to the second are queued.
     case clog = "clog link from {hosts} to {hosts}"

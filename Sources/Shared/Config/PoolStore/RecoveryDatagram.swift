@@ -21,7 +21,7 @@ package final class RecoveryMailbox: Sendable {
         }
     }
 
-    /// It is woken for each order.
+    /// Wakes the mailbox's reader for each order.
     package let waker: Waker
     private let letters = Mutex((order: Letter(), answer: Letter()))
 

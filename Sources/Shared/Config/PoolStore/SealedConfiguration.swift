@@ -14,7 +14,7 @@ struct SealedConfiguration {
         var closed: [String: JoinToken.State]
         /// The public key of the host that wrote it; nil from a version that did not sign.
         var signer: String?
-        /// Its signature for each reader, by the name of the reader's key ([CONF-7]).
+        /// The writer's signature for each reader, by the name of the reader's key ([CONF-7]).
         var signatures: [String: String]?
     }
 
@@ -72,7 +72,7 @@ struct SealedConfiguration {
         Array((isDecided ? "decided " : "proposed").utf8) + signer + json
     }
 
-    /// Opens it; it is nil unless a host whose public key `isTrusted` accepts has signed it.
+    /// Opens the configuration; returns nil unless a host whose public key `isTrusted` accepts has signed it.
     func open(with key: SealingKey, isDecided: Bool, signedBy isTrusted: (String) -> Bool) -> Fetched? {
         let name = SealingKey.name(of: key.publicKey)
         guard let wrapped = heading.readers[name] else { return .excluded(epoch: heading.epoch) }

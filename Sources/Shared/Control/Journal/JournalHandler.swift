@@ -5,7 +5,7 @@ package import Logging
 package struct JournalHandler: LogHandler {
     /// What is attached to every line.
     package var metadata: Logger.Metadata = [:]
-    /// Lines below it are not queued.
+    /// Lines below this level are not queued.
     package var logLevel: Logger.Level = .info
     private let label: String
     private let queue: LogQueue

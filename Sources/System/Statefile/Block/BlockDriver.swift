@@ -4,7 +4,7 @@ import PoolModel
 /// Block drivers that must be opened in a special way; XOSTOR serves statefiles through both.
 enum BlockDriver: Sendable {
     case ordinary
-    /// It needs O_SYNC. Its server can send a failed write again, to another server ([DEAD-1]).
+    /// An NBD device needs O_SYNC. Its server can send a failed write again, to another server ([DEAD-1]).
     case nbd
     /// Only one host at a time can have it open, so it is opened for each access.
     case drbd

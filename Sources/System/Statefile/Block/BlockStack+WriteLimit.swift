@@ -5,7 +5,7 @@ import PoolModel
 /// How long the kernel keeps a write while its storage is away, before it reports an error.
 package struct WriteLimit: Equatable, Sendable {
     package var seconds: Int
-    /// What sets it, for a message.
+    /// The setting that causes the limit, for a message.
     package var setting: String
 
     /// The outage that a write should outlast.
@@ -15,7 +15,7 @@ package struct WriteLimit: Equatable, Sendable {
 extension BlockStack {
     /// The limit for the file or device at `path`; nil if none is found.
     ///
-    /// It is read from the kernel, because iscsiadm does not show what multipathd has changed.
+    /// The limit is read from the kernel, because iscsiadm does not show what multipathd has changed.
     /// `queueing` asks multipathd about a map.
     package func writeLimit(of path: String, queueing: (String) -> String? = BlockStack.queueing)
         -> WriteLimit?

@@ -22,7 +22,7 @@ package struct BlockStack: Sendable {
     /// Whether the device at `path`, or the device that holds the file at `path`, has a multipath layer.
     package func isMultipath(_ path: String) -> Bool { multipathLayer(below: path) != nil }
 
-    /// The same for the device with these numbers.
+    /// Whether the device with these numbers has a multipath layer.
     package func isMultipath(major: UInt32, minor: UInt32) -> Bool { layer(below: (major, minor)) != nil }
 
     /// How many paths that multipath layer has; nil if there is none, or the kernel does not list them.
@@ -62,7 +62,8 @@ package struct BlockStack: Sendable {
         numbers(of: path).map { isOnDRBD(major: $0.major, minor: $0.minor) } == true
     }
 
-    /// The same for the device with these numbers; 147 is DRBD's major number (the kernel's devices.txt).
+    /// Whether the device with these numbers is on DRBD; 147 is DRBD's major number (the kernel's
+    /// devices.txt).
     package func isOnDRBD(major: UInt32, minor: UInt32) -> Bool {
         major == 147
             || layers(of: (major, minor)).contains { layer in
@@ -70,7 +71,7 @@ package struct BlockStack: Sendable {
             }
     }
 
-    /// The same for the device or the file system with these numbers.
+    /// The cluster storage below the device or the file system with these numbers.
     package func clusterStorage(major: UInt32, minor: UInt32) -> ClusterStorage? {
         storage(below: (major, minor), depth: 0)
     }
@@ -84,7 +85,7 @@ package struct BlockStack: Sendable {
         .map { "\(path) is on \($0)" }
     }
 
-    /// The same for the device or the file system with these numbers.
+    /// Why Ceph rules out a statefile on the device or the file system with these numbers.
     package func cephObstacle(major: UInt32, minor: UInt32) -> String? {
         func obstacle(_ storage: String, _ pool: String = "POOL") -> String {
             "\(storage), where a dead host's lock stalls the statefile for all others; use rados://\(pool)/holdfast"

@@ -10,7 +10,7 @@ package import LinuxPlatform
 /// each read.
 package struct StatefileFile: ~Copyable, Sendable {
     private let descriptor: Descriptor
-    /// The path it was opened with.
+    /// The path the file was opened with.
     package let path: String
     /// Regular file or block device.
     package let kind: FileStatus.Kind
@@ -138,8 +138,8 @@ package struct StatefileFile: ~Copyable, Sendable {
 
     /// Creates a regular file of `byteCount` zeros, or returns false if the path is taken.
     ///
-    /// It reuses an empty file, which an interrupted command may have left. It removes the file if setting
-    /// the size fails.
+    /// The call reuses an empty file, which an interrupted command may have left. The call removes the file
+    /// if setting the size fails.
     static func make(_ path: String, byteCount: Int) throws(StatefileError) -> Bool {
         if let status = try? FileStatus.of(path), status.kind != .regular || status.byteCount > 0 {
             return false

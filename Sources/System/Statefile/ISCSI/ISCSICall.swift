@@ -28,7 +28,7 @@ final class ISCSICall {
     /// Whether no request is in flight and no outcome is pending.
     var isIdle: Bool { end == .idle }
 
-    /// Makes it ready for a request.
+    /// Makes the call ready for a request.
     func begin(keepsAnswer: Bool = false) {
         end = .waiting
         self.keepsAnswer = keepsAnswer

@@ -5,14 +5,14 @@ package import PoolModel
 
 /// A logical unit as a statefile's device, reached over up to four portals without the kernel's initiator.
 ///
-/// Each portal has its own session. I/O uses one of them. If it does not answer within half of the request's
-/// time and another is ready, the request fails over within its deadline. Deadlines are kept to the
+/// Each portal has its own session. I/O uses one of them. If that session does not answer within half of the
+/// request's time and another is ready, the request fails over within its deadline. Deadlines are kept to the
 /// millisecond.
 ///
 /// *Late writes.* An abandoned write may still land, because a switch holds its packet or the target has
-/// stalled. Its session is closed, and the portal counts as having late writes until a login there succeeds.
-/// Before the target answers that login, it ends the former session of the same name and all its commands.
-/// Until then the sub-block stays unusable, even while another portal carries the I/O ([VIEW-3]).
+/// stalled. The write's session is closed, and the portal counts as having late writes until a login there
+/// succeeds. Before the target answers that login, it ends the former session of the same name and all its
+/// commands. Until then the sub-block stays unusable, even while another portal carries the I/O ([VIEW-3]).
 package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
     private let address: ISCSIAddress
     private let login: ISCSILogin

@@ -18,10 +18,10 @@ package struct ISCSILogin: Sendable {
 
     /// The identifier of the session over `portal`.
     ///
-    /// It is the same in every run of this host for a given purpose and portal. A login therefore ends the
-    /// former session and its writes in flight (RFC 7143, section 6.3.5, *session reinstatement*). Other
-    /// purposes and portals have other identifiers. Their sessions do not end each other, even if the target
-    /// puts all its portals in one group.
+    /// The identifier is the same in every run of this host for a given purpose and portal. A login therefore
+    /// ends the former session and its writes in flight (RFC 7143, section 6.3.5, *session reinstatement*).
+    /// Other purposes and portals have other identifiers. Their sessions do not end each other, even if the
+    /// target puts all its portals in one group.
     func sessionID(portal: SocketAddress) -> ISCSISessionID {
         guard let purpose else {
             return ISCSISessionID(random: UInt32(truncatingIfNeeded: KernelRandom.bits64()), qualifier: 0)

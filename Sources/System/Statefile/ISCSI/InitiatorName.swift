@@ -3,8 +3,8 @@ import LinuxPlatform
 
 /// The name by which this host logs in to targets.
 ///
-/// It must be unique in the storage network and stable across boots. A target uses it to recognise a host's
-/// former session, so two hosts with the same name end each other's sessions.
+/// The name must be unique in the storage network and stable across boots. A target uses it to recognise a
+/// host's former session, so two hosts with the same name end each other's sessions.
 package enum InitiatorName {
     /// Where the kernel's initiator keeps this host's name.
     static let kernelFile = "/etc/iscsi/initiatorname.iscsi"

@@ -1,6 +1,6 @@
 /// The properties that a logical unit reports.
 struct UnitFacts: Equatable {
-    /// The same over every portal.
+    /// The unit's identity, which is the same over every portal.
     var identity = UnitIdentity()
     /// Bytes of a block, and how many there are.
     var blockBytes = 0

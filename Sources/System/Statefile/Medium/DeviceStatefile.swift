@@ -33,7 +33,7 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
 
     /// A port for the statefile on `device` whose header gave `codec`.
     ///
-    /// It opens the device at the first round. `ioDeadline` is `Timing.ioDeadline`.
+    /// The port opens the device at the first round. `ioDeadline` is `Timing.ioDeadline`.
     package init(
         device: consuming Device,
         own: HostIndex,

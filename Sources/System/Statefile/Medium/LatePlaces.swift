@@ -2,7 +2,7 @@ package import PoolModel
 
 /// The ballot sub-blocks of one host that a late write may still reach ([VIEW-3]).
 ///
-/// It does not allocate after `init`.
+/// This type does not allocate after `init`.
 package struct LatePlaces: Sendable {
     /// The places, as bits.
     package private(set) var bits: UInt8 = 0

@@ -37,7 +37,7 @@ package struct RoundLatency: Sendable, Equatable {
 
 /// The fastest timing profile that the measured storage latency allows.
 package enum SafeProfile: Sendable, Equatable {
-    /// This one, and every slower one.
+    /// The given profile is safe, and so is every slower profile.
     case profile(TimingChoice)
     /// A request took longer than even the slowest profile allows.
     case none

@@ -73,7 +73,7 @@ package protocol StatefileDevice: ~Copyable {
     mutating func settle(until deadline: MonotonicInstant)
     /// Throws if a daemon of this host could not write here.
     ///
-    /// It changes nothing that a daemon reads. The device must be open for writing.
+    /// The test changes nothing that a daemon reads. The device must be open for writing.
     mutating func proveWriting(until deadline: MonotonicInstant) throws(StatefileError)
 }
 
@@ -155,7 +155,7 @@ package struct DeviceFacts: BitwiseCopyable, Equatable, Sendable {
 package struct LateWrites: BitwiseCopyable, Equatable, Sendable {
     /// The total number of abandoned writes.
     package var givenUpCount: UInt64 = 0
-    /// Whether one of them may still land until the device has settled it.
+    /// Whether an abandoned write may still land until the device has settled it.
     package var mayLand = false
     /// How long an abandoned write may still land, whatever the device does; zero if the device can settle
     /// it.

@@ -34,11 +34,11 @@ package struct StatefilePlan: Sendable {
 package enum StatefileFormatter {
     /// Formats `device`, which must have exclusive access, and reads the header back.
     ///
-    /// It refuses a block device that is in use. It refuses a device that holds data, unless the plan allows
-    /// that.
+    /// The formatter refuses a block device that is in use. It refuses a device that holds data, unless the
+    /// plan allows that.
     ///
-    /// After an error, the files that it created are removed. An existing device that was already written to
-    /// stays marked as unfinished, and no host uses it.
+    /// After an error, the files that the formatter created are removed. An existing device that was already
+    /// written to stays marked as unfinished, and no host uses it.
     package static func format<
         Device: StatefileDevice & ~Copyable,
         Authenticator: MessageAuthenticator & ~Copyable

@@ -6,7 +6,7 @@ package import StatefileLayout
 package struct StatefileSnapshot: Sendable {
     /// The newest decided view.
     package let newest: View
-    /// By row; nil if a slot is not valid.
+    /// The hosts' slots by row; nil if a slot is not valid.
     package let slots: [Slot?]
 
     /// Reads from the open device that holds the statefile of `header`.

@@ -11,9 +11,9 @@ extension NFSDevice {
 
     /// Reads the ballot sub-blocks of the first rows.
     ///
-    /// It lists the folder, looks up and reads each file, and lists the folder again. It starts over if the
-    /// list changed or a file is gone or stale. A row's sub-blocks come from its newest file with an intact
-    /// record. Without such a file they are zeros, and the ballot read fails.
+    /// The call lists the folder, looks up and reads each file, and lists the folder again. It starts over if
+    /// the list changed or a file is gone or stale. A row's sub-blocks come from its newest file with an
+    /// intact record. Without such a file they are zeros, and the ballot read fails.
     package mutating func readBallots(
         _ geometry: StatefileGeometry,
         rowCount: Int,

@@ -104,7 +104,7 @@ extension NFSDevice {
     /// The location of a range of the pool-record area.
     struct RecordPlace {
         let row: Int
-        /// From the start of the host's file.
+        /// The offset from the start of the host's file.
         let offsetBytes: Int
     }
 
@@ -186,7 +186,7 @@ extension NFSDevice {
             precondition(own.row == place.row, "a host writes its own pool records only")
             handle = own.handle
         } else if case .exclusive = access, let made = recordFiles[place.row] {
-            // *Format* made it.
+            // *Format* made the file.
             handle = made
         } else {
             throw .noOwnFile(address, folder: RunPart.poolRecords.folderName)

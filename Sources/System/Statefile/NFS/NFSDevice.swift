@@ -210,7 +210,7 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
 
     /// With less time than this, work is left to the next round, because a timeout ends the session.
     ///
-    /// It is below the time that `open` gets in every profile.
+    /// The value is below the time that `open` gets in every profile.
     private static var leastTime: TimeSpan { .milliseconds(100) }
 
     private mutating func startRunIfDue(deadline: MonotonicInstant) throws(NFSError) {

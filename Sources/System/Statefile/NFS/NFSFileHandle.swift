@@ -2,7 +2,8 @@ import CNFS
 
 /// An NFS file handle of up to 64 opaque bytes.
 ///
-/// It identifies the file, not its name. It survives a rename, and becomes stale when the file is removed.
+/// A handle identifies the file, not its name. It survives a rename, and becomes stale when the file is
+/// removed.
 struct NFSFileHandle: BitwiseCopyable, Equatable {
     private var bytes = InlineArray<64, UInt8>(repeating: 0)
     private(set) var count = 0

@@ -177,10 +177,10 @@ extension NFSSession {
         for (index, piece) in pieces.enumerated() { try checkRead(index, name, piece) }
     }
 
-    /// Finds out over a new connection whether a read broke the old one because a file is gone.
+    /// Finds out over a new connection whether a read broke the old connection because a file is gone.
     ///
-    /// That is normal: another host has replaced its run file. The session then stays open, as after any
-    /// refusal. Otherwise the result is nil, and the session is closed.
+    /// A missing file is normal: another host has replaced its run file. The session then stays open, as
+    /// after any refusal. Otherwise the result is nil, and the session is closed.
     private mutating func lostRefusal(
         of parts: [NFSReadPart],
         name: String,

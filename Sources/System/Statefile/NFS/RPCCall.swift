@@ -59,7 +59,7 @@ final class RPCCall {
     private var destination: UnsafeMutableRawPointer?
     private var capacity = 0
 
-    /// Makes it ready for the next request.
+    /// Makes the call ready for the next request.
     func reset(destination: UnsafeMutableRawPointer? = nil, capacity: Int = 0) {
         end = .waiting
         handle = nil

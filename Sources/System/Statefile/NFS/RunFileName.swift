@@ -41,7 +41,7 @@ struct RunFileName: Hashable, Comparable, Sendable, CustomStringConvertible {
 
 /// Which run files a folder holds, as one listing shows it.
 struct RunFileListing: Equatable, Sendable {
-    /// In ascending order.
+    /// The run files, in ascending order.
     let files: [RunFileName]
 
     /// Keeps the names that are run files of the first `hostCount` rows.

@@ -47,7 +47,7 @@ struct RunFileStart<Content: RunFileContent>: Sendable {
         case read(RunFileName)
         /// Create a new file with this content, using stable writes.
         case make(String, Content)
-        /// Rename it.
+        /// Give the new file its final name.
         case rename(String, RunFileName)
         /// Write this newer content to the new file, using stable writes.
         case merge(Content)

@@ -132,7 +132,7 @@ struct RunFolder {
                     RunRecord(sequence: $0, bytes: bytes.array)
                 }
             }
-            // They are read after their head, because they were written before it.
+            // The segments are read after their head, because they were written before it.
             for place in part == .ballots ? [] : codec.segmentPlaces(ofPoolRecord: record?.bytes ?? []) {
                 let offset = place.lowerBound
                 let pages = NFSReadPart(

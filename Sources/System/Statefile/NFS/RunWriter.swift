@@ -4,8 +4,8 @@ import StatefileLayout
 
 /// Writes one kind of run files for a host.
 ///
-/// It creates this run's file, and a new one whenever a write has an unknown outcome. The server may execute
-/// that write at any later time, so the old file is abandoned for good.
+/// The writer creates this run's file, and a new one whenever a write has an unknown outcome. The server may
+/// execute that write at any later time, so the old file is abandoned for good.
 struct RunWriter: Sendable {
     /// The host's name in the host table.
     let hostName: String

@@ -20,7 +20,7 @@ enum UnansweredSockets {
         }
     }
 
-    /// Closes those that have an answer or have failed; does not wait.
+    /// Closes the sockets that have an answer or have failed; does not wait.
     static func closeAnswered() {
         sockets.withLock { sockets in
             sockets.removeAll { socket in

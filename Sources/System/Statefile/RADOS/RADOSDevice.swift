@@ -5,9 +5,9 @@ package import PoolModel
 
 /// A statefile in objects of a Ceph pool, through `holdfast-ceph` (decision 0195).
 ///
-/// The client outlives timeouts and `close`, because a new one needs the monitors. It registers before its
-/// first write, and then has its predecessors blocklisted ([VIEW-3]). Opening alone shuts nobody out: a clone
-/// opens the statefile too, and only reads while its original lives ([INC-2]).
+/// The client outlives timeouts and `close`, because a new client needs the monitors. The client registers
+/// before its first write, and then has its predecessors blocklisted ([VIEW-3]). Opening alone shuts nobody
+/// out: a clone opens the statefile too, and only reads while its original lives ([INC-2]).
 package struct RADOSDevice: FlatStatefileDevice, ~Copyable {
     /// How far the present client has taken over from its predecessors.
     private enum TakeOver { case notWanted, wanted, registered, done }

@@ -152,7 +152,7 @@ struct HomeDecider {
         guard seen.now - since >= HomeDecider.grace, !vm.hasLeft, store.claims[vm.uuid] == nil,
             seen.ownership(vm)?.isUnused(besides: seen.own) == true
         else { return [] }
-        // It may be half of a move, as long as any host may have a copy.
+        // The missing definition may be half of a move, as long as any host may have a copy.
         let unlisted = seen.unlistedHosts(since + HomeDecider.grace)
         guard undefined.contains(vm.uuid), seen.isOff || !vm.isWantedOn else {
             return seen.liveset.isDisjoint(with: unlisted) ? nil : []

@@ -435,7 +435,7 @@ final class GuestController: LoopPart {
             wallSeconds: 0
         )
         input.silent = core.silentHosts
-        // Only whether it fits counts here, and that is quick to answer.
+        // Only whether the VM fits counts here, and that is quick to answer.
         var quick = RecordTransaction(input)
         quick.record.settings.failuresToTolerate = nil
         return quick.plan([quick.need(of: vm, barred: barred)]).unplaced.isEmpty

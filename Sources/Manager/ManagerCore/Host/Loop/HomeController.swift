@@ -341,7 +341,7 @@ final class HomeController: LoopPart {
             decider.store.forget(uuid)
             decider.store.known?.insert(uuid)
         case .change(let uuid, let kind, let by):
-            // It has had no effect, and would have none again.
+            // Skip a repeated change: the first had no effect, and a second would have none either.
             guard decider.store.changes.last(where: { $0.uuid == uuid })?.kind != kind else { return }
             make(kind, of: uuid, by: by)
         }

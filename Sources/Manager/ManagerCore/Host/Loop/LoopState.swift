@@ -57,7 +57,7 @@ extension LoopPart {
     var log: LoopLog { shared.log }
     var errors: [ManagerPart: String] { shared.errors }
 
-    // These are large, so they are changed in place. Do not use `_read`: Swift 6.3 can read what it
+    // These values are large, so they are changed in place. Do not use `_read`: Swift 6.3 can read what it
     // yields after that is freed.
     var core: ManagerState? {
         get { shared.core }

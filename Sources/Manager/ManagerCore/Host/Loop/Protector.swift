@@ -79,7 +79,7 @@ final class Protector: LoopPart {
             followed.record.released?.map(\.uuid) ?? []
         )
         refused = refused.filter { new.contains($0.key) }
-        // Its predecessor may still be leaving the pool, so a refusal is not final.
+        // A new VM's predecessor may still be leaving the pool, so a refusal is not final.
         settled.subtract(new)
         if !new.isEmpty { homes.endRest() }
         let due = new.filter { now - (refused[$0]?.at ?? .distantPast) >= Self.retryInterval }.sorted()

@@ -6,7 +6,7 @@ package import PoolModel
 package protocol RecordPort: AnyObject {
     /// Asks for a reading; areas outside `scope` are shown as they were last read or written.
     ///
-    /// Its event carries `number`.
+    /// The resulting event carries `number`.
     func read(_ number: UInt64, _ scope: ReadingScope)
     /// Asks for a write of this host's area.
     ///

@@ -48,7 +48,8 @@ struct AreaMonitor: Sendable {
                 // unreadable.
                 guard sequence >= sequences[row] ?? 0 else { continue }
                 let former = payloads[row]
-                // That keeps its last beat, and its record if the reader now skips that as out of date.
+                // Reusing the former payload keeps the last beat, and a record that the reader now skips as
+                // old.
                 if sequence == sequences[row], let former, former.master != nil || payload.master == nil {
                     payload = former
                 }

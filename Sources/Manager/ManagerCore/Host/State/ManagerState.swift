@@ -84,7 +84,7 @@ package struct ManagerState: Sendable {
     private var isBeatDue = false
     /// The last sign of life of the manager's previous run.
     private(set) var formerBeatWallSeconds: Int64?
-    /// Its end is nil if it is that beat.
+    /// The former life to report; its end is nil if it equals `formerBeatWallSeconds`.
     private let formerLife: ManagerReport.FormerLife?
 
     /// How often a report is written although nothing changed, unless the slot carries the beats.
@@ -192,7 +192,7 @@ package struct ManagerState: Sendable {
 
     /// Withdraws a request, because it was answered or nobody waits any more.
     ///
-    /// One that the master has read already may still be carried out.
+    /// A request that the master has read already may still be carried out.
     package mutating func forget(_ id: String) { requests.removeAll { $0.id == id } }
 
     /// Switches to the record areas of a moved statefile (decision 0180).

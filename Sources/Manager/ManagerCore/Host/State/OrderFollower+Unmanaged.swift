@@ -15,7 +15,7 @@ extension OrderFollower {
 
     /// Gives a guest that somebody else started the order that the master made for it.
     ///
-    /// From then on it is like any other: its end is reported, and it can move.
+    /// From then on the guest is like any other: its end is reported, and it can move.
     func takeover(_ guest: RunningGuest, _ record: PoolRecord) -> GuestAction? {
         guard guest.orderID == nil, let vm = record.vm(of: guest), let startOrder = startOrder(on: vm),
             startOrder.arrival == nil, !hasEnded(startOrder)

@@ -56,7 +56,7 @@ extension RecordTransaction {
         }
     }
 
-    /// The same for the run of a failed host, unless the next run has begun already.
+    /// Notes that no manager watched the end of a failed host's run, unless the next run has begun already.
     mutating func noteUnwatched(_ vm: VMEntry, lost order: StartOrder) {
         guard let report = input.reports[order.host], report.number == order.number,
             !vm.startOrders.contains(where: { $0.orderID != order.orderID && $0.isRunning })

@@ -128,7 +128,7 @@ extension RecordTransaction {
         {
             return "\(use.words(name)); no second copy is started"
         }
-        // Whoever starts it again, or repairs a failed start, may have edited it.
+        // Whoever starts the VM again, or repairs a failed start, may have edited the definition.
         if vm.search != nil || vm.release?.cause == .failedStart,
             case let hosts = awaitedHosts(of: vm).filter(isUnheard), !hosts.isEmpty
         {
@@ -137,7 +137,7 @@ extension RecordTransaction {
         return searchObstacle(vm)
     }
 
-    /// Why it is not known yet that no host runs the VM; nil if it is.
+    /// Why it is not known yet that no host runs the VM; nil once that is known.
     func searchObstacle(_ vm: VMEntry) -> String? {
         guard let search = vm.search, let since = vm.checkedFrom else { return nil }
         var awaited: [String] = []

@@ -11,7 +11,7 @@ extension RestartDecider {
             let loss = input.liveset.losses.first(where: {
                 $0.index == proof.index && $0.number == proof.number
             }),
-            // Otherwise it stayed off, and an operator started it later.
+            // Otherwise the VM stayed off, and an operator started it later.
             vm.wantedSince.epoch < loss.removedIn
         else { return nil }
         let now = input.now.nanoseconds

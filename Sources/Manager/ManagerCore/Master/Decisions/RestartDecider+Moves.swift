@@ -256,7 +256,7 @@ extension RecordTransaction {
 
     fileprivate mutating func end(_ entry: Maintenance, returnsVMs: Bool) {
         for vm in record.vms where vm.movedFrom == entry.host {
-            // One that waits for a start prefers its former host anyway.
+            // A VM that waits for a start prefers its former host anyway.
             let returns =
                 returnsVMs && vm.moveTo == nil && vm.startOrders.last.map { $0.host != entry.host } == true
             amend(vm.name) {

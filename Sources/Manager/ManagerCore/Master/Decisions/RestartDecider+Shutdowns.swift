@@ -5,8 +5,8 @@ import PoolModel
 extension RestartDecider {
     /// Stops the VMs that do not migrate off a host that shuts down.
     ///
-    /// They stay wanted, so they are started again as soon as a host may take them. All migrations of a host
-    /// together get `migration-limit`.
+    /// These VMs stay wanted, so they are started again as soon as a host may take them. All migrations of a
+    /// host together get `migration-limit`.
     mutating func shutdowns(_ transaction: inout RecordTransaction, _ ordering: Ordering) {
         let now = transaction.input.now
         shutdownSince = shutdownSince.filter { transaction.isShuttingDown($0.key) }

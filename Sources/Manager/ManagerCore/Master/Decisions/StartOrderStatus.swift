@@ -181,7 +181,8 @@ struct Evidence {
             return nil
         }
         guard let report = hasShownEpoch(startOrder.host) else { return nil }
-        // The new life may run it by a later order, which a damaged area has lost. That one is found again.
+        // The new life may run the VM by a later order, which a damaged area has lost. That run is found
+        // again.
         if let guest = report.guest(of: vm), guest.orderID == startOrder.orderID {
             return nil
         }

@@ -9,7 +9,7 @@ package struct FenceLevel: Hashable, Sendable {
     package let agents: [FenceAgent]
     /// A hash of the settings that choose the devices, so that corrected settings are trusted afresh.
     package let id: String
-    /// The same with the host's machine, so that no verification passes to a machine that replaces it.
+    /// A hash like `id` that also covers the host's machine, so that no verification passes to a replacement.
     package let proofID: String
 
     /// Groups `agents`, by host and then in the order in which the levels are tried.

@@ -171,7 +171,7 @@ extension RecordTransaction {
         {
             return
         }
-        // Otherwise its start gives it one.
+        // Otherwise the VM's start gives it a home.
         guard !vm.isWantedOn || vm.failures > 0 || !vm.holds.isEmpty else { return }
         let preferred = [vm.homeHost, vm.release?.host].compactMap(\.self)
         guard

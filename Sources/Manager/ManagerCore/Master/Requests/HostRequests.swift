@@ -223,7 +223,7 @@ extension RecordTransaction {
                 callOffReboot(entry)
                 failSequence("\(name(entry.host)) is not rebooted: \(obstacle)")
             } else if !input.liveset.liveset.contains(entry.host), entry.mayReboot != (obstacle == nil) {
-                // It may have begun already, so the word is only taken back for as long as the problem lasts.
+                // The reboot may have begun, so the permission is withdrawn only while the problem lasts.
                 entry.mayReboot = obstacle == nil
                 add(.maintenance(entry))
             }

@@ -112,7 +112,7 @@ extension VMEntry {
         changeHandovers { $0.lostOn = Set(($0.lostOn ?? []) + [host]).sorted() }
     }
 
-    /// Notes that it runs on `host`, so that the next departure from there is about this run.
+    /// Notes that the VM runs on `host`, so that the next departure from there is about this run.
     mutating func noteRun(on host: Int) {
         handovers?.lostOn?.removeAll { $0 == host }
         handovers?.formerHome = nil

@@ -16,8 +16,8 @@ package struct Home: Codable, Hashable, Sendable {
 
 /// What a host has decided about one of its own VMs ([OWN-1]).
 ///
-/// It stands in the host's report until a master has taken it. Every host counts it before that, so it needs
-/// no master to have its effect.
+/// The change stands in the host's report until a master has taken it. Every host counts the change before
+/// that, so it takes effect without a master.
 package struct HomeChange: Codable, Hashable, Sendable {
     package indirect enum Kind: Codable, Hashable, Sendable {
         /// The VM joins the pool.
@@ -82,7 +82,8 @@ package struct HomeReport: Codable, Hashable, Sendable {
     var sought: [String] = []
     /// The UUIDs of the host's VMs that it has yet to define.
     package var unsettled: [String] = []
-    /// By UUID: its stopped copies of other hosts' VMs that write other disks than the recorded definitions.
+    /// By UUID: this host's stopped copies of other hosts' VMs that write other disks than the recorded
+    /// definitions.
     var otherDisks: [String: OtherDisks]?
     /// Nil if the host has none.
     package var claims: [Claim]?

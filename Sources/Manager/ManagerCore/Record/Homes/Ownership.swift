@@ -64,7 +64,7 @@ package struct Ownership: Sendable {
 
     package enum Fate: Hashable, Sendable {
         case keep, remove
-        /// Its host claims the VM, with this definition or with the recorded one.
+        /// The copy's host claims the VM, with this definition or with the recorded one.
         case adopt(keepsCopy: Bool)
     }
 
