@@ -92,6 +92,26 @@ struct MirrorTests {
         #expect(try status.mirror.choice == nil)
     }
 
+    @Test(
+        "the current copy of a host outside the pool is given up only if it is silent",
+        arguments: [false, true]
+    )
+    mutating func choiceAgainstAbsentHost(isSilent: Bool) throws {
+        try report(1, "StandAlone ro:Secondary/Unknown ds:UpToDate/DUnknown   r-----", .sole)
+        try report(0, "WFConnection ro:Secondary/Unknown ds:UpToDate/DUnknown C r-----")
+        pool.remove(1)
+        pool.silent = isSilent ? [1] : []
+        let choice = ChooseCopyRequest([path: .init(id: 1, host: "lab1", discardsOther: false)])
+        #expect(pool.ask(choice, with: &decider)?.isAccepted == isSilent)
+    }
+
+    @Test("the size of an old export follows the devices")
+    mutating func grownSinceExport() {
+        pool.reports[0]?.hypervisor?.mirrors?[path]?.device.bytes = 4 << 20
+        pool.decide(&decider)
+        #expect(pool.record.mirror(path)?.bytes == 4 << 20)
+    }
+
     @Test("an import brings the mirrors of an export")
     mutating func backup() {
         let backup = PoolBackup(pool.record)

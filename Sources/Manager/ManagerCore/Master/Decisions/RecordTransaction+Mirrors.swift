@@ -90,12 +90,12 @@ extension RecordTransaction {
     var sparedHosts: [Int] {
         input.liveset.members.keys.sorted().filter { row in
             let vms = record.vms(on: row).filter(\.isWantedOn)
-            let (bound, free) = (
-                vms.filter { fitness.mirrors(of: $0).contains { $0.soleHost == name(row) } },
-                vms.filter { $0.spec.priority != .unprotected && risk(of: $0, on: row) == nil }
-            )
+            guard vms.flatMap(fitness.mirrors(of:)).contains(where: { $0.soleHost == name(row) }) else {
+                return false
+            }
             // Without the statefile its guests still serve; without its network they do not.
-            return !bound.isEmpty && (free.isEmpty || !input.liveset.canReport(row))
+            return !input.liveset.canReport(row)
+                || !vms.contains { $0.spec.priority != .unprotected && risk(of: $0, on: row) == nil }
         }
     }
 }

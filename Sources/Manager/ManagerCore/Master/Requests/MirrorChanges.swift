@@ -74,9 +74,14 @@ extension ChooseCopyRequest: MasterRequest {
         guard status.state == (choice.discardsOther ? .split : .degraded) else {
             return "\(mirror.device) is \(status.state) now; see 'holdfast mirror list'"
         }
-        let isNeedless =
-            !choice.discardsOther && !transaction.isAway(named: peer) && status.obstacle(on: peer) == nil
-        return isNeedless ? "\(peer) has a current copy of \(mirror.device), and can start the VM" : nil
+        // A host in maintenance is no member, and its copy is not lost.
+        let reports =
+            transaction.input.liveset.hosts.firstIndex(of: peer).map(transaction.input.silent.contains)
+            == false
+        guard !choice.discardsOther, reports, status.obstacle(on: peer) == nil else { return nil }
+        return "\(peer) has a current copy of \(mirror.device), and "
+            + (transaction.isAway(named: peer)
+                ? "still reports; bring that host back into the pool" : "can start the VM")
     }
 
     func acceptance(_ transaction: RecordTransaction) -> String {
