@@ -24,14 +24,14 @@ package enum PermitRule {
         }
         guard !isFencing else { throw refusal("this host is stopping itself") }
         guard status.phase == .member else {
-            throw refusal("this host is not a member of the liveset (\(PhaseWord(status.phase).rawValue))")
+            throw refusal("this host is not a member of the pool (\(PhaseWord(status.phase).rawValue))")
         }
         guard status.view.state == .active else {
             throw refusal("the pool is \(PoolStateWord(status.view.state).rawValue), not active")
         }
         let epoch = status.view.epoch.rawValue
         guard command.epoch == epoch else {
-            throw refusal("the order carries epoch \(command.epoch), this host's newest view is \(epoch)")
+            throw refusal("the start was ordered in view \(command.epoch), but this host has view \(epoch)")
         }
         guard let master = status.view.master, status.view.entries[master].standing == .member else {
             throw refusal("view \(epoch) has no master")
@@ -39,8 +39,8 @@ package enum PermitRule {
         let number = status.view.entries[master].number.rawValue
         guard command.masterIncarnation == number else {
             throw refusal(
-                "the order carries master incarnation \(command.masterIncarnation), that of view \(epoch) is"
-                    + " \(number)"
+                "the order is from a master with membership \(command.masterIncarnation), but the master of"
+                    + " view \(epoch) has membership \(number)"
             )
         }
         guard status.leaseUntil > now else {

@@ -101,7 +101,7 @@ struct StackTool {
         if let look = try? read().look, look.newest.state == .active {
             throw StackReply(
                 .invalidPoolState,
-                "the statefile belongs to an active pool of this generation; nothing was changed;"
+                "the statefile shows that HA is still enabled for this pool; nothing was changed;"
                     + " run 'xe pool-ha-disable'"
             )
         }
@@ -135,7 +135,7 @@ struct StackTool {
     private func checkDisabled() throws {
         let view = try read().look.newest
         guard view.state == .disabled || view.epoch == .zero else {
-            throw StackReply(.daemonAbsent, "the pool is active; this host joins it in order to disable it")
+            throw StackReply(.daemonAbsent, "HA is still on; this host must join the pool to disable HA")
         }
     }
 

@@ -45,7 +45,7 @@ package struct StorageRequests: Sendable {
         case .statefile(let text):
             if case .rados(let address) = try? StatefileAddress(text) { found = address.login }
         }
-        guard let found else { throw CephError(.login, "\(source) is no address of Ceph") }
+        guard let found else { throw CephError(.login, "\(source) is not a Ceph address") }
         let answer = try CephStopQuestion(login: found).run(until: Self.deadline)
         var duty = StorageDuty()
         duty.daemons = answer.localDaemons

@@ -117,7 +117,7 @@ final class BlockingJobs: Sendable {
                     return call.action == .metadata ? answer(run) : .failed("it does not give its metadata")
                 }
                 guard let fresh = AgentMetadata(output: run.output) else {
-                    return .failed("its metadata is no well-formed <resource-agent> element")
+                    return .failed("its metadata is not a well-formed <resource-agent> element")
                 }
                 descriptions.withLock { $0[call.agent.program] = fresh }
                 if call.action == .metadata { return call.answer(fresh) }

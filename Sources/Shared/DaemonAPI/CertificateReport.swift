@@ -44,6 +44,6 @@ package struct CertificateReport: Codable, Hashable, Sendable {
         let issuer = by ?? "the master"
         let view = removedIn > 0 ? ", removed by view \(removedIn)" : ""
         return
-            "\(host) (incarnation \(number)) is certified dead [\(clause.rawValue)] by \(issuer)\(view): \(reason)"
+            "\(host) (membership \(number)) is certified dead [\(clause.rawValue)] by \(issuer)\(view): \(reason)"
     }
 }

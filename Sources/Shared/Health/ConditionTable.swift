@@ -513,7 +513,7 @@ extension Condition.Kind {
         Self(
             .slowRound,
             .warning,
-            "the worst statefile round since the daemon's start took {longest} ms; the profile allows {limit} ms",
+            "the slowest statefile access since the daemon's start took {longest} ms; the profile allows {limit} ms",
             consequence: "Beyond that limit the host counts as without storage, and can be fenced.",
             remedy:
                 "Unless you know the cause, check the path to the storage, or choose a slower timing.profile."
@@ -1018,7 +1018,7 @@ extension Condition.Kind {
             .vmMissing,
             .critical,
             "{vm} {state}",
-            consequence: "It is not started until it is found.",
+            consequence: "The pool does not start it while it may run elsewhere.",
             remedy: "",
             alert: Alert(.vmDown, end: (.vmBack, "{vm} is no longer missing"))
         ),
@@ -1192,7 +1192,7 @@ extension Condition.Kind {
         Self(
             .overCommitted,
             .error,
-            "the pool can tolerate {most}, not {wanted}{reason}",
+            "the pool can tolerate {most}, but is set to tolerate {wanted}{reason}",
             consequence: "Some protected VMs would stay down after a host failure.",
             remedy: "See what would make room with 'holdfast pool status'.",
             alert: Alert(
@@ -1235,7 +1235,7 @@ extension Condition.Kind {
             .warning,
             "the rack {rack} has half of the hosts or more",
             consequence:
-                "The other hosts are no majority. They are reset if the storage stalls when that rack fails.",
+                "The other hosts are not a majority. They are reset if the storage stalls when that rack fails.",
             remedy: "Spread the hosts over three racks or more."
         ),
         Self(

@@ -203,7 +203,7 @@ extension ChangeLoop {
     ) {
         let (next, gone) = (offer.configuration, gone(in: offer.configuration))
         guard status.unproved.intersection(gone).isEmpty else {
-            return withdraw("\(current.list(gone)) has joined the liveset again", now: now)
+            return withdraw("\(current.list(gone)) has joined the pool again", now: now)
         }
         let change = ConfigurationChange(
             basis: standing.epoch,

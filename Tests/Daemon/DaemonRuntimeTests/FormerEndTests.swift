@@ -31,7 +31,7 @@ import Testing
         )
         #expect(
             record.sentence.contains(
-                "as incarnation 7, this host fenced itself; its last words: fenced itself at"
+                "in membership 7, this host fenced itself; its last words: fenced itself at"
             )
         )
         #expect(record.fields["REASON"] == "fenced")

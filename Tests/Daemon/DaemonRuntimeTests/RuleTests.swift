@@ -40,9 +40,9 @@ import Testing
         #expect(refusal(good, StatusFixture.fresh())?.contains("not a member") == true)
         #expect(refusal(good, member, later: .seconds(3))?.contains("lease ran out") == true)
         let old = PermitStartCommand(epoch: 4, masterIncarnation: 4)
-        #expect(refusal(old, member)?.contains("carries epoch 4, this host's newest view is 5") == true)
+        #expect(refusal(old, member)?.contains("ordered in view 4, but this host has view 5") == true)
         let former = PermitStartCommand(epoch: 5, masterIncarnation: 3)
-        #expect(refusal(former, member)?.contains("master incarnation 3") == true)
+        #expect(refusal(former, member)?.contains("master with membership 3") == true)
         var enabling = member
         enabling.view.state = .enabling
         #expect(refusal(good, enabling)?.contains("enabling, not active") == true)

@@ -30,7 +30,7 @@ struct ReplayTests {
             "own file: incarnation 1 held is on the disk", "[LEASE-S], newest good round +",
             "heartbeat 1 of lab2: ", "; echoes ", ": slot written, slots read, ballot blocks read; changed: ",
             "request: stay: wrongPhase", "lab2 is unheard: ", "slot write failed, slots not read",
-            "the statefile is lost: newest good round ", "send heartbeat ",
+            "the statefile is lost: last good statefile access ", "send heartbeat ",
         ] {
             #expect(text.contains(part), "\(part)")
         }

@@ -52,9 +52,8 @@ private func freshStatus() -> EngineStatus {
         #expect(record.kind == .selfFence)
         #expect(
             record.sentence
-                == "this host stops itself: its lease ended: no statefile round, vouch or all-lost"
-                + " echo"
-                + " renewed it; view 12, lease ended 0 s ago, newest good round 8 s ago, newest grant never,"
+                == "this host stops itself: its lease ended: neither the statefile nor other hosts renewed it;"
+                + " view 12, lease ended 0 s ago, last good statefile access 8 s ago, last peer renewal never,"
                 + " grace G ="
                 + " 8 s, heard: lab3, members: lab1, lab3"
         )
@@ -70,7 +69,7 @@ private func freshStatus() -> EngineStatus {
         status.watchdog = .seconds(4)
         let armed = record(lost, status: status)
         #expect(armed.level == .error)
-        #expect(armed.sentence.contains("this host fences itself when it ends"))
+        #expect(armed.sentence.contains("this host fences itself when the lease ends"))
     }
 
     @Test func aViewReportsMembersMasterAndWhoIsLeftOut() {
@@ -95,7 +94,7 @@ private func freshStatus() -> EngineStatus {
             record.sentence
                 == "view 7 adopted (active): members lab1, lab2, master lab1; left out and not certified"
                 + " dead yet: lab3"
-                + " incarnation 4 (silent, since view 7)"
+                + ", membership 4 (silent, since view 7)"
         )
         #expect(record.fields["LIVESET"] == "lab1, lab2, lab3")
         #expect(record.fields["EPOCH"] == "7")
@@ -114,8 +113,8 @@ private func freshStatus() -> EngineStatus {
         let record = record(.certified(certificate))
         #expect(
             record.sentence
-                == "lab3 incarnation 4, left out by view 7, is certified dead: no sign of life, no grant and"
-                + " no vouch for"
+                == "lab3 (membership 4), left out by view 7, is certified dead: no sign of life and"
+                + " no lease renewal for"
                 + " 21.5 s, D = 21 s [DEAD-1]"
         )
         #expect(record.fields["PEER"] == "lab3")
@@ -149,7 +148,7 @@ private func freshStatus() -> EngineStatus {
     @Test func lostStorageReportsAgeLimitAndConsequence() {
         let record = record(.storageLost(lastGoodRound: instant(97)))
         #expect(record.level == .error)
-        #expect(record.sentence.contains("newest good round 3 s ago (Ts = 3 s, grace G = 8 s)"))
+        #expect(record.sentence.contains("last good statefile access 3 s ago (Ts = 3 s, grace G = 8 s)"))
     }
 
     @Test func underXAPITheAdviceNamesXE() {

@@ -7,7 +7,7 @@ import PoolModel
 struct HostEvacuate: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "evacuate",
-        abstract: "Move the VMs off this host; its shutdown runs this.",
+        abstract: "Move the VMs off this host; runs automatically at shutdown.",
         discussion: """
             Each VM follows its setting on-host-shutdown. By default it migrates. If it cannot, it is shut down \
             and restarted elsewhere, or here after the boot. The host takes VMs again after its next boot, or \

@@ -9,9 +9,9 @@ struct HostFence: OrderCommand {
         abstract: "Have the pool stop a host and restart its protected VMs elsewhere.",
         discussion: """
             The pool goes on without the host. The host resets itself when it learns that, or when \
-            it is cut off. The command returns with 0 once the host is fenced, also if it was dead \
-            before. It refuses a host that has left, which is not \
-            armed. For this host itself it returns at once. To take a host out \
+            it is cut off. The command exits with 0 once the host is fenced, even if it was dead \
+            before. It refuses a host that has left, because such a host is not \
+            armed. If you name this host, the command returns at once. To take a host out \
             without stopping its VMs, use 'holdfast host maintenance on' instead.
 
             EXAMPLE: holdfast host fence lab2

@@ -129,7 +129,7 @@ struct VMAllowStart: ParsableCommand {
 
     func validate() throws {
         guard !name.isEmpty, !name.contains("/") else {
-            throw ValidationError("'\(name)' is no name of a VM")
+            throw ValidationError("'\(name)' is not a valid VM name")
         }
     }
 

@@ -58,7 +58,7 @@ struct VMMoveDisk: RequestCommand {
             throw ValidationError("--mirror needs --volume-group, and both that and --network need --mirror")
         }
         if local, to == nil { throw ValidationError("--local needs --to") }
-        if let to, !to.hasPrefix("/") { throw ValidationError("--to '\(to)' is no absolute path") }
+        if let to, !to.hasPrefix("/") { throw ValidationError("--to '\(to)' is not an absolute path") }
         if let bandwidth, !(1...1_000_000).contains(bandwidth) {
             throw ValidationError("--bandwidth \(bandwidth) is not between 1 and 1000000")
         }

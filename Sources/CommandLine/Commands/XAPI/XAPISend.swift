@@ -9,7 +9,7 @@ struct XAPISend: ParsableCommand {
         commandName: "send",
         abstract: "Give XAPI the messages that wait on this host.",
         discussion:
-            "The daemon runs this until XAPI has taken them.\n\nEXAMPLE: holdfast xapi send",
+            "The daemon repeats this command until XAPI has accepted the messages.\n\nEXAMPLE: holdfast xapi send",
         shouldDisplay: false
     )
 

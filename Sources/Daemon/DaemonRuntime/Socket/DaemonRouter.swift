@@ -76,7 +76,7 @@ enum DaemonRouter {
             guard var report = LivesetReport(shared.facts(), isFencing: isFencing) else {
                 throw AdminFailure(
                     .notReady,
-                    "the daemon does not know the liveset and its hosts yet; ask again"
+                    "the daemon does not know the pool's hosts and members yet; ask again"
                 )
             }
             if let beats = parts.storage.read()?.beats { report.take(beats) }
@@ -236,14 +236,14 @@ enum DaemonRouter {
         router.on(LeaveCommand.self) { command, peer throws(AdminFailure) in
             try requests.ask(
                 .leave,
-                "leave the liveset",
+                "stop being a member",
                 by: command.by,
                 peer: peer,
                 message: "this host leaves with the next view and disarms; 'status' shows when it has left"
             )
         }
         @Sendable func stay(by name: String?, _ peer: AdminPeer) throws(AdminFailure) -> Accepted {
-            try requests.ask(.stay, "stay in the liveset", by: name, peer: peer, message: "this host stays")
+            try requests.ask(.stay, "remain a member", by: name, peer: peer, message: "this host stays")
         }
         router.on(StayCommand.self) { command, peer throws(AdminFailure) in try stay(by: command.by, peer) }
         router.on(RejoinCommand.self) { _, peer throws(AdminFailure) in
@@ -307,10 +307,10 @@ enum DaemonRouter {
             )
             return try requests.ask(
                 .forceForm,
-                "form the liveset by force",
+                "form the pool by force",
                 by: command.by,
                 peer: peer,
-                message: "this host forms the liveset, as confirmed by \(command.by)"
+                message: "this host forms the pool, as confirmed by \(command.by)"
             )
         }
     }

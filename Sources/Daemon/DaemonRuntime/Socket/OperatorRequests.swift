@@ -73,7 +73,7 @@ struct OperatorRequests: Sendable {
                 "refused: this host is \(isCutOff ? "cut off" : phase), which does not allow: \(what)"
             )
         case .wrongHost:
-            throw AdminFailure(.wrongHost, "refused: the host is not in a state that allows: \(what)")
+            throw AdminFailure(.wrongHost, "refused: the host's state does not allow this request: \(what)")
         }
     }
 

@@ -27,7 +27,7 @@ struct FormerEnd: Equatable, Sendable {
     /// The event to log, with the `lastWords` from this host's slot.
     func record(lastWords: String) -> EventRecord {
         let words = lastWords.isEmpty ? "it left no last words" : "its last words: \(lastWords)"
-        let life = "before this boot, as incarnation \(end.number),"
+        let life = "before this boot, in membership \(end.number),"
         guard end.didFenceItself else {
             return EventRecord(
                 .formerLife,

@@ -375,7 +375,7 @@ struct Bridge {
                 .error,
                 shared.settings.xapi != nil
                     ? "the daemon does not stop while fencing is armed; run 'xe pool-ha-disable'"
-                    : "the daemon does not stop: guests run on this host and it is a member of the liveset; move or"
+                    : "the daemon does not stop: guests run on this host and it is a member of the pool; move or"
                         + " stop them, or run 'holdfast pool ha-disable'; the daemon then stops by itself",
                 ["REASON": "guests-run"]
             )

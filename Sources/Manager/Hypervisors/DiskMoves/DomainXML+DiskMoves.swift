@@ -70,6 +70,6 @@ extension DomainDisk {
         let isPlain =
             name != nil && tree.attributes["device"] != "lun" && tree.attributes["type"] != "dir"
             && ["raw", "qcow2"].contains(format ?? "raw") && !has("slices") && !has("dataStore")
-        return isPlain ? nil : "is no plain raw or qcow2 image"
+        return isPlain ? nil : "is not a plain raw or qcow2 image"
     }
 }

@@ -134,8 +134,8 @@ extension Hold: CustomStringConvertible {
         case .definitionTooLarge:
             "make it smaller on \(home), or take the recorded one with 'holdfast vm start --force'"
         case .mayRunAnywhere:
-            "migrate it back, or let it go with 'holdfast vm release'; if it runs nowhere and still has the recorded"
-                + " disks, run 'holdfast vm start --force'"
+            "migrate it back, or take it out of the pool with 'holdfast vm release'; if it runs nowhere and"
+                + " still has the recorded disks, run 'holdfast vm start --force'"
         case .crashesHosts: "look for the cause in their kernel logs, then run 'holdfast vm start NAME'"
         case .boundHostRemoved: "name another one with 'holdfast vm start --force --host'"
         }

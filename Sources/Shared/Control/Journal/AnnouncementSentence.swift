@@ -100,9 +100,9 @@ extension EventRecord {
     ) -> EventRecord {
         let sentence =
             "this host stops itself: \(ProtocolWords.sentence(reason)); view \(figures.epoch),"
-            + " \(context.leaseEnd(figures.leaseEnd)), newest good round"
+            + " \(context.leaseEnd(figures.leaseEnd)), last good statefile access"
             + " \(context.ago(figures.lastGoodRound)),"
-            + " newest grant \(context.ago(figures.lastGrant)), grace G = \(context.timing.grace),"
+            + " last peer renewal \(context.ago(figures.lastGrant)), grace G = \(context.timing.grace),"
             + " heard: \(context.names(figures.heard)), members: \(context.names(figures.members))"
         let fields = ["REASON": ProtocolWords.word(reason), "EPOCH": "\(figures.epoch)"]
         return EventRecord(.selfFence, .critical, sentence, fields: context.fields(fields))

@@ -40,7 +40,8 @@ package enum ProtocolWords {
 
     package static func sentence(_ reason: RemovalReason) -> String {
         switch reason {
-        case .silent: "nobody hears it, its slot does not change, nobody vouches for it [FAULT-1]"
+        case .silent:
+            "nobody hears it, it does not write the statefile, and no host renews its lease [FAULT-1]"
         case .partitioned: "it is on the smaller side of a network partition [FAULT-2]"
         case .storageLost:
             "it is without storage for too long, or while the VMs of another host wait [FAULT-4]"
@@ -55,8 +56,8 @@ package enum ProtocolWords {
 
     package static func sentence(_ reason: SelfFenceReason) -> String {
         switch reason {
-        case .leaseExpired: "its lease ended: no statefile round, vouch or all-lost echo renewed it"
-        case .removedFromView: "a decided view leaves this incarnation out [VIEW-5]"
+        case .leaseExpired: "its lease ended: neither the statefile nor other hosts renewed it"
+        case .removedFromView: "the pool has removed it from the members [VIEW-5]"
         case .stalledFeed: "too much time passed between the check of the lease and the feed [TIME-1]"
         case .watchdogUnavailable: "the watchdog could not be opened or fed"
         case .operatorRequest: "the operator asked for it"

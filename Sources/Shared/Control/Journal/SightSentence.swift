@@ -93,12 +93,12 @@ extension EventRecord {
         let isArmed = context.status.map { $0.watchdog != nil } ?? true
         let consequence =
             isArmed
-            ? "\(left); this host fences itself when it ends, unless a round succeeds or peers renew it"
+            ? "\(left); this host fences itself when the lease ends, unless the statefile or peers renew it"
             : "; this host is not armed and is not fenced for it; it cannot join before the statefile is back"
         return EventRecord(
             .storageLost,
             isArmed ? .error : .warning,
-            "the statefile is lost: newest good round \(context.ago(last)) (Ts ="
+            "the statefile is lost: last good statefile access \(context.ago(last)) (Ts ="
                 + " \(context.timing.storageTimeout), grace G = \(context.timing.grace))\(consequence); check the"
                 + " path to the storage",
             fields: context.fields(["REASON": "storage-lost"])
@@ -115,21 +115,21 @@ extension EventRecord {
             return EventRecord(
                 .storageBack,
                 .notice,
-                "the statefile is back: a round succeeded and the newest view was read [LEASE-1]",
+                "the statefile is back: this host can write and read it again [LEASE-1]",
                 fields: context.fields()
             )
         case .livingOnVouches:
             return EventRecord(
                 .livingOnVouches,
                 .error,
-                "this host is without storage and depends on its peers' vouches [LEASE-M]\(left)",
+                "this host has lost the statefile and depends on other hosts to renew its lease [LEASE-M]\(left)",
                 fields: context.fields()
             )
         case .livingOnAllLost where context.members?.count == 1:
             return EventRecord(
                 .livingOnAllLost,
                 .info,
-                "this host is alone in the liveset: its lease needs nobody [LEASE-A]",
+                "this host is the only member, so it renews its lease by itself [LEASE-A]",
                 fields: context.fields()
             )
         case .livingOnAllLost:

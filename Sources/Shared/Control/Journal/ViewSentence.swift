@@ -11,7 +11,7 @@ extension EventRecord {
             return EventRecord(
                 .started,
                 .info,
-                "this host \(how) under incarnation number \(number)",
+                "this host \(how), with membership number \(number)",
                 fields: context.fields(["INCARNATION": "\(number)"])
             )
         case .phaseChanged(let from, let to):
@@ -29,7 +29,7 @@ extension EventRecord {
             return EventRecord(
                 .ballotLost,
                 .info,
-                "the ballot for view \(epoch) is given up: another host's is ahead",
+                "this host stops proposing view \(epoch): another host's proposal is ahead",
                 fields: context.fields(["EPOCH": "\(epoch)"])
             )
         case .certified(let certificate):
@@ -62,7 +62,7 @@ extension EventRecord {
             let entry = view.entries[host]
             let why = entry.reason.map { ProtocolWords.word($0) } ?? "no reason given"
             let standing = entry.reason == .left ? "leaving" : "left out and not certified dead yet"
-            sentence += "; \(standing): \(context.name(host)) incarnation \(entry.number)"
+            sentence += "; \(standing): \(context.name(host)), membership \(entry.number)"
             sentence += " (\(why), since view \(entry.removedIn))"
         }
         let liveset = view.members.union(view.removed)
@@ -113,11 +113,11 @@ extension EventRecord {
     private static func certified(_ certificate: DeathCertificate, _ context: AnnouncementContext)
         -> EventRecord
     {
-        let host = "\(context.name(certificate.host)) incarnation \(certificate.number)"
+        let host = "\(context.name(certificate.host)) (membership \(certificate.number))"
         var why = CertificateWord(certificate.clause).reasonAndRule
         if certificate.clause == .leaseExpiry {
             let waited = certificate.issuedAt - certificate.evidenceFrom
-            why = "no sign of life, no grant and no vouch for \(waited), D = \(certificate.bound) [DEAD-1]"
+            why = "no sign of life and no lease renewal for \(waited), D = \(certificate.bound) [DEAD-1]"
         }
         let removal =
             certificate.removedIn == .zero ? "" : ", left out by view \(certificate.removedIn),"

@@ -43,7 +43,7 @@ extension LoopPart {
         case .maintenance(let entry):
             let deed =
                 entry.poolShutdown?.isOverdue == true
-                ? "waits for the pool's VMs no longer" : "shuts down with the pool"
+                ? "no longer waits for the pool's VMs to stop" : "shuts down with the pool"
             log.notice("\(name(entry.host)) \(deed)")
         case .mirror(let path, let mirror):
             log.info("the mirror \(path) is \(mirror.map { "\($0.stage)" } ?? "deleted")")

@@ -256,7 +256,7 @@ extension PoolRecord {
             log("somebody has moved it to \(hostName), which is its home now")
         case .departure(let wasArriving):
             update(name) { $0.noteDeparture(from: host, named: hostName, wasArriving: wasArriving) }
-            log("it has left \(hostName), and is not started until it is found")
+            log("it has left \(hostName), and the pool does not start it while it may run elsewhere")
         case .autostart: update(name) { $0.autostarts = true }
         case .lostCheckpoints(let names):
             log(

@@ -18,7 +18,7 @@ extension GrowMirrorRequest: MasterRequest {
             status.state != .current
             ? "it is \(status.state) (\(status.words))"
             : vm?.needs?.disks?[path] == .read
-                ? "a snapshot lies over it; merge that first" : vm?.diskMoveObstacle
+                ? "it has a snapshot overlay; merge the overlay first" : vm?.diskMoveObstacle
         return obstacle.map { "\(mirror.device) keeps its size: \($0)" }
     }
 
