@@ -140,7 +140,7 @@ public struct FlightEncoder: Sendable {
         writer.write(UInt8(proven ? 1 : 0), to: &bytes)
     }
 
-    /// Writes the result of persisting the own file.
+    /// Writes the result of persisting the incarnation file.
     public mutating func write(
         _ record: PersistedIncarnation,
         succeeded: Bool,

@@ -17,7 +17,7 @@ public enum FlightStep: Sendable {
     case guests(running: Bool, isEmpty: Bool)
     /// Whether the guests are proved stopped.
     case guestsStopped(proven: Bool)
-    /// The result of persisting the own file.
+    /// The result of persisting the incarnation file.
     case persisted(PersistedIncarnation, succeeded: Bool)
     /// The result of opening the watchdog.
     case watchdog(WatchdogOutcome)

@@ -74,7 +74,7 @@ struct CertificateRule {
         var startedAt = MonotonicInstant.distantPast
         /// When this run adopted its first view.
         var adoptedFirstAt = MonotonicInstant.distantPast
-        /// The end of the last gap over Ts between good rounds.
+        /// When statefile rounds last resumed after a gap longer than the storage timeout.
         var gapEndedAt = MonotonicInstant.distantPast
     }
 

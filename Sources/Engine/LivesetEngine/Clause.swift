@@ -383,13 +383,13 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case leave2PoolDisabled
     /// A new number was taken.
     case inc1Taken
-    /// The own file could not be written.
+    /// The incarnation file could not be written.
     case inc1TakenFailed
     /// A restarted daemon keeps its number.
     case inc1Kept
-    /// The own file was unreadable, and a number may be held or spent: no new one yet.
+    /// The incarnation file was unreadable, and a number may be held or spent: no new one yet.
     case inc1Unreadable
-    /// Without the own file, the host skipped numbers that it may have used without a trace.
+    /// Without the incarnation file, the host skipped numbers that it may have used without a trace.
     case inc1Leapt
     /// A number was recorded as spent.
     case inc1Spent

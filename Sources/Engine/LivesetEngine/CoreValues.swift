@@ -71,11 +71,11 @@ package struct VoucherSlot: BitwiseCopyable {
 package struct CertifierMemory: BitwiseCopyable {
     /// When the certifier first saw the current version of the victim's slot.
     package var victimSeenAt: MonotonicInstant
-    /// The version of the victim's slot that was first seen at `victimSeenAt`.
+    /// What the victim's statefile slot held at `victimSeenAt`, as a version number.
     package var victimContent: UInt64
     /// When the certifier first saw the current version of the voucher's slot.
     package var voucherSeenAt: MonotonicInstant
-    /// The version of the voucher's slot that was first seen at `voucherSeenAt`.
+    /// What the vouching host's statefile slot held at `voucherSeenAt`, as a version number.
     package var voucherContent: UInt64
     /// The newest version of the voucher's slot that it saw.
     package var voucherSlot: VoucherSlot

@@ -67,7 +67,7 @@ extension Engine {
     /// How many numbers a run skips, at least, when it cannot prove that the earlier life was its own.
     private static let leastLeap: UInt32 = 1001
 
-    /// Whether the own file comes from a run that skipped numbers and that no view has admitted yet.
+    /// Whether the incarnation file comes from a run that skipped numbers and that no view has admitted yet.
     ///
     /// That file proves nothing about the life in the view. Otherwise a clone would only have to restart.
     private var hasLeaptSinceLastView: Bool {
@@ -244,7 +244,7 @@ extension Engine {
         }
         // Ignore the slot that this run already watched until its life was over.
         guard found != replaced else { return }
-        // The slot just found may be overwritten, unless this run yields.
+        // Let later rounds overwrite this slot; the checks below may still make this run step back.
         replaced = found
         guard !mutation.formerLifeUnwatched else { return }
         let isLower = other.number < incarnation.number

@@ -14,7 +14,7 @@ extension Engine {
         }
     }
 
-    /// Takes a new number; used only once it is in the own file.
+    /// Takes a new number; used only once it is in the incarnation file.
     mutating func take(_ number: IncarnationNumber, into orders: inout Orders) {
         mark(.inc1Taken)
         watch = FormerLifeWatch()
@@ -23,7 +23,7 @@ extension Engine {
         persist(.taken, into: &orders)
     }
 
-    /// Writes the own file, with the present number.
+    /// Writes the incarnation file, with the present number.
     mutating func persist(_ mark: IncarnationMark, into orders: inout Orders) {
         var record = PersistedIncarnation(boot: start.boot, number: incarnation.number, mark: mark)
         for host in others { record.unguarded[host] = peers[host.row].unguarded }

@@ -1,6 +1,6 @@
 import PoolModel
 
-/// The writes of the own file that have no answer yet; answers come in the order of the writes.
+/// The writes of the incarnation file that have no answer yet; answers come in the order of the writes.
 struct OwnFileWrites: BitwiseCopyable, StateCodable {
     private(set) var openCount = 0
     /// The oldest open write changes only the unguarded peers.
@@ -94,7 +94,7 @@ extension Engine {
         peers[row].noteUnguarded(.none, at: .distantPast)
     }
 
-    // MARK: The own file of its peers
+    // MARK: The incarnation file of its peers
 
     mutating func recallUnguarded() {
         guard let file, !mutation.unguardedFileIgnored else { return }

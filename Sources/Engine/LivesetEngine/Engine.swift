@@ -33,9 +33,9 @@ public struct Engine: ~Copyable {
     var isHeldOut: Bool
     /// For a held-out host, the time since which no member of the pool has been alive ([FAULT-8]).
     var aloneSince: MonotonicInstant?
-    /// The current content of the own file, if it belongs to this host.
+    /// The current content of the incarnation file, if it belongs to this host.
     var file: PersistedIncarnation?
-    /// The own file was written on this machine.
+    /// The incarnation file was written on this machine.
     var isFileOwn: Bool
     var fileWrites = OwnFileWrites()
     /// What this run saw of other lives under its host's name ([INC-2]).
@@ -262,7 +262,7 @@ struct RoundState: BitwiseCopyable {
     var lastGoodCompleted = MonotonicInstant.distantPast
     /// When the last good round's read was issued.
     var lastGoodReadIssued = MonotonicInstant.distantPast
-    /// End of the last gap over Ts between good rounds.
+    /// When statefile rounds last resumed after a gap longer than the storage timeout.
     var gapEndedAt = MonotonicInstant.distantPast
     /// End of the last gap of at least G, which this run outlived on its peers' promises.
     var outageEndedAt = MonotonicInstant.distantPast

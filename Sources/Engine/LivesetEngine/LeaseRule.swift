@@ -1,8 +1,8 @@
 import PoolModel
 
-/// This host's lease: how long it may run, and on which proof (section 5).
+/// This host's lease: how long it may run, and on which proof (protocol.md, section 5).
 ///
-/// A lease never has to be shortened. Every promise behind it is counted before this host is certified dead
+/// A lease never has to be shortened. The other hosts wait out every renewal before they certify a death
 /// ([DEAD-1] (b) and (c)).
 struct LeaseRule: BitwiseCopyable {
     /// Until when this host may run.

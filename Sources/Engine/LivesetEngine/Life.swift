@@ -4,11 +4,11 @@ import PoolModel
 enum Life: UInt8, BitwiseCopyable, Equatable {
     /// Reading the statefile for the first time; no number yet.
     case surveying
-    /// A new number is being written to the own file ([INC-1]).
+    /// A new number is being written to the incarnation file ([INC-1]).
     case numbering
     /// Waiting for admission ([JOIN-1]), or held out.
     case joining
-    /// Admitted: *held* is being written to the own file.
+    /// Admitted: *held* is being written to the incarnation file.
     case holding
     /// Admitted and held: the watchdog is being opened.
     case arming

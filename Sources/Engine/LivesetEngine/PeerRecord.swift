@@ -84,7 +84,7 @@ struct PeerRecord: BitwiseCopyable {
     var tombstone = Incarnation.none
     /// The number under which it published *unguarded*; [DEAD-1] never certifies that number.
     var unguarded = IncarnationNumber.none
-    /// When the phase *unguarded* was last seen; `distantPast` if only the own file says so.
+    /// When the phase *unguarded* was last seen; `distantPast` if only the incarnation file says so.
     var unguardedSeenAt = MonotonicInstant.distantPast
     /// The peer has confirmed the emergency disable of this host ([LEAVE-4]).
     var hasConfirmedUnguarded = false

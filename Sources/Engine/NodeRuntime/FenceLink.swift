@@ -116,7 +116,7 @@ public final class FenceLink: Sendable {
         let first: Bool
         switch lease {
         case .none: first = true
-        // A closed gate must open at once.
+        // If the host is isolated, wake the fence loop, so that the gate opens at once.
         case .until: first = phase == .isolated
         case .fencing, .fire: return false
         }

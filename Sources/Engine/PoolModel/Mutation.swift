@@ -213,7 +213,7 @@ public struct Mutation: BitwiseCopyable, Sendable {
 
         // MARK: Incarnations
 
-        /// [INC-1] Whether a number was held is read from this host's slot, not from the own file.
+        /// [INC-1] Whether a number was held is read from this host's slot, not from the incarnation file.
         case neverAdoptedBySlot
         /// [INC-1] After D an unreadable own file is ignored, even if guests run on the host (0039).
         case guestsForgotten

@@ -30,7 +30,7 @@ extension Timing {
     public var ballotBackoffStep: TimeSpan { roundInterval / 4 }
     /// How long a host waits for the other members after a full outage ([JOIN-4]).
     public var formingWait: TimeSpan { networkTimeout * 3 }
-    /// The age of the newest good round above which a host asks for grants ([LEASE-M]).
+    /// How long after its last good statefile round a host asks peers to renew its lease ([LEASE-M]).
     public var freshRoundAge: TimeSpan { roundInterval * 2 }
     /// The longest wait for a partition to settle ([FAULT-2]).
     public var partitionWaitLimit: TimeSpan { networkTimeout * 3 }

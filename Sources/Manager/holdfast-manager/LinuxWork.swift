@@ -11,7 +11,7 @@ final class LinuxWork: WorkPort {
     private let jobs: BlockingJobs
     private let results: WorkerPool<ServiceJob.Result>
 
-    /// `waker` is that loop's.
+    /// `waker` wakes the loop that receives the jobs' results.
     init(_ jobs: BlockingJobs, waker: Waker) {
         self.jobs = jobs
         results = WorkerPool(waker: waker)

@@ -81,7 +81,7 @@ package enum Happening: BitwiseCopyable, Sendable {
     case watchdogOpened(Bool)
     /// The watchdog was disarmed.
     case disarmed(DisarmPermit.Ground)
-    /// The own file was written.
+    /// The incarnation file was written.
     case persisted(PersistedIncarnation, succeeded: Bool)
     /// Another life with this number writes the host's row.
     case otherLife(IncarnationNumber)
@@ -162,13 +162,13 @@ package enum FaultWord: UInt8, BitwiseCopyable, Sendable {
     case slotSpoilt
     /// Everything was repaired.
     case healed
-    /// The next write to the own file fails.
+    /// The next write to the incarnation file fails.
     case persistFails
     /// The watchdog device is refused.
     case watchdogFails
     /// Feeds of the watchdog device start or stop failing.
     case feedsFail
-    /// The own file cannot be read.
+    /// The incarnation file cannot be read.
     case ownFileSpoilt
     /// Datagrams in one direction are queued in the link.
     case linkClogged
@@ -190,7 +190,7 @@ package enum FaultWord: UInt8, BitwiseCopyable, Sendable {
     case readFails
     /// An old ballot sub-block was corrupted.
     case ballotSpoilt
-    /// The own file is gone.
+    /// The incarnation file is gone.
     case ownFileLost
     /// A snapshot of the statefile was restored.
     case statefileRestored

@@ -15,7 +15,7 @@ package struct Interruption: Sendable {
         case flag
         /// A round that publishes a decided view which its writer has not adopted yet ([VIEW-2a]).
         case publication
-        /// A write to the own file with this mark.
+        /// A write to the incarnation file with this mark.
         case persist(IncarnationMark)
         /// The opening of the watchdog.
         case openWatchdog

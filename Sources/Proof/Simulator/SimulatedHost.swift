@@ -72,7 +72,7 @@ final class SimulatedHost {
     var stallsAfterSlot = false
     /// I/O that hangs in the path.
     var held: [Int] = []
-    /// The own file, which survives crashes and reboots.
+    /// The incarnation file, which survives crashes and reboots.
     var file: PersistedIncarnation?
     /// The file was written on this machine, not copied to it.
     var isFileOwn = true

@@ -93,7 +93,7 @@ extension World {
 
     // MARK: Persister
 
-    /// Writes the next record to the own file, one after the other.
+    /// Writes the next record to the incarnation file, one after the other.
     func persistNext(_ host: SimulatedHost, _ run: DaemonRun) {
         guard run.persisting == nil, let record = run.engineLink.recordsToPersist.pop() else { return }
         (run.persisting, host.hasHadNumber) = (record, true)

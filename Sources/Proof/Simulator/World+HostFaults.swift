@@ -55,7 +55,7 @@ extension World {
         note(.fault(.persistFails, nil), on: hosts[host])
     }
 
-    /// The own file of this host cannot be read, until it is written again.
+    /// The incarnation file of this host cannot be read, until it is written again.
     package func spoilOwnFile(_ host: Int) {
         hosts[host].isFileSpoilt = true
         note(.fault(.ownFileSpoilt, nil), on: hosts[host])

@@ -130,8 +130,8 @@ extension World {
 
     /// Checks the conditions for opening the watchdog.
     ///
-    /// [JOIN-1]: the own file already says *held*. [LEASE-2]: opening feeds, so a boot that has held a lease
-    /// needs a current one.
+    /// [JOIN-1]: the incarnation file already says *held*. [LEASE-2]: opening feeds, so a boot that has held
+    /// a lease needs a current one.
     func checkOpening(_ host: SimulatedHost) {
         let says = host.file
         let isHeld = says?.boot == host.boot && says?.number == host.number && says?.mark == .held

@@ -46,7 +46,7 @@ extension World {
         }
     }
 
-    /// [INC-1]: a number is in the own file before it is used.
+    /// [INC-1]: a number is in the incarnation file before it is used.
     private func checkNumber(_ host: SimulatedHost, _ number: IncarnationNumber) {
         guard number != .none, !host.isFileSpoilt else { return }
         if let file = host.file, file.number >= number { return }
@@ -86,7 +86,7 @@ extension World {
         }
     }
 
-    /// [DEAD-2]: a tombstone is issued only when no guest runs and the own file says *spent*.
+    /// [DEAD-2]: a tombstone is issued only when no guest runs and the incarnation file says *spent*.
     private func checkTombstone(_ host: SimulatedHost, _ number: IncarnationNumber) {
         // Check only the first write: in a disabled pool, guests may start after the tombstone.
         guard host.tombstone != number else { return }

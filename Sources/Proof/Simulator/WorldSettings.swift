@@ -73,7 +73,7 @@ package struct HostManners: Sendable {
     package var empty = HostSet()
     /// The hosts that can have a gate ([GATE-1]).
     package var gated = HostSet()
-    /// How long a synced write to the own file takes.
+    /// How long a synced write to the incarnation file takes.
     package var persistTime = TimeSpan.seconds(0.001)...TimeSpan.seconds(0.02)
     /// How long stopping the guests takes.
     package var guestStopTime = TimeSpan.seconds(0.01)...TimeSpan.seconds(0.3)

@@ -3,7 +3,7 @@
 /// Look one up in the journal with `journalctl MESSAGE_ID=...`. The ids are random 128-bit numbers, as
 /// `journalctl --new-id128` makes them; the id of a retired kind is never reused.
 package enum EventKind: String, Sendable, CaseIterable {
-    /// This run works under an incarnation number.
+    /// The daemon has taken a new incarnation number, or has resumed the previous one.
     case started
     /// This host's phase changed.
     case phaseChanged = "phase-changed"
@@ -44,9 +44,9 @@ package enum EventKind: String, Sendable, CaseIterable {
     case selfFence = "self-fence"
     /// The statefile returns something other than what this host wrote.
     case readBackMismatch = "read-back-mismatch"
-    /// Another host, or a former run, lives under this host's name.
+    /// Another machine, or an earlier run of the daemon, is active under this host's name.
     case otherLife = "other-life"
-    /// The watchdog's timeout makes D too large.
+    /// The watchdog's timeout makes D, the wait before a silent host counts as dead, too long.
     case watchdogRefused = "watchdog-refused"
     case daemonStarted = "daemon-started"
     /// The daemon was asked to stop.

@@ -13,7 +13,7 @@ package struct Port: Hashable, Sendable {
         "ingress",
     ]
 
-    /// All ports; the cable to a container is none.
+    /// All network ports, except veth devices that lead to a container.
     package static func all() throws(SystemError) -> [Port] {
         var containers: [Int32: Bool] = [:]
         return try Links().ports(containers: &containers)

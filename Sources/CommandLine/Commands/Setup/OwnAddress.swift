@@ -6,7 +6,7 @@ struct OwnAddress {
     let interface: String
     let address: NetworkAddress
 
-    /// All addresses of this host, in the kernel's order.
+    /// This host's addresses, except loopback and link-local ones, in the kernel's order.
     static func all() throws(CommandFailure) -> [OwnAddress] {
         let ports: OwnPorts
         do throws(SystemError) { ports = try OwnPorts() } catch { throw CommandFailure(.refused, "\(error)") }

@@ -49,7 +49,7 @@ struct FormerLifeProof: Equatable, Sendable {
     /// Nothing could be read.
     static let unreadable = FormerLifeProof(record: nil, isReadable: false)
 
-    /// Compares `found`, the content of the own file, with `present`.
+    /// Compares `found`, the content of the incarnation file, with `present`.
     static func of(
         _ found: (record: PersistedIncarnation, binding: IncarnationBinding?)?,
         present: IncarnationBinding,

@@ -68,7 +68,8 @@ struct HostCheck {
         }
     }
 
-    /// Checks that the own file holds the number under which a new daemon resumes the membership ([INC-1]).
+    /// Checks that the incarnation file holds the number under which a new daemon resumes the membership
+    /// ([INC-1]).
     private mutating func lookAtFormerLife() {
         let host = settings.host
         guard let boot = BootID(readingFrom: host.bootIDFile) else {

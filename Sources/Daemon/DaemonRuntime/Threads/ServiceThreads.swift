@@ -7,7 +7,7 @@ import LivesetEngine
 import NodeRuntime
 import PoolModel
 
-/// The ordinary threads that write the own file, stop guests and probe ping targets.
+/// The ordinary threads that write the incarnation file, stop guests and probe ping targets.
 ///
 /// No loop blocks on them.
 enum ServiceThreads {
@@ -85,7 +85,8 @@ enum ServiceThreads {
         }
     }
 
-    /// The time allowed for the log, the own file and the flight recording after all guests have stopped.
+    /// The time allowed for the log, the incarnation file and the flight recording after all guests have
+    /// stopped.
     private static let ownDiskTime = TimeSpan.milliseconds(50)
 
     /// Delays the answer, because the engine fires the watchdog when it arrives.

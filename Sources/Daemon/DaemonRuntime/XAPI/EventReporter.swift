@@ -83,7 +83,8 @@ struct EventReporter: ~Copyable {
         guard now >= judgeAt else { return [] }
         judgeAt = now + Self.judgeInterval
         let status = StatusReport(service.shared.facts())
-        // `EventRule` reports the storage. A coordinator that is gone reports nothing.
+        // Storage faults are left to `EventRule`. Every host reports a lost coordinator, which cannot do so
+        // itself.
         let conditions = status.conditions(with: []).filter {
             $0.kind.alert?.event ?? .condition == .condition
                 && (status.master == status.host || $0.subject == .host(status.host)

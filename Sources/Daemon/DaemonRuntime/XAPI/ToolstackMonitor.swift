@@ -99,7 +99,7 @@ struct ToolstackMonitor {
         return error
     }
 
-    /// Supporters keep the record too, because each can become the coordinator.
+    /// Updates the record of guest domains; every host keeps one, because any host can become coordinator.
     private func noteDomains() {
         guard let status = service.rule().status, case (let domains, nil) = Dom0.guestDomains() else {
             return

@@ -72,7 +72,7 @@ struct HostProbe: Sendable {
             return lacking([path, path + ".in"].allSatisfy(DiskImages.isMissing), "does not reach \(path)")
         case .tapName(let name):
             return lacking(HostProbe.obstacle(ofLink: name) == nil, "has an interface \(name) already")
-        // libvirt's validation judges it.
+        // libvirt's validation checks the emulator, so only its modification time is noted here.
         case .emulator(let path): return Outcome(stamp: (try? FileStatus.of(path)).map { "\($0.modified)" })
         case .program(let name):
             return lacking(HostProbe.program(name) == nil, "does not have the program \(name)")

@@ -31,7 +31,7 @@ extension LibvirtDriver {
     private func note(_ risk: LateWriteRisk?, of run: DomainRun, _ now: MonotonicInstant) {
         let since = run.lateWrites?.since ?? now
         run.lateWrites = risk.map { ($0, since) }
-        // Every end passes through these states for a moment.
+        // Every emulator shows such a risk briefly while it exits, so report only a risk that lasts.
         run.showsLateWrites = risk != nil && now - since >= .seconds(1)
     }
 

@@ -190,7 +190,7 @@ extension LibvirtDriver {
         _ body: @escaping @Sendable (Housekeeping) throws(LibvirtError) -> Void
     ) -> Chores.Chore? {
         guard !isBusy(uuid), let connection = monitor.connection else { return nil }
-        // However long the list has taken, its caller has yet to learn the outcome.
+        // The retry interval starts when the caller first sees the outcome, so a slow list cannot hide it.
         if let chore = chores.all.withLock({ $0[uuid] }), chore.key == key,
             chore.error != nil || key.hasPrefix("define")
         {

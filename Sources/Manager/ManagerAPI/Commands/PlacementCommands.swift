@@ -21,7 +21,7 @@ package struct PoolShutdown: Codable, Hashable, Sendable {
     package var limitSeconds: Int?
     /// Each host then powers itself off.
     package var powersOff: Bool
-    /// Some VMs have not stopped in time, and the hosts wait for them no longer.
+    /// Some VMs have not stopped in time, and the hosts no longer wait for them.
     package var isOverdue = false
 
     package init(limitSeconds: Int?, powersOff: Bool) {

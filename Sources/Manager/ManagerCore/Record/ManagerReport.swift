@@ -81,7 +81,8 @@ package struct ManagerReport: Codable, Hashable, Sendable {
     package var tasks: [HostRequest]?
     /// This host's answers to the `tasks` of all hosts.
     package var answers: [HostAnswer]?
-    /// The token of the record's sequence, if this host has seen high availability off since that began.
+    /// The token of the record's sequence, if this host has seen high availability off since the sequence
+    /// began.
     package var interruptedSequence: String?
     /// A counter that grows while the manager runs, as a sign of life.
     package var beat: UInt64 = 0

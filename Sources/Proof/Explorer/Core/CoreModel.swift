@@ -22,7 +22,7 @@ struct CoreModel {
     static let now = MonotonicInstant(nanoseconds: 1_000_000_000_000)
     /// A margin that makes comparisons of whole ticks exact.
     ///
-    /// The margin is less than a tick and more than G + Tm times the allowance for clock errors.
+    /// The margin is less than a tick, and more than the clock error allowed over the longest lease (G + Tm).
     private static let sliver = TimeSpan.milliseconds(20)
 
     init(_ plan: CorePlan) {

@@ -108,7 +108,7 @@ extension Pool {
         }
     }
 
-    /// [JOIN-1]: *held* is in the own file before the watchdog is opened.
+    /// [JOIN-1]: *held* is in the incarnation file before the watchdog is opened.
     func checkOpening(_ row: Int) {
         let host = state.hosts[row]
         if host.file?.boot != BootID(UInt128(host.boot)) || host.file?.number != host.number
@@ -157,7 +157,7 @@ extension Pool {
         }
     }
 
-    /// [DEAD-2]: a tombstone requires that no VM runs and that the own file says *spent*.
+    /// [DEAD-2]: a tombstone requires that no VM runs and that the incarnation file says *spent*.
     private func checkTombstone(_ row: Int, _ number: IncarnationNumber) {
         let host = state.hosts[row]
         if host.hasGuests { broken("DEAD-2", "\(host.row) issues a tombstone while VMs run") }

@@ -2,7 +2,7 @@ import LivesetEngine
 import ManagerAPI
 import PoolModel
 
-/// An emulator that waits for the hook; the operator repeats the command until a manager answers.
+/// A manual start or migration that waits in libvirt's hook, and is retried until a manager answers.
 struct HookCall {
     enum Kind: Equatable {
         case start

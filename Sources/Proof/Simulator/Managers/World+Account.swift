@@ -32,7 +32,7 @@ struct TrueAccount {
     var forecast: Forecast?
     /// When the scenario last did something.
     var disturbedAt = 0.0
-    /// Only then is it known what else happens.
+    /// Whether a scenario drives this run; otherwise a forecast could miss other disturbances.
     var isPlayed = false
     /// The hosts whose managers have hung.
     var unwatched = HostSet()

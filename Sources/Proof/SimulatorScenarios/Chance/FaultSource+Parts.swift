@@ -131,7 +131,7 @@ extension FaultSource {
         }
     }
 
-    /// Destroys state that the host's next run reads: the own file, the slot, or both.
+    /// Destroys state that the host's next run reads: the incarnation file, the slot, or both.
     mutating func lostTraces(_ host: HostSet) {
         let isSlotTorn = chance.oneIn(2)
         if !isSlotTorn || chance.oneIn(3) { fault(.loseFile, host) }

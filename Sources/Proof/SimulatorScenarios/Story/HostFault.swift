@@ -32,7 +32,7 @@ package enum HostFault: String, CaseIterable, Sendable {
     case unlockWatchdog = "unlock watchdog of"
     case failFile = "fail own file of"
     case spoilFile = "spoil own file of"
-    /// The own file is deleted.
+    /// The incarnation file is deleted.
     case loseFile = "lose own file of"
     /// A machine with a copy of its disk starts.
     case startClone = "start clone of"
@@ -41,7 +41,7 @@ package enum HostFault: String, CaseIterable, Sendable {
     /// A machine with a copy of its configuration starts.
     case startNamesake = "start namesake of"
     case removeClones = "remove clones of"
-    /// Every write of the own file fails.
+    /// Every write of the incarnation file fails.
     case fillDisk = "fill own disk of"
     case clearDisk = "clear own disk of"
     case startGuests = "start guests on"

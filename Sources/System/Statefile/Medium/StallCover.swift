@@ -24,7 +24,7 @@ package struct StallCover: Sendable, CustomStringConvertible {
         )
     }
 
-    /// Only then are the survivors of a death a majority ([LEASE-Q]).
+    /// Whether the hosts that survive one host's failure are a majority ([LEASE-Q]).
     private var hasMajority: Bool { hostCount >= 3 }
 
     /// The stall that [LEASE-S] covers: G - 2r.

@@ -13,7 +13,8 @@ package final class StatefileProgress: Sendable {
         package var error: StatefileError?
         /// Why VIEW-3's quarantine continues; nil once it is over.
         package var quarantine: StaleWriteGuard.Obstacle?
-        /// A path on which a late write of this run may still land and so blocks ballot writes, if any.
+        /// A storage path on which a delayed write of this run may still land; ballot writes wait while it is
+        /// set.
         package var openPath: String?
         /// How often the path was opened again after an error.
         package var reopenCount = 0

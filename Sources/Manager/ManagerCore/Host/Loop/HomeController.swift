@@ -534,7 +534,7 @@ final class HomeController: LoopPart {
         for guest in guests where guest.isExecuting && decider.store.claims[guest.id] == nil {
             claim(running: guest.id, named: guest.name, boot: settings.boot, at: host.wallSeconds)
         }
-        // Only the own record area says which numbers this host's changes have had.
+        // Only this host's record area says which numbers its changes have had.
         guard core != nil else { return }
         awaitedReadings = awaitedReadings.filter { listed[$0.key]?.migration != nil }
         for claim in decider.store.claims.all {

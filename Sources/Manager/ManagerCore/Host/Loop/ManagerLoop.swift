@@ -323,7 +323,7 @@ package final class ManagerLoop: LoopPart {
         )
     }
 
-    /// Whether the daemon uses the statefile whose areas are open.
+    /// Whether the daemon uses the statefile in which this manager has opened the pool record.
     ///
     /// No host would see decisions written to a previous statefile.
     private func isOfOpenAreas(_ liveset: LivesetSnapshot) -> Bool {

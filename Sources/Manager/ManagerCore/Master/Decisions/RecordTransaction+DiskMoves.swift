@@ -28,7 +28,8 @@ extension RecordTransaction {
         if move.isOpen, let reason = interruption(of: move, vm) { return move.fail(reason) }
         guard move.stage != .checking else { return takeChecks(&move) }
         guard let step = move.step(input.reports), step.isOver else { return }
-        // A definition that cannot be recorded holds the VM, so no host starts it from the old disk.
+        // Wait until the new disks are recorded, or until the VM is on hold because its definition cannot be
+        // recorded. Either way, no host starts the VM from the old disk.
         if step.stage == .switching, !step.copies.allSatisfy(vm.movedDisks.contains),
             !vm.holds.contains(where: { $0.ends(with: .definitionFits) })
         {

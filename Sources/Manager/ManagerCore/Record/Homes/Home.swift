@@ -74,7 +74,7 @@ package struct ReleasedVM: Codable, Hashable, Sendable {
 package struct HomeReport: Codable, Hashable, Sendable {
     /// The changes that the pool record does not have yet, oldest first.
     package var changes: [HomeChange] = []
-    /// What the host's hypervisor has besides the VMs whose home it is; nil until that has answered.
+    /// The hypervisor's domains, except the VMs whose home is this host; nil until the hypervisor answers.
     package var others: [KnownDomain]?
     /// The UUIDs of the host's VMs that its hypervisor no longer has.
     package var missing: [String] = []
