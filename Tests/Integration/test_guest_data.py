@@ -97,7 +97,7 @@ def test_firmware(pool):
     if endorsement(tpm()) != identity:
         raise Broken("the VM has another TPM after a stop")
     expect(guest.host == "lab3" and is_alerted, "it starts where its state is, and that binding is alerted")
-    pool.refuses("efi: lab1 does not have the current", "pool", "check", "--vms")
+    pool.refuses("efi: it cannot restart everywhere: lab1 does not have the current", "pool", "check", "--vms")
     text = uefi("unstarted", "/var/lib/libvirt/qemu/nvram/unstarted.fd").enter()
     expect("will bind it to the host of its first start" in text, f"the command warns: {text}")
     shared = uefi("shared-efi", pool.shared / "vars.fd").start("lab3")

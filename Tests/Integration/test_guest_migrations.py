@@ -42,7 +42,8 @@ def test_a_host_dies_during_a_migration_by_hand(pool, how, victim):
            and len(now := set(guest.emulators())) == 1 and now.isdisjoint(emulators) != survives)
     guest.counts_on()
     assert not pool.alerted("machine-down", "may run anywhere")
-    assert len(pool.ask("history")["outages"]) == (not survives)
+    outage, = pool.ask("history")["outages"]
+    assert not survives or outage["cause"] == "paused"
 
 
 def test_an_emulator_is_freed_from_a_migration_that_does_not_end(pool):

@@ -43,6 +43,10 @@ extension LivesetReport {
         {
             isApart = true
         }
+        let outside = hosts.indices.filter {
+            engine.peers[HostIndex($0)].isHeard && !engine.liveset.contains(HostIndex($0))
+        }
+        if !outside.isEmpty { heardOutside = outside }
         isVouched = engine.leaseGround == .vouched && engine.isolatedSince == nil
         if let since = engine.isolatedSince {
             cutOff = CutOff(

@@ -63,6 +63,8 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     package var isVouched = false
     /// The pool may be about to remove this host, because it has lost its heartbeats; nil for no.
     package var isApart: Bool?
+    /// The rows of the hosts that are outside the liveset and still send heartbeats; nil for none.
+    package var heardOutside: [Int]?
     /// The newest loss of each host that this run of the daemon saw; nil for none.
     package var losses: [LossReport]?
     /// The lives that a view removed as failed, and that are not certified dead yet; nil for none.

@@ -64,6 +64,16 @@ struct NewerDefinitionTests {
         #expect(starts())
     }
 
+    @Test("a home that has just left the pool is awaited as soon as it is heard", arguments: [false, true])
+    mutating func homeOutside(isHeard: Bool) {
+        stop()
+        lab.pool.remove(1)
+        lab.pool.certify(1)
+        lab.pool.liveset.heardOutside = isHeard ? [1] : []
+        lab.wait(1)
+        #expect(starts() != isHeard)
+    }
+
     private mutating func runOn(beats: Int) {
         for _ in 0..<beats {
             lab.pool.reports[1]?.beat += 100

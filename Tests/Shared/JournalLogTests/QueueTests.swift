@@ -40,6 +40,15 @@ private func drained(_ queue: LogQueue) -> String {
         #expect(lines[1].hasSuffix("the previous line was repeated 3 more times"))
     }
 
+    @Test(arguments: ["error", "notice"])
+    func onlyErrorsThatAlternateAreCounted(level: String) {
+        let queue = LogQueue {}
+        for text in ["a", "b", "a", "b", "a", "c"] {
+            queue.push(LogLine(priority: 3, level: level, message: text, fields: [:], wallNanoseconds: 0))
+        }
+        #expect(drained(queue).contains("two lines were repeated 3 more times") == (level == "error"))
+    }
+
     @Test func closingWaitsForTheLastLine() throws {
         let written = Written()
         let thread = try LogThread { line in written.text.withLock { $0 += line.message } }

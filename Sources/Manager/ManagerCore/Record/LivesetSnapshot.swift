@@ -26,6 +26,8 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var members: [Int: UInt32]
     /// Members and removed hosts that are not certified dead ([SAFE-1]).
     package var liveset: Set<Int>
+    /// The hosts that are outside the liveset and still send heartbeats.
+    var heardOutside: [Int] = []
     /// Members whose slot changes: the only targets for restarts ([FAULT-4]).
     package var storageLive: Set<Int>
     /// The master of the adopted view.
@@ -113,6 +115,7 @@ extension LivesetSnapshot {
         epoch = report.epoch
         members = report.memberNumbers
         liveset = Set(report.liveset)
+        heardOutside = report.heardOutside ?? []
         storageLive = Set(report.storageLive)
         master = report.master
         masterNumber = report.masterIncarnation ?? 0

@@ -9,7 +9,10 @@ package final class LogQueue: Sendable {
         var lines: [LogLine] = []
         var dropped = 0
         var last: LogLine?
+        /// The error before `last`, if that is one too. Attempts to connect often fail in two ways by turns.
+        var formerError: String?
         var repeats = 0
+        var repeatsBoth = false
         var isClosed = false
     }
 
@@ -42,15 +45,15 @@ package final class LogQueue: Sendable {
     /// Any ordinary thread; the lock is held for the time of one array operation.
     package func push(_ line: LogLine) {
         state.withLock { state in
-            if let last = state.last, last.message == line.message, last.priority == line.priority {
+            let hasSamePriority = state.last?.priority == line.priority
+            if hasSamePriority, [state.last?.message, state.formerError].contains(line.message) {
                 state.repeats += 1
+                if line.message == state.formerError { state.repeatsBoth = true }
                 return
             }
-            if let summary = LogQueue.summary(of: state.last, repeats: state.repeats, before: line) {
-                append(summary, to: &state)
-            }
-            state.last = line
-            state.repeats = 0
+            if let summary = LogQueue.summary(of: state, before: line) { append(summary, to: &state) }
+            state.formerError = hasSamePriority && line.level == "error" ? state.last?.message : nil
+            (state.last, state.repeats, state.repeatsBoth) = (line, 0, false)
             append(line, to: &state)
         }
         wake()
@@ -64,12 +67,13 @@ package final class LogQueue: Sendable {
         state.lines.append(line)
     }
 
-    private static func summary(of last: LogLine?, repeats: Int, before line: LogLine) -> LogLine? {
-        guard let last, repeats > 0 else { return nil }
+    private static func summary(of state: State, before line: LogLine) -> LogLine? {
+        guard let last = state.last, state.repeats > 0 else { return nil }
+        let subject = state.repeatsBoth ? "two lines were" : "line was"
         return LogLine(
             priority: last.priority,
             level: last.level,
-            message: "the previous line was repeated \(repeats) more times",
+            message: "the previous \(subject) repeated \(state.repeats) more times",
             fields: last.fields,
             wallNanoseconds: line.wallNanoseconds
         )

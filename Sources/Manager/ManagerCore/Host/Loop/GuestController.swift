@@ -13,6 +13,7 @@ final class GuestController: LoopPart {
     private let stalls: StallMonitor
     private var supervisor = GuestSupervisor()
     private var starts = StartTimer()
+    private var lasting = LastingGaps()
     /// The version of the record whose ended orders are forgotten.
     private var keptVersion: RecordVersion?
     /// Ends that the driver has reported before the record areas were open.
@@ -344,6 +345,7 @@ final class GuestController: LoopPart {
 
     func supervise(_ guests: [Guest], _ missing: MissingStorages, _ now: MonotonicInstant) {
         guard let liveset = view.liveset, liveset.isMember, liveset.poolState == .active else { return }
+        lasting.follow(core?.payloads ?? [:], hasStatefile: liveset.canReport(liveset.own), now: now)
         for guest in guests {
             guard let index = guest.orderID.flatMap({ digest.ownIndex[$0] }) else { continue }
             if missing.all.isEmpty, digest.healthy[index] == guest { continue }
@@ -418,6 +420,7 @@ final class GuestController: LoopPart {
             guard liveset.isVouched else { return false }
             liveset.storageLive = Set(liveset.members.keys)
             for row in reports.keys { reports[row]?.epoch = liveset.epoch }
+            for (row, gaps) in lasting.gaps { reports[row]?.facts?.gaps = gaps }
         }
         var barred = [liveset.own: "has lost the disk"]
         for (row, report) in reports where report.facts?.gaps?.storages.contains(disk) != false {

@@ -43,11 +43,8 @@ extension RecordTransaction {
     /// Whether a host that should be asked about the VM's definition lives, and cannot answer.
     func isUnheard(_ host: Int) -> Bool {
         let liveset = input.liveset
-        guard mayBeOn(host) else {
-            // An empty host that loses the statefile leaves the liveset, and still sends heartbeats.
-            return input.silent.contains(host)
-                && input.reports[liveset.own]?.facts?.unheard.contains(name(host)) == false
-        }
+        // An empty host that loses the statefile leaves the liveset, and still sends heartbeats.
+        guard mayBeOn(host) else { return liveset.heardOutside.contains(host) }
         return input.reports[host] == nil || input.silent.contains(host)
             || liveset.members[host] != nil && !liveset.canReport(host)
     }
