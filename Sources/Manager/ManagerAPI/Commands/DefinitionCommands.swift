@@ -17,9 +17,9 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
     package var obstacles: [String: String] = [:]
     /// By VM: the parts that no host has checked.
     package var notChecked: [String: [String]]?
-    /// A `guest-state-directory` beside the disk of a VM that needs one; nil if the pool has or needs none.
+    /// A suggested `guest-state-directory`, beside a VM's disk; nil if the setting is made or not needed.
     package var stateFolder: String?
-    /// The pool has that folder, and a host has not found the newest copy of a VM's state there yet.
+    /// `guest-state-directory` is set, but a host has not found the newest copy of a VM's state there yet.
     package var awaitsCopies = false
     /// The VMs that no host can start.
     package var unstartable: [String] = []
@@ -38,9 +38,9 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
 package struct ProtectionRequest: Codable, Hashable, Sendable {
     package var host: String
     package var uuids: [String]
-    /// The settings with which they join the pool; nil releases them.
+    /// The settings with which the VMs join the pool; nil releases the VMs.
     package var spec: VMSpec?
-    /// The operator has named this host as the one with their newest definitions.
+    /// The operator has named this host as the one with the VMs' newest definitions.
     package var isChosen = false
 
     package init(host: String, uuids: [String], spec: VMSpec?) {

@@ -22,7 +22,7 @@ package struct FenceListReport: Codable, Sendable, Equatable {
         /// The names of the programs.
         package var agents: [String]
         package var state = State.untested
-        /// Whether the agents were seen to switch this very host off; only then is their word a proof of
+        /// Whether the agents were seen to switch this very host off; only then is their *off* a proof of
         /// death.
         package var isVerified = false
         /// What a verification by this host waits for; nil if none runs.
@@ -54,8 +54,8 @@ package struct FenceListReport: Codable, Sendable, Equatable {
 
 /// Which fence agents are distrusted and which are verified, in a form that hosts can merge in any order.
 ///
-/// Each level of agents has a counter that only grows: odd means distrusted. A second one, under
-/// another id, is odd while the level is verified. The highest counter wins.
+/// Each level of agents has a counter that only grows: odd means distrusted. A second counter, under another
+/// id, is odd while the level is verified. The highest counter wins.
 package struct AgentTrust: Codable, Hashable, Sendable {
     /// The counters, by the hash of a level's settings.
     package private(set) var counters: [String: Int]

@@ -21,11 +21,11 @@ package struct HostAudit: Codable, Hashable, Sendable {
         package var mtu: Int?
         /// The MTU at which the largest heartbeat is not fragmented.
         package var neededMTU = 0
-        /// The peers whose heartbeats do not arrive over it.
+        /// The peers whose heartbeats do not arrive over this network.
         package var unheard: [String] = []
         /// The peers that answer small packets but not those of the largest heartbeat's size.
         package var narrow: [String] = []
-        /// The peers that are heard, and for which that could not be measured.
+        /// The peers that are heard, but for which the test with large packets has no result.
         package var unmeasured: [String] = []
 
         package init() {}
@@ -37,7 +37,7 @@ package struct HostAudit: Codable, Hashable, Sendable {
         /// The number of portals or multipath paths; nil if it is unknown.
         package var pathCount: Int?
         package var failedPaths: [String] = []
-        /// The physical ports towards its servers; empty if they are unknown.
+        /// The physical ports towards the statefile's servers; empty if they are unknown.
         package var ports: [String] = []
         /// The longest request since the daemon's start.
         package var longestMilliseconds = 0
@@ -50,16 +50,16 @@ package struct HostAudit: Codable, Hashable, Sendable {
     /// The worst wait of one kind since the daemon's start.
     package struct Delay: Codable, Hashable, Sendable {
         package var longestMilliseconds: Int
-        /// The profile's timeout for it.
+        /// The timing profile's timeout for this kind of wait.
         package var limitMilliseconds: Int
     }
 
     /// The Ceph pool of the statefile.
     package struct CephCopies: Codable, Hashable, Sendable {
         package var pool = ""
-        /// How many copies it keeps.
+        /// How many copies of each object Ceph keeps.
         package var size = 0
-        /// With fewer copies it serves nothing.
+        /// The fewest copies with which Ceph still serves reads and writes.
         package var minSize = 0
         /// Whether an OSD has an address of this host.
         package var runsOSD = false
@@ -76,7 +76,7 @@ package struct HostAudit: Codable, Hashable, Sendable {
         package var autostarted: [String] = []
         /// The file that makes libvirt-guests start guests at boot; nil if none does.
         package var startsGuestsAtBoot: String?
-        /// For each host that it cannot migrate to, the reason.
+        /// By peer: why this host cannot migrate VMs there.
         package var unreachable: [String: String] = [:]
 
         package init() {}

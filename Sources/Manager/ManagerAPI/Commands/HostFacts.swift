@@ -15,17 +15,17 @@ package struct HostFacts: Codable, Hashable, Sendable {
     package var unheard: [String] = []
     /// What went wrong when its watchdog was last opened; nil when nothing did.
     package var watchdogError: String?
-    /// What weakens protection there: the codes of its daemon's warnings.
+    /// What weakens protection on the host: the codes of its daemon's warnings.
     package var warnings: [Condition.Code] = []
     /// The faults that only the host can find; nil if it has none.
     package var conditions: [Condition]?
     /// Nil unless the host migrates over SSH with the pool's own keys.
     package var sshKeys: SSHKeys?
-    /// What VMs of the pool need and it does not have; nil: not known.
+    /// What VMs of the pool need and the host lacks; nil if that is not known.
     package var gaps: HostGaps?
     /// The pool's open incident; nil if there is none, or no receiver of alerts.
     package var incident: IncidentMark?
-    /// What the host knows about fence agents that lied; nil if none ever did.
+    /// The host's view of which fence agents are distrusted or verified; nil if it knows of neither.
     package var agentTrust: AgentTrust?
     /// How far the host has come with a request that takes long; nil if it has none.
     package var taskProgress: String?
@@ -33,7 +33,9 @@ package struct HostFacts: Codable, Hashable, Sendable {
     package var isInQuarantine = false
     /// The host's IP addresses, apart from those of loopback.
     package var addresses: [String]?
-    /// By row: the statefile and the entries of `GuestNeeds.storages` that only that host serves to it.
+    /// By row: the storage that this host gets only from the host in that row.
+    ///
+    /// Each item is the statefile or an entry of `GuestNeeds.storages`.
     package var servedBy: [Int: [String]]?
     /// Set until the host has found out who serves each disk, so `servedBy` may be incomplete.
     package var awaitsServers: Bool?

@@ -38,7 +38,7 @@ package struct HostFailure: Codable, Hashable, Sendable {
 }
 
 extension HostFailure.Cause {
-    /// The host's own reason counts before that of the pool.
+    /// Picks the cause; the host's reason for its self-fence wins over the pool's reason for the removal.
     package init(fence: SelfFenceWord?, removal: RemovalWord?, hasStayedUp: Bool = false) {
         self =
             switch (fence, removal) {

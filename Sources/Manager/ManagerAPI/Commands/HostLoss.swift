@@ -70,7 +70,7 @@ extension HostLossReport {
     package mutating func addWait(_ status: StatusReport) {
         let lost = status.hosts.filter { hosts.contains($0.name) }
         let (count, all) = (lost.count { $0.standing == .member }, status.members.count)
-        // A majority may live on without the storage ([LEASE-Q]).
+        // If a majority is lost, wait longer: it may live on without the storage ([LEASE-Q]).
         let majority = all > 2 && count * 2 > all ? status.timing.majorityLeaseMilliseconds ?? 0 : 0
         certainlyDeadMilliseconds = (lost.map(\.restartAfterMilliseconds).max() ?? 0) + majority
         if all > 2, count * 2 >= all {

@@ -37,7 +37,7 @@ package struct VMReport: Codable, Sendable, Equatable {
     package var note = ""
     /// What kind of thing `note` says.
     package var situation = VMSituation.plain
-    /// A disk that only its own host has, and that keeps it from being protected.
+    /// A disk that only the VM's host has, so that the VM cannot be protected.
     package var localDisk: String?
     /// How much of the VM's disks is copied, from 0 to 100; nil unless they are being moved.
     package var diskMovePercent: Int?
@@ -57,7 +57,8 @@ package struct VMReport: Codable, Sendable, Equatable {
     package var isMoving: Bool?
     /// The VM runs, and its readiness check has not passed yet.
     package var awaitsReadiness: Bool?
-    /// When each host last started a stand-in for it, in seconds since 1970; the eight newest, in `vm list`.
+    /// When each host last started a stand-in for the VM, in seconds since 1970; the eight newest, in `vm
+    /// list`.
     package var provedOn: [String: Int64]?
 
     package init() {}
@@ -203,7 +204,7 @@ package struct ManagerStatusReport: Codable, Sendable, Equatable {
     package init() {}
 }
 
-/// What the master makes of a VM; views decide by this, and only print the note.
+/// The kind of the master's note about a VM, so that views need not parse the note's text.
 package enum VMSituation: String, Codable, CaseIterable, Sendable {
     /// The VM runs or is off, and there is no more to say.
     case plain

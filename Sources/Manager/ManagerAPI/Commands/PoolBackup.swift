@@ -16,7 +16,7 @@ package struct PoolBackup: Codable, Hashable, Sendable {
     ///
     /// It is nil after the rows were matched to the importing pool.
     package var hosts: [String]?
-    /// The names of all hosts that may still run its VMs; `matched` fills it in.
+    /// The names of all hosts that may still run the backup's VMs; `matched` fills them in.
     package var awaitedHosts: [String]?
 
     /// Adapts the backup to a pool with these hosts, which may be fewer or in another order.

@@ -52,7 +52,7 @@ package struct HostEvacuationCommand: AdminCommand {
     package var host: String
     /// As in `MaintenanceRequest`.
     package var restarts = false
-    /// The refusal is that of `pool reboot`.
+    /// Report whether `pool reboot` would be refused.
     package var reboots = false
 
     package init(host: String) { self.host = host }
@@ -122,11 +122,11 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
     package var heldVMs: [String]?
     /// The host's shutdown has been announced.
     package var isShuttingDown = false
-    /// Why the storage that the host serves cannot do without it now; a shutdown waits for that.
+    /// Why the host must keep serving its storage for now; a shutdown waits until this is nil.
     package var dutyObstacle: String?
     /// What could not be checked about the storage that the host serves.
     package var dutyNotChecked: String?
-    /// By VM: how each has left since the maintenance began, to follow its name.
+    /// By VM: how it has left the host since the maintenance began, as words that follow the VM's name.
     package var outcomes: [String: String]?
 
     package init() {}

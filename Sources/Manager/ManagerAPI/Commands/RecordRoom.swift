@@ -17,7 +17,7 @@ package struct RecordRoom: Codable, Sendable, Equatable {
     /// The part of a record area that new VMs may fill.
     package static func limitBytes(ofArea bytes: Int) -> Int { bytes / 8 * 7 }
 
-    /// `usualBytes` is what a further VM takes, as long as there are too few to tell.
+    /// Estimates the room; while there are too few VMs to measure, each further VM counts as `usualBytes`.
     package init(
         vmCount: Int,
         usedBytes: Int,
@@ -38,7 +38,7 @@ package struct RecordRoom: Codable, Sendable, Equatable {
         return "about \(max(vmLimit / unit * unit, vmCount)) VMs"
     }
 
-    /// Nil below 80 %.
+    /// The warning that the record is nearly full; nil below 80 %.
     package var warning: String? {
         guard percentUsed >= 80 else { return nil }
         return

@@ -3,7 +3,7 @@ package struct TimeRange: Codable, Hashable, Sendable {
     package var earliest: Int64
     package var latest: Int64
 
-    /// Clocks of two hosts can differ, so `latest` may come first; it then counts for both.
+    /// Uses `latest` for both bounds if it is before `earliest`, as the clocks of two hosts can differ.
     package init(_ earliest: Int64, _ latest: Int64) {
         self.earliest = min(earliest, latest)
         self.latest = latest
@@ -23,7 +23,7 @@ package struct VMOutage: Codable, Hashable, Sendable {
         case planned
         /// An error of a disk paused the VM.
         case diskError = "disk-error"
-        /// The storage of one of its disks did not answer its host.
+        /// The storage of one of the VM's disks did not answer the host.
         case diskLost = "disk-lost"
         /// The VM ran behind its host's closed gate.
         case isolated
@@ -40,9 +40,9 @@ package struct VMOutage: Codable, Hashable, Sendable {
     /// The name of the host on which the VM ran.
     package var host: String
     package var began: TimeRange
-    /// When the pool went on without its host, in seconds since 1970; nil unless that has failed.
+    /// When the pool went on without the VM's host, in seconds since 1970; nil unless the host has failed.
     package var hostOffAt: Int64?
-    /// The `HostFailure.number` that has begun or prolonged it; nil if there is none.
+    /// The `HostFailure.number` of the failure that began or prolonged the outage, if any.
     package var failure: UInt64?
     /// The VM's emulator has ended; otherwise the guest has only waited.
     package var hasStopped = true

@@ -12,7 +12,7 @@ package struct Registration: Hashable, Sendable {
     package var needs: GuestNeeds?
     /// From a backup: the newest serial of each firmware file.
     package var firmwareSerials: [String: Int]?
-    /// From a backup: why it must not start without the operator's word.
+    /// From a backup: why the VM must not start until the operator confirms it.
     package var holds: [Hold] = []
     /// From a backup.
     package var diskTrail: DiskTrail?
@@ -85,9 +85,9 @@ package struct VMSettingsChange: Codable, Hashable, Sendable {
 /// A definition that replaces the recorded one.
 package struct NewDefinition: Codable, Hashable, Sendable {
     package var text: String
-    /// The hash of the definition that it was made from.
+    /// The hash of the definition on which this change is based.
     ///
-    /// It is refused if the record has another by then.
+    /// The change is refused if the recorded definition has another hash by then.
     package var basedOn: String?
     /// Filled in by the driver.
     package var needs: GuestNeeds?

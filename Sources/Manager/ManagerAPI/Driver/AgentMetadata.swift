@@ -17,6 +17,6 @@ package struct AgentMetadata: Sendable {
         ["1", "true", "yes", "on"].contains(defaults[AgentMetadata.key(option)]?.lowercased())
     }
 
-    /// Agents accept both spellings.
+    /// Replaces `-` with `_` in an option's name, because agents accept both spellings.
     private static func key(_ option: String) -> String { String(option.map { $0 == "-" ? "_" : $0 }) }
 }

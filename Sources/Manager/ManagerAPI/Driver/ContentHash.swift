@@ -3,7 +3,7 @@
 /// It does not protect against forgery; the record's MAC does.
 package enum ContentHash {
     package static func of(_ text: String) -> String {
-        // An unoptimised build takes many times as long with `UInt128` or an iterator in this loop.
+        // Use two words and an index: `UInt128` or an iterator is far slower in an unoptimised build.
         var (high, low): (UInt64, UInt64) = (0x6c62_272e_07bb_0142, 0x62b8_2175_6295_c58d)
         let (bytes, count) = (Array(text.utf8), text.utf8.count)
         var index = 0

@@ -18,7 +18,7 @@ package struct DiskHomes: Codable, Hashable, Sendable {
     package enum Device: Codable, Hashable, Sendable {
         /// A device that is known by its WWID or UUID.
         case named(id: String)
-        /// The kernel shows neither.
+        /// The kernel shows neither a WWID nor a UUID.
         case anonymous
     }
 
@@ -48,7 +48,7 @@ package struct DiskHomes: Codable, Hashable, Sendable {
         /// An operator may replace a file, so inodes count only where the file systems may differ. A host
         /// that exports its own file system has the same inodes as its clients.
         package func admits(_ found: File, isHome: Bool) -> Bool {
-            // A boot can give a path to another device on the same host too.
+            // Compare devices even on the same host: a boot can give a path to another device.
             guard device == nil, found.device == nil else { return device == found.device }
             return switch (localDevice, found.localDevice) {
             case (nil, nil): true

@@ -1,13 +1,13 @@
-/// The disks that a VM's guest wrote last, and those that it has left for them ([OWN-5]).
+/// The disks that a VM's guest wrote last, and the disks that it wrote before them ([OWN-5]).
 ///
-/// Only a running guest and the operator change it. A stored definition does not: it can be an old file.
+/// Only a running guest and the operator change the trail. A stored definition does not, as it can be old.
 package struct DiskTrail: Codable, Hashable, Sendable {
     /// A disk that the VM no longer writes.
     package struct LeftDisk: Codable, Hashable, Sendable {
         package let disk: String
-        /// The disks that have its data now, sorted; empty if it was only taken out of the definition.
+        /// The disks that have the data now, sorted; empty if the disk was only taken out of the definition.
         package fileprivate(set) var successors: [String]
-        /// When a master learnt of that, in seconds since 1970; nil before.
+        /// When a master learnt that the VM left the disk, in seconds since 1970; nil until then.
         package fileprivate(set) var at: Int64?
     }
 
@@ -36,7 +36,7 @@ package struct DiskTrail: Codable, Hashable, Sendable {
         written = open.sorted()
         serial += 1
         guard !closed.isEmpty, !opened.isEmpty else { return }
-        // The guest has gone back to such a disk, as it does in a block commit.
+        // A disk no longer counts as left once the guest goes back to it, as in a block commit.
         left.removeAll { opened.contains($0.disk) && $0.successors.contains(where: closed.contains) }
         left.removeAll { closed.contains($0.disk) }
         for index in left.indices where left[index].successors.contains(where: closed.contains) {
@@ -52,7 +52,7 @@ package struct DiskTrail: Codable, Hashable, Sendable {
         trim()
     }
 
-    /// The first disks are those of the oldest definitions, and the last ones those of the newest.
+    /// Drops disks from the middle of `left`, to keep the disks of the oldest and the newest definitions.
     private mutating func trim() {
         while left.count > DiskTrail.limit {
             let at = left.remove(at: DiskTrail.limit / 2).at
@@ -90,7 +90,7 @@ package struct DiskTrail: Codable, Hashable, Sendable {
 
     /// What forbids a boot that writes the disks for which `isWritten` is true.
     ///
-    /// An old disk beside its successors is only one more disk.
+    /// An old disk is allowed if the boot also writes its successors.
     package func holds(writing isWritten: (String) -> Bool) -> [Hold] {
         left.filter { isWritten($0.disk) }.compactMap { old in
             let missing = old.successors.filter { !isWritten($0) }

@@ -1,6 +1,6 @@
 /// The host settings that the driver receives.
 package struct DriverSettings: Sendable {
-    /// The present boot; guests of another one are never adopted.
+    /// The present boot; guests of another boot are never adopted.
     package var boot: String
     /// Where the driver's own files about guests are.
     package var directory: String

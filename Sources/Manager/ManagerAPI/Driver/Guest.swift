@@ -45,9 +45,9 @@ package struct Guest: Hashable, Sendable {
     package var hadDiskErrors = false
     /// The last disk error that paused the guest was not a lack of space.
     package var hasFailedIO = false
-    /// The guest has ended, but this keeps its host from proving that its writes are over ([WRITE-1]).
+    /// Why the host cannot prove that the ended guest's writes are over ([WRITE-1]).
     package var lateWrites: LateWriteRisk?
-    /// Where the guest could leave such writes.
+    /// Where the guest could leave late writes.
     package var routes = WriteRoutes()
     /// Nil unless the guest has RBD disks, and this host has found its clients.
     package var cephClients: [CephClients]?

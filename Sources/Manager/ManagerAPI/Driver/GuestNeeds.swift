@@ -4,7 +4,7 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     package var cpuModel: String?
     /// Where the VM's disks are: the text of a `DiskPlace`, or the name of a volume.
     package var storages: [String] = []
-    /// The bridges and networks of the hypervisor that it is on.
+    /// The hypervisor's bridges and networks that the VM is on.
     package var networks: [String] = []
     /// The host memory that the VM needs on top of its own, in MiB.
     ///
@@ -30,14 +30,13 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     package var devices: [String]?
     /// What only one VM on a host can have, such as `the TCP port 5901`.
     package var claims: [String]?
-    /// What the VM takes of things that a host has only so many of, by their names in
-    /// `Inspection.capacities`.
+    /// How much the VM takes of a host's limited resources, by their names in `Inspection.capacities`.
     package var counted: [String: Int]?
-    /// The shared folders and other paths besides its disks that hold its data.
+    /// The shared folders and other paths besides disks that hold the VM's data.
     package var sharedData: [String]?
     /// The parts of the VM's definition that no host can check beforehand.
     package var notChecked: [String]?
-    /// The hypervisor's secrets that open its disks or its TPM, by UUID or usage.
+    /// The hypervisor's secrets that open the VM's disks or TPM, by UUID or usage.
     package var secrets: [String]?
     package var macAddresses: [String]?
     /// A part of the VM's definition that could write or send past the gate; empty for none, nil if unknown.
@@ -51,15 +50,15 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
 
     package init(uuid: String? = nil) { self.uuid = uuid }
 
-    /// The name of huge pages in `counted`, where their amount is in MiB; a size of 0 is the usual one.
+    /// The name of huge pages in `counted`, where their amount is in MiB; a size of 0 stands for 2 MiB.
     package static func hugePages(sizeMiB: Int) -> String {
         "huge pages of \(sizeMiB == 0 ? 2 : sizeMiB) MiB"
     }
 
-    /// The name of the cards of a network that gives each to only one VM.
+    /// The name under which a network's cards are counted, if each card serves only one VM.
     package static func cards(ofNetwork name: String) -> String { "cards of the network '\(name)'" }
 
-    /// `counted`, and one card for each of its interfaces, which counts if the network has only so many.
+    /// `counted`, plus one card for each of the VM's interfaces, for networks with a limited number of cards.
     package var amounts: [String: Int] {
         networks.reduce(into: counted ?? [:]) { $0[GuestNeeds.cards(ofNetwork: $1), default: 0] += 1 }
     }

@@ -44,7 +44,7 @@ package enum Hold: Codable, Hashable, Sendable {
         case newDisk(written: Set<String>)
         /// A host has reported on the run, with all holds that follow from it.
         case runReported
-        /// The host of the lost run is back, and has kept no change of it.
+        /// The host that was lost with the VM is back, and has kept no change of the definition.
         case hostReturned
         /// The host of the ended run has read a stored definition that has all of its disks.
         case storedDefinitionRead

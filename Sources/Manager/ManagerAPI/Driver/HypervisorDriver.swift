@@ -106,7 +106,8 @@ package protocol HypervisorDriver: AnyObject {
     /// Every VM that the hypervisor runs or has defined, by UUID; nil while it does not answer.
     var domains: [String: KnownDomain]? { get }
 
-    /// While this and `guests()` stay the same, so do `domains` and each `definition`; nil promises nothing.
+    /// While this number and `guests()` are unchanged, so are `domains` and each `definition`; nil if
+    /// unknown.
     var revision: Int64? { get }
 
     /// Whether `domains` and `guests()` show all that existed at `instant`. If not, the driver asks again.
@@ -115,16 +116,17 @@ package protocol HypervisorDriver: AnyObject {
     /// The definition for the pool record, always with its text; nil while this host does not know it.
     func definition(_ query: DefinitionQuery) -> LiveDefinition?
 
-    /// Replaces what the hypervisor has stored of a VM, after it has saved that.
+    /// Saves a copy of what the hypervisor has stored of a VM, and then replaces it.
     ///
-    /// A guest keeps running. The call throws `preparing` until `domains` shows the result. `token` tells
-    /// one such request from the next. `onlyHistory` just adds the snapshots and checkpoints that it lacks.
+    /// A guest keeps running. The call throws `preparing` until `domains` shows the result. `token` tells one
+    /// such request from the next. `onlyHistory` just adds the snapshots and checkpoints that the hypervisor
+    /// lacks.
     func define(_ vm: TrackedVM, token: String, onlyHistory: Bool) throws(HypervisorError)
 
     /// Whether the last emulator of a domain, which is gone, has or may have migrated away.
     ///
-    /// It ran at or after `since`, in seconds since 1970. A reboot since then explains its end unless a
-    /// migration is on record.
+    /// The emulator ran at or after `since`, in seconds since 1970. A reboot since then explains its end
+    /// unless a migration is on record.
     func mayHaveLeft(_ uuid: String, named name: String, since: Int64, isThisBoot: Bool) -> Bool
 
     /// Saves a definition that no hypervisor has, for the operator; false if that has failed.
@@ -171,7 +173,7 @@ package protocol HypervisorDriver: AnyObject {
     func track(_ vms: [TrackedVM], disks: PoolDisks)
     /// Names, by UUID, what other hosts report as `Inspection.processors`.
     func track(processors: [String: String])
-    /// The results of those checks so far.
+    /// The results so far of the checks that `track` has begun.
     var inspection: Inspection { get }
 
     /// Where this host has the tracked VMs' volumes, by their names in `GuestNeeds.storages`.
@@ -180,7 +182,7 @@ package protocol HypervisorDriver: AnyObject {
     var hasInspectedAll: Bool { get }
     /// Checks the disks of any domain that is about to start here, by their identities.
     ///
-    /// It asks the hypervisor about no domain, because that waits for the hook. `request` names the start.
+    /// It asks about no domain, because the hypervisor is waiting for the hook. `request` names the start.
     func checkDisks(of definition: String, request: String, isIncoming: Bool) -> DiskVerdict
     /// Asks the hypervisor at `address` whether it is migrating the VM away. `request` names the arrival.
     func checkSource(of uuid: String, at address: String, request: String) -> SourceVerdict
@@ -207,13 +209,13 @@ package protocol HypervisorDriver: AnyObject {
 
     // A trial proves a start with a *stand-in*: a paused copy without data. There is one at a time.
 
-    /// A tracked VM that can be tried now, and has not been since a change that is at least `delay` old.
+    /// A tracked VM that can be tried now, and has an untried change that is at least `delay` old.
     ///
     /// A failed trial is due again after `delay`, and then after twice as long each time.
     func dueTrial(after delay: TimeSpan) -> String?
     /// Why this host does not try the VM now; nil if it can.
     func refusal(ofTrial uuid: String) -> TrialOutcome?
-    /// The result of a trial that somebody waits for is reported at once, and others in batches.
+    /// Begins a trial; its result is reported at once if `isAwaited`, and otherwise in a later batch.
     func beginTrial(of uuid: String, isAwaited: Bool)
     /// Whether a stand-in may exist.
     var isTrying: Bool { get }
@@ -246,7 +248,7 @@ package enum HypervisorError: Error, Hashable, Sendable, CustomStringConvertible
     case unusable(String)
     /// Another process, possibly on a dead host, has locked a disk; nothing runs.
     case locked(name: String, reason: String)
-    /// A start could destroy the guest's data, so it needs the operator's word; nothing runs.
+    /// A start could destroy the guest's data, so it needs the operator's confirmation; nothing runs.
     case held(name: String, Hold)
 
     /// The message for log and ledger.

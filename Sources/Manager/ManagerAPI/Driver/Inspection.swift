@@ -2,7 +2,7 @@ package import DaemonAPI
 import Health
 package import PoolModel
 
-/// What the host that has a VM says, while that VM seems to migrate to this one.
+/// What a VM's present host answers when the VM seems to be migrating to this host.
 package enum SourceVerdict: Hashable, Sendable {
     case pending
     /// The host migrates the VM, or does not run it.
@@ -16,9 +16,9 @@ package enum SourceVerdict: Hashable, Sendable {
 package enum DiskVerdict: Hashable, Sendable {
     /// Ask again; if the caller cannot wait any longer, this is why it refuses.
     case pending(String)
-    /// A disk is not the current one of this VM of the pool.
+    /// The definition is of a VM of the pool, but names a disk that is not the VM's current disk.
     case refused(String)
-    /// By UUID: the other VMs that have one of its files or devices, if either writes it, with that disk.
+    /// By UUID: the file or device that another VM shares with this definition, if either writes it.
     ///
     /// Network disks are left out; their names in `GuestNeeds.disks` identify them. `local` is as in
     /// `Inspection.localDisks`.
@@ -69,7 +69,7 @@ package struct PeerGuest: Sendable {
 package struct TrackedVM: Hashable, Sendable {
     package var uuid: String
     package var definition: String
-    /// A VM that should run is checked again and again, any other only once.
+    /// Whether the VM should run; if so it is checked again and again, otherwise only once.
     package var isWantedOn: Bool
     package var firmware: FirmwarePlan
     package var name = ""
@@ -86,7 +86,7 @@ package struct TrackedVM: Hashable, Sendable {
     package var deviceMap: [String: String] = [:]
     /// The VM's disks appear on a host only at its start there.
     package var hookProvidesDisks = false
-    /// How many migrations of its present run have failed.
+    /// How many migrations of the VM's present run have failed.
     package var failedMigrations = 0
 
     package init(uuid: String, definition: String, isWantedOn: Bool, firmware: FirmwarePlan) {
@@ -129,7 +129,7 @@ package struct Inspection: Codable, Hashable, Sendable {
     /// By UUID: the files that the VMs on this host write.
     package var homes: [String: DiskHomes]?
     package var unmanaged: [UnmanagedGuest]?
-    /// By their names in `GuestNeeds.disks`: its domains' local files, and their named block devices.
+    /// The local files and named block devices of this host's domains, by their names in `GuestNeeds.disks`.
     package var localDisks: [String: DiskHomes.File]?
     /// The UUIDs of the VMs whose memory the hypervisor has saved, to resume them later.
     package var saved: [String]?
@@ -158,7 +158,7 @@ package struct Inspection: Codable, Hashable, Sendable {
     package var capacities: [String: Int]?
     /// By their names in `GuestNeeds.secrets`: a `KeyedDigest` of each value; empty if it is private.
     package var secrets: [String: String]?
-    /// By UUID: what the storage of a VM's disks is known for, and what has become of its taps.
+    /// By UUID: known weaknesses of the storage below the VM's disks, and faults of its tap devices.
     package var conditions: [String: [Condition]]?
     /// This host's IP address as Ceph sees it; nil until it has checked an RBD disk.
     package var cephIP: String?

@@ -6,9 +6,9 @@ package enum StartHook {
     package static let path = "/etc/libvirt/hooks/qemu.d/holdfast"
     /// What the hook shares with the manager and `vm allow-start` during one boot.
     package static let folder = "/run/libvirt/holdfast"
-    /// The manager refuses what it has not admitted by then.
+    /// The manager refuses a start that it has not admitted within this time.
     package static let decisionLimit = TimeSpan.seconds(6)
-    /// The hook has given up by then; libvirt lists no domain while it waits.
+    /// The hook gives up after this time; libvirt lists no domain while it waits.
     package static let limit = TimeSpan.seconds(8)
     /// How long the manager has to object to a domain that the hook has found unrelated to the pool.
     package static let unrelatedLimit = TimeSpan.seconds(1)
@@ -22,7 +22,7 @@ package enum StartHook {
         /// The domain is proved to touch no disk of the pool.
         case unrelated
         case poolVM
-        /// The domain's `disk` is, or may be, one of that VM.
+        /// The domain's `disk` is, or may be, a disk of the pool's VM `vm`.
         case sharesDisk(String, vm: String)
         /// There is no proof, for this reason.
         case unknown(String)

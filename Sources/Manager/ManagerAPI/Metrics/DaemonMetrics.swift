@@ -77,7 +77,7 @@ extension MetricsText {
             "How long this host may still run without a renewal.",
             Double(milliseconds: left)
         )
-        // The daemon notes a low only at the renewal that ends it.
+        // Include the present lease: the daemon records a low point only at the next renewal.
         gauge(
             "lease_lowest_seconds",
             "The least lease left in the last one to two minutes.",
@@ -147,7 +147,7 @@ extension MetricsText {
         }
         each("host_recent_removals", "A host's removals within the last hour.") { $0.recentRemovals }
         each("host_self_fences", "A host's self-fences in a row.") { $0.selfFences }
-        // The view of a host outside the pool may be old.
+        // Leave out the metrics of the view on a host outside the pool, whose view may be old.
         guard status.isInPool else { return }
         each("host_member", "Whether a host is a member of the view.") { $0.standing == .member }
         each("host_in_liveset", "Whether a host may be alive: a member, or not certified dead.") {

@@ -18,7 +18,7 @@ package struct PoolFigures: Sendable {
     package var unprotectedCount = 0
     /// How many host failures the pool tolerates now; nil before the planner's first answer.
     package var failuresTolerated: Int?
-    /// How many the pool has to tolerate; nil if that is not configured.
+    /// How many host failures the pool has to tolerate; nil if that is not configured.
     package var failuresToTolerate: Int?
     package var totals = LedgerTotals()
 
@@ -105,7 +105,7 @@ extension MetricsText {
     }
 
     private mutating func addTotals(_ totals: LedgerTotals) {
-        // A counter must exist before its first event, or Prometheus misses that increase.
+        // Start at 0: Prometheus misses the first increase of a counter that did not exist before.
         let starts = totals.starts.merging(["requested": 0, "host-lost": 0, "crashed": 0]) { count, _ in count
         }
         counter("vm_starts", "Starts of VMs that succeeded, by their cause.")

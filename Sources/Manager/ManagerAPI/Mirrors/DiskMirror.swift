@@ -1,7 +1,9 @@
 /// One disk that DRBD keeps on two hosts, as the pool record holds it.
 package struct DiskMirror: Codable, Hashable, Sendable {
     package enum Stage: Codable, Hashable, Sendable {
-        /// Both hosts make their volumes and connect. It has no data yet.
+        /// Both hosts make their volumes and connect.
+        ///
+        /// The mirror has no data yet.
         case creating
         case ready
         /// Both hosts make their volumes large enough for so many bytes.
@@ -12,7 +14,7 @@ package struct DiskMirror: Codable, Hashable, Sendable {
         case removing
     }
 
-    /// The operator's word on which copy counts; it stands until both hosts have followed it ([MIRROR-7]).
+    /// The operator's choice of the current copy; it stands until both hosts have followed it ([MIRROR-7]).
     package struct Choice: Codable, Hashable, Sendable {
         package var id: UInt32
         package var host: String

@@ -8,7 +8,7 @@ package protocol MirrorDriver: AnyObject {
     /// Sets whether DRBD's fence handler succeeds; false if that has failed.
     func permit(_ mirror: DiskMirror, _ isPermitted: Bool) -> Bool
 
-    /// Begins an action, once the last one on this mirror has its outcome.
+    /// Begins an action, once the last action on this mirror has its outcome.
     func begin(_ action: MirrorAction, on mirror: DiskMirror)
 
     /// Nil while the action is under way.
@@ -61,7 +61,7 @@ package struct MirrorDevice: Codable, Hashable, Sendable {
 
     package enum Link: String, Codable, Sendable {
         case off, connecting
-        /// A cut takes seconds to be noticed.
+        /// Connected as far as DRBD knows; it takes seconds to notice a cut.
         case connected
     }
 
@@ -71,7 +71,7 @@ package struct MirrorDevice: Codable, Hashable, Sendable {
     /// Only a primary can be opened.
     package var isPrimary = false
     package var isPeerPrimary = false
-    /// All reads and writes wait, because it has lost its peer.
+    /// All reads and writes wait, because the device has lost its peer.
     package var isFrozen = false
     /// The device's last attempt to connect has found that both copies were written apart.
     package var isSplit = false

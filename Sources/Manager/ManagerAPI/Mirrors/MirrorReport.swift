@@ -16,10 +16,11 @@ package struct MirrorReport: Codable, Equatable, Sendable {
         package var host: String
         /// Why the VM may not start from the copy, as a sentence about the host; nil if it may.
         package var obstacle: String?
-        /// When the copy was last seen equal to the other, in seconds since 1970; nil if it is, or if
+        /// When the copy was last seen equal to the other, in seconds since 1970; nil if equal now or
         /// unknown.
         package var equalAt: Int64?
-        /// When the copy was last open for writing, likewise; nil if it is now, or was never seen so.
+        /// When the copy was last open for writing, in seconds since 1970; nil if it is open now, or was
+        /// never seen open.
         package var usedAt: Int64?
         package var isInUse = false
 
@@ -28,7 +29,7 @@ package struct MirrorReport: Codable, Equatable, Sendable {
 
     /// The device on both hosts.
     package var path: String
-    /// The VM that has the mirror, or else the one for which it was made.
+    /// The VM that uses the mirror, or else the VM for which it was made.
     package var vm: String
     /// Whether a VM of the pool has the mirror.
     package var isUsed = false

@@ -12,7 +12,7 @@ package enum MirrorClaim: String, Codable, Sendable {
 
 /// Decides for one side of a mirror, so that each acknowledged write is on every copy that the pool may use.
 ///
-/// The properties are its facts. protocol.md states the clauses, and exhaustive.md has their search.
+/// The properties are its inputs. protocol.md states the clauses, and exhaustive.md describes their check.
 package struct MirrorRule: Sendable {
     /// What this host needs the disk for.
     package enum Use: Sendable {
@@ -31,13 +31,13 @@ package struct MirrorRule: Sendable {
     package var claim: MirrorClaim
     /// The peer's claim, by the newest reading.
     package var peerClaim: MirrorClaim
-    /// `claim` is on the statefile, and that reading began afterwards.
+    /// `claim` is on the statefile, and the reading of `peerClaim` began afterwards.
     package var isRecorded = false
     /// The fence handler could succeed when `device` was read.
     package var wasPermitted = false
     /// The device has been a secondary since `use` began.
     package var isFresh = false
-    /// The peer reports that its disk is up to date, or that it has failed to get one.
+    /// The peer reports that its disk is up to date, or that it has failed to get a volume.
     package var peerHasData = false
     package var peerLacksVolume = false
     /// False while the pool may be about to remove this host, whose copy would then be of no use.
@@ -54,7 +54,9 @@ package struct MirrorRule: Sendable {
     private var isPeerCurrent: Bool { isConnected && device.peerDisk == .upToDate }
     private var isWriter: Bool { use == .start || use == .run }
 
-    /// [MIRROR-2]: a copy that was detached may have missed writes without any handler's notice.
+    /// [MIRROR-2]: whether this copy is up to date.
+    ///
+    /// `consistent` is not enough: a detached copy may have missed writes, unnoticed by any fence handler.
     private var hasData: Bool {
         device.disk == .upToDate || device.disk == .consistent && mutation.mirrorTrustsConsistent
     }
@@ -75,7 +77,7 @@ package struct MirrorRule: Sendable {
         let givesWay =
             peerClaim == .sole && !device.isAhead && (device.disk == .upToDate || device.disk == .consistent)
         guard !isPeerCurrent, !givesWay else {
-            // [MIRROR-3]: a host with a permit may have gone on alone since its last look.
+            // [MIRROR-3]: keep the claim while permitted; DRBD may have written alone since it was read.
             let isOver = !wasPermitted || mutation.mirrorSharedWithPermit
             return isOver && device.disk != .diskless ? .shared : claim
         }
@@ -94,7 +96,9 @@ package struct MirrorRule: Sendable {
             && (device.disk != .upToDate || !isConnected && peerClaim == .sole && claim != .sole)
     }
 
-    /// [MIRROR-5]: a primary from before may not have noticed that its peer has gone on alone.
+    /// [MIRROR-5]: whether the device has yet to be a secondary before this start or arrival.
+    ///
+    /// An old primary may not have noticed that its peer has gone on alone.
     private var isStale: Bool {
         (use == .start || use == .arrival) && !isFresh && !mutation.mirrorKeepsOldPrimary
     }
@@ -119,7 +123,8 @@ package struct MirrorRule: Sendable {
         } else if mayPromote, use == .arrival || isWriter && !device.isPeerPrimary {
             actions.append(.promote(besidePeer: use == .arrival))
         }
-        // [MIRROR-6]: DRBD calls any whole copy up to date that meets a peer with a blank disk, or with none.
+        // [MIRROR-6]: do not let a blank or missing disk meet a copy that may be old. DRBD would call that
+        // copy up to date.
         if device.disk == .diskless {
             let mayCreate = peerClaim == .sole && peerHasData && claim != .sole || mutation.mirrorBlankAtOnce
             actions.append(device.link == .off || isPeerCurrent ? .attach(mayCreate: mayCreate) : .abandon)

@@ -14,7 +14,7 @@ package struct PoolAnswer: Codable, Equatable, Sendable {
         package var missingBytes: Int
         /// What would help, the cheapest first.
         package var remedies: [String]
-        /// What keeps those VMs from the hosts that have room, such as a rule; nil if nothing does.
+        /// What keeps `vms` from the hosts that have room, such as a rule; nil if nothing does.
         package var rule: String?
         /// There is room, but one of `hosts` serves storage; nil for false.
         package var isByStorage: Bool?
@@ -63,7 +63,7 @@ package struct PoolAnswer: Codable, Equatable, Sendable {
     package var holdsNow = true
     /// The number of failures to check, in addition to the named hosts.
     package var failures = 0
-    /// Whether the pool tolerates them.
+    /// Whether the pool tolerates that many failures.
     package var planExists = false
     /// The most further failures once the named hosts have failed.
     package var maxFailuresAfter: Int?
@@ -71,7 +71,7 @@ package struct PoolAnswer: Codable, Equatable, Sendable {
     package var notRestartable: [String] = []
     /// Protected VMs that are bound to one host; they do not spoil the plan of the others.
     package var notAgile: [String] = []
-    /// Why, for each of the VMs of both lists.
+    /// By VM: why it is in `notRestartable` or `notAgile`.
     package var reasons: [String: String] = [:]
     /// The hosts whose failures are enough to break the plan.
     package var witness: [String] = []

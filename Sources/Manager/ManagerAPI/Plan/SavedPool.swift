@@ -8,7 +8,7 @@ package struct SavedPool: Codable, Equatable, Sendable {
         package var id: String
         /// The host's total memory.
         package var memoryTotalBytes: Int
-        /// What the hypervisor and the host's own system take of it.
+        /// The memory that the hypervisor and the host's own system take.
         package var memoryOverheadBytes: Int
         /// The host may be given VMs.
         package var enabled: Bool
@@ -22,7 +22,7 @@ package struct SavedPool: Codable, Equatable, Sendable {
         package var storages: [String]?
         /// The networks that the host is on; nil: all.
         package var networks: [String]?
-        /// The group of hosts that can fail together with it.
+        /// The group of hosts that can fail together with this host.
         package var rack: String?
         /// The protected VMs that stay down with the host wherever they run, because it serves their storage.
         package var dependants: [String]?
@@ -72,7 +72,7 @@ package struct SavedPool: Codable, Equatable, Sendable {
         /// How many seconds the next restart group waits after this VM runs.
         package var startDelay: Int
         package var powerState: PowerState
-        /// The hosts on which one of its networks has lost its cable.
+        /// The hosts on which one of the VM's networks has lost its cable.
         package var avoided: [String]?
         /// The hosts to which the VM cannot migrate now, although it could start there.
         package var unreceiving: [String]?

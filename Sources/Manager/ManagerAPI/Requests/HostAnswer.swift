@@ -6,7 +6,7 @@ package struct HostAnswer: Codable, Hashable, Sendable {
     package var isAccepted: Bool
     /// What happens now, or why not.
     package var text: String
-    /// The `AdminErrorCode` of a refusal; nil if it has no more exact one than "refused".
+    /// The `AdminErrorCode` of a refusal; nil if no code is more exact than "refused".
     package var code: String?
     /// What the host has measured for an audit.
     package var audit: HostAudit?

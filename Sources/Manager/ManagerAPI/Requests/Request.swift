@@ -12,7 +12,7 @@ package protocol Request: Codable, Hashable, Sendable {
 
 extension Request {
     package var addressee: Addressee { .master }
-    /// A pool can be without a master for minutes.
+    /// Ten minutes for a request to the master, as a pool can lack a master for minutes; else one minute.
     package var timeout: TimeSpan { .seconds(addressee == .master ? 600 : 60) }
 }
 

@@ -44,7 +44,7 @@ extension PoolBackup: Request {}
 
 package struct StartRequest: Request {
     package var name: String
-    /// A row; nil lets the master choose.
+    /// The row of the host to start on; nil lets the master choose.
     package var host: Int?
     package var overrides: StartOverrides?
 
@@ -92,7 +92,7 @@ package struct RemoveRequest: Request {
 /// Migrates a running VM, or gives a stopped one another home.
 package struct MigrateRequest: Request {
     package var name: String
-    /// A row; nil lets the master choose.
+    /// The destination's row; nil lets the master choose.
     package var host: Int?
     /// The name of the host that runs the VM now; only the progress depends on it.
     package var source: String?
@@ -112,16 +112,16 @@ package struct CancelMigrationRequest: Request {
 
 /// Empties a host and takes it out of the liveset, or brings it back.
 package struct MaintenanceRequest: Request {
-    /// A row.
+    /// The host's row.
     package var host: Int
     package var isOn: Bool
     /// When the maintenance ends, the evacuated VMs migrate back.
     package var movesBack = true
-    /// Set for a shutdown, whose maintenance ends with the next boot; the manager fills in the present one.
+    /// Set for a shutdown, whose maintenance ends with the next boot; the manager fills in the present boot.
     package var endingBoot: String?
     /// For a verification of the host's fence agents: the host is emptied, and stays a member.
     package var staysMember = false
-    /// The host may go although the storage that it serves cannot do without it.
+    /// The host may leave even if the storage that it serves still needs it.
     package var ignoresDuty = false
     /// VMs that cannot migrate are shut down, and restarted on other hosts.
     package var restarts = false
@@ -279,7 +279,7 @@ package struct VerifyAgentsRequest: Request {
 package struct HostOrderRequest: Request {
     package var host: String
     package var order: HostOrder
-    /// That host's clock when the order was given, in seconds since 1970; the manager fills it in.
+    /// The addressed host's clock when the order was given, in seconds since 1970; the manager fills it in.
     ///
     /// A dead host cannot withdraw its requests, so an old order must never be carried out.
     package var givenAt: Int64 = 0

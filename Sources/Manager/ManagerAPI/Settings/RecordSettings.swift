@@ -58,7 +58,8 @@ package struct RecordSettings: Codable, Hashable, Sendable {
     package var trialDelay: Int? {
         trialDelaySeconds == 0 ? nil : trialDelaySeconds ?? RecordSettings.defaultTrialDelaySeconds
     }
-    /// systemd forces a reboot after 30 minutes, and guests must have stopped well before.
+    /// The migration limit during a shutdown, capped so that guests stop well before systemd forces a reboot
+    /// at 30 minutes.
     package var shutdownMigrationLimit: Int { min(migrationLimit, 1400 - stopGraceSeconds) }
 
     package var acknowledgedCodes: [Condition.Code] {
@@ -67,7 +68,7 @@ package struct RecordSettings: Codable, Hashable, Sendable {
 
     package init() {}
 
-    /// A backup may leave any key out.
+    /// Decodes the settings with a default for each missing key, because a backup may leave any key out.
     package init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)
         func read<Value: Decodable>(_ key: CodingKeys, into value: inout Value) throws {

@@ -155,7 +155,7 @@ package struct VMPolicy: Codable, Hashable, Sendable {
     package var readyTimeoutSeconds: Int?
     /// How long the guest agent may be silent before the VM is restarted; 0, the default, turns this off.
     package var heartbeatSeconds: Int?
-    /// How many such restarts are made within an hour.
+    /// How many restarts for a silent guest agent are allowed within an hour.
     package var restartBudget: Int?
     /// The default is `migrate`.
     package var onHostShutdown: HostShutdown?

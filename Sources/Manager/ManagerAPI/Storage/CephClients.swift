@@ -15,7 +15,7 @@ package struct CephAccount: Codable, Hashable, Sendable {
 /// The connections of emulators to one Ceph cluster.
 package struct CephClients: Codable, Hashable, Sendable {
     package var account: CephAccount
-    /// Sorted, each as `IP:0/NONCE`; no other process, and no later boot, gets the same one.
+    /// Sorted, each as `IP:0/NONCE`; no other process, and no later boot, gets the same address.
     package var addresses: [String]
 
     package init(account: CephAccount, addresses: [String]) {
@@ -30,7 +30,7 @@ package struct CephClients: Codable, Hashable, Sendable {
             .sorted { $0.addresses.lexicographicallyPrecedes($1.addresses) }
     }
 
-    /// The `IP` of `IP:PORT/NONCE`; that of IPv6 keeps its brackets.
+    /// The `IP` of `IP:PORT/NONCE`; an IPv6 address keeps its brackets.
     package static func ip(of address: String) -> String {
         String(address[..<(address.lastIndex(of: ":") ?? address.endIndex)])
     }

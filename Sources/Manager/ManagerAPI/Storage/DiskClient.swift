@@ -14,7 +14,9 @@ package enum DiskClient: Hashable, Sendable {
     case nfs(NFS)
     case ceph(CephClients)
 
-    /// Linux nfsd held a lock for 104 s with its default lease, the longest that was measured for NFSv4.
+    /// How long an NFSv4 server may keep a dead host's locks.
+    ///
+    /// The longest measured was 104 s, on Linux nfsd with its default lease.
     private static let lockSeconds: Int64 = 105
 
     /// The clients of the host that has reported these facts and guests.
@@ -114,7 +116,7 @@ extension RunningGuest {
 }
 
 extension Inspection {
-    /// This host's address as those storages see it; nil until it has checked a disk on one.
+    /// This host's address as Ceph sees it; nil until the host has checked an RBD disk.
     package var clientIP: String? {
         get { cephIP }
         set { cephIP = newValue }

@@ -21,8 +21,7 @@ package struct MissingStorages: Hashable, Sendable {
     package var all: Set<String> = []
     /// The storages that exist, but hang or give errors.
     package var failing: Set<String> = []
-    /// The failing storages and the ones that have only begun to hang, each with the time in which that
-    /// began.
+    /// The storages that fail or have just begun to hang, each with the time range in which the stall began.
     package var stalled: [String: ClosedRange<MonotonicInstant>] = [:]
 
     /// Storage that does not answer within this time counts as failing.

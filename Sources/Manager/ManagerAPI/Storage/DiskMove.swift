@@ -55,7 +55,7 @@ package struct DiskMove: Codable, Hashable, Sendable {
     package enum Stage: String, Codable, Sendable {
         /// Every host puts a test file into the target. All later stages are for the VM's host alone.
         case checking
-        /// The host looks for those files, checks disks and room, and names the copies.
+        /// The host looks for the test files, checks disks and room, and names the copies.
         case planning
         /// The host makes the copies, and keeps them equal to the disks.
         case copying
@@ -91,11 +91,11 @@ package struct DiskMove: Codable, Hashable, Sendable {
     package var order: UInt64?
     /// The names of the hosts that have put a test file into the target.
     package var witnesses: [String] = []
-    /// The disks that are on such a mirror as the target already.
+    /// The disks that are already on a mirror like the target.
     package var settledDisks: [String] = []
     package var stage: Stage
     package var copies: [Copy] = []
-    /// The VM may have had a copy as its disk, so none is deleted.
+    /// No copy is deleted, because the VM may have used one as its disk.
     package var keepsCopies = false
     /// The move has paused the guest, or is about to.
     package var resumesGuest = false
@@ -120,7 +120,7 @@ package struct DiskMoveStep: Codable, Hashable, Sendable {
     package var percent = 0
     /// After planning, the copies to make.
     ///
-    /// After switching, those that the VM has got, also if that failed.
+    /// After switching, the copies that the VM now uses, even if the switch failed.
     package var copies: [DiskMove.Copy] = []
     /// After copying: the guest runs, and is not paused.
     package var isGuestRunning = false

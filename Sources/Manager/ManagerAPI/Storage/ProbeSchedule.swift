@@ -6,7 +6,7 @@ package import PoolModel
 /// time, so a dead server holds one thread and delays no other lane. The schedule keeps each subject's last
 /// finding. What a missing finding permits is for its user to say.
 package struct ProbeSchedule<Subject: Hashable & Sendable, Finding: Sendable>: Sendable {
-    /// If this type is private, Swift 6.3 makes optimised code in other modules that does not link.
+    /// Not private, because Swift 6.3 would then make optimised code in other modules that does not link.
     package struct Lane: Sendable {
         var dueAt: [Subject: MonotonicInstant] = [:]
         /// No subject is due before this.
@@ -20,7 +20,8 @@ package struct ProbeSchedule<Subject: Hashable & Sendable, Finding: Sendable>: S
     }
 
     package private(set) var findings: [Subject: Finding] = [:]
-    /// For each finding: from the end of the last probe without one to the start of the first with it.
+    /// When each finding arose: between the end of the last probe without it and the start of the first with
+    /// it.
     private var onsets: [Subject: ClosedRange<MonotonicInstant>] = [:]
     private var clearAt: [Subject: MonotonicInstant] = [:]
     private var lanes: [String: Lane] = [:]

@@ -1,11 +1,11 @@
 /// Whether the storage that a host serves, which is Ceph, can do without that host now.
 package struct StorageDuty: Codable, Hashable, Sendable {
-    /// Where a host asks.
+    /// How a host reaches Ceph to ask.
     package enum Source: Hashable, Sendable {
         case statefile(String)
         case account(CephAccount)
 
-        /// Nil if neither the statefile nor any of these guests is on such storage.
+        /// Nil if neither the statefile nor any of these guests is on Ceph.
         package init?(statefile: String, guests: some Sequence<RunningGuest>) {
             if statefile.hasPrefix("rados://") {
                 self = .statefile(statefile)
@@ -35,7 +35,7 @@ package struct StorageDuty: Codable, Hashable, Sendable {
 }
 
 extension HostFacts {
-    /// Nil if the pool uses no such storage, or if this host serves none of it.
+    /// Nil if the pool uses no Ceph, or if this host serves no part of it.
     package var storageDuty: StorageDuty? {
         get { cephDuty }
         set { cephDuty = newValue }

@@ -2,7 +2,7 @@ package import DaemonAPI
 
 /// What `pool check` says about the storage below a VM's disks.
 package enum StorageFindings {
-    /// The servers' default; it outlasts STP and a moved cable.
+    /// The shortest NFS lease that gets no warning; it outlasts a spanning-tree change and a moved cable.
     private static let shortestLeaseSeconds = 60
 
     /// The weak spots of `disks`, the VM's `GuestNeeds.storages`; `facts` are those of each host, by name.
