@@ -11,7 +11,7 @@ package enum AreaContent: Hashable, Sendable {
     package var sequence: UInt64? { if case .payload(let sequence, _) = self { sequence } else { nil } }
 }
 
-/// What a reading takes from the statefile, each after the reading was asked for.
+/// Which areas a reading takes from the statefile; each is read after the reading was asked for.
 package struct ReadingScope: Hashable, Sendable {
     /// Nil for all rows.
     package var rows: Set<Int>?

@@ -68,9 +68,11 @@ package struct Ledger: Codable, Hashable, Sendable {
         (self.totals, entries[entries.count - 1].failover) = (totals, failover)
     }
 
-    /// Adds or replaces an outage, and returns those that had to go before their year was over.
+    /// Adds or replaces an outage, and returns the outages that `limit` has pushed out before their year was
+    /// over.
     ///
-    /// The VM with the most outages loses its oldest one, so that one VM in a crash loop costs no other.
+    /// The VM with the most outages loses its oldest, so that a VM in a crash loop erases no other VM's
+    /// history.
     mutating func note(_ outage: VMOutage, limit: Int, wallSeconds: Int64) -> [VMOutage] {
         var all = outages.filter { wallSeconds - ($0.ended?.latest ?? wallSeconds) < VMOutage.keptSeconds }
         if let index = all.lastIndex(where: { $0.number == outage.number }) {
@@ -91,7 +93,9 @@ package struct Ledger: Codable, Hashable, Sendable {
         return dropped
     }
 
-    /// Adds or replaces a failure; beyond `limit`, the host with the most loses its oldest of several.
+    /// Adds or replaces a failure.
+    ///
+    /// Beyond `limit`, the host with the most failures loses its oldest, if it has several.
     mutating func note(_ failure: HostFailure, limit: Int) {
         var all = (failures.filter { $0.number != failure.number } + [failure]).sorted {
             $0.number < $1.number
@@ -112,7 +116,7 @@ package struct Ledger: Codable, Hashable, Sendable {
             entries[one].kind == entries[other].kind && entries[one].vm == entries[other].vm
                 && (entries[one].kind != .request || entries[one].text == entries[other].text)
         }
-        // One line has just become old, and one has just been added.
+        // Only two lines need a check: the line that has just become old, and the newest line.
         let (aged, newest) = (entries.count - Ledger.newestCount - 1, entries.count - 1)
         let superseded = (0..<aged).first { isSame($0, newest) }
         if (aged + 1...newest).contains(where: { isSame($0, aged) }) { entries.remove(at: aged) }

@@ -22,7 +22,7 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var poolState: PoolStateWord
     /// The adopted view.
     package var epoch: UInt64
-    /// The members of the adopted view, with the incarnation number that it admits of each.
+    /// The members of the adopted view: the admitted incarnation number, by row.
     package var members: [Int: UInt32]
     /// Members and removed hosts that are not certified dead ([SAFE-1]).
     package var liveset: Set<Int>
@@ -58,9 +58,9 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var losses: [LossReport] = []
     /// The lives that a view removed as failed, and that are not certified dead yet.
     package var failed: [FailedLife] = []
-    /// By row: what the slots say of the managers; the loop takes them out, because they are no news.
+    /// By row: the managers' beats from the slots; the loop removes them, so that they count as no change.
     package var beats: [ManagerBeat?] = []
-    /// As in `LivesetReport`; the loop takes it out too.
+    /// As in `LivesetReport`; the loop removes it like `beats`.
     var isApart = false
 
     /// The snapshot of a host that knows of nobody yet.

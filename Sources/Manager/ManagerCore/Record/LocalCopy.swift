@@ -12,7 +12,7 @@ package struct LocalCopy: Codable, Sendable {
     package var record: PoolRecord
     /// The changes of this host's guests that the record does not have yet.
     package var drifts: [HypervisorReport.Drift] = []
-    /// The changes of disks among its VMs without an order.
+    /// The changes of disks among this host's VMs that have no start order.
     var edits: [NewDefinition] = []
     /// The orders whose guests ran on when the manager was stopped.
     package var unwatched: [StartOrderID] = []

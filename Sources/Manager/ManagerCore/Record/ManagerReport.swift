@@ -28,7 +28,7 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
     package var mark: Mark?
     /// What `Mark.doubted` is about.
     package var hold: Hold?
-    /// When a manager last saw the guest, in seconds since 1970; nil if one watched until its end.
+    /// When a manager last saw the guest, in seconds since 1970; nil if it was watched until its end.
     package var unwatchedSince: Int64?
     /// When the VM's host noticed the end, in seconds since 1970.
     package var wallSeconds: Int64?
@@ -39,7 +39,7 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
     package enum Mark: String, Codable, Sendable {
         /// An operator stopped the guest through the hypervisor.
         case byHand
-        /// The VM's host killed it because its guest agent was silent.
+        /// The host killed the VM because its guest agent was silent.
         case heartbeat
         /// The start was refused to protect the guest's data.
         case doubted
@@ -139,7 +139,7 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
         /// Set if another host than the guest's own reports this: the last `beat` of the guest's host.
         package var ownersBeat: UInt64?
 
-        /// Keeps the fact and drops the text, where the record area has no room for it now.
+        /// Drops the definition's text but still reports that it has changed, for a full record area.
         package mutating func shed() {
             guard definition != nil else { return }
             definition = nil
@@ -150,7 +150,7 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     /// The newest `VMEntry.checkedFrom` after which the host has listed its guests and checked the VMs.
     package var checked = RecordVersion.zero
     package var isDown = false
-    /// Where other hosts reach its libvirtd.
+    /// Where other hosts reach this host's libvirtd.
     package var migrationURI: String?
     /// The host is going to reset itself, so its healthy VMs migrate now ([WRITE-2]).
     package var awaitsReset = false

@@ -5,7 +5,7 @@ package struct MirrorSide: Codable, Hashable, Sendable {
     package var claim: MirrorClaim
     /// Tells this claim from earlier ones of the host.
     var token = ""
-    /// The statefile for which it was written; a copy on another one may be old.
+    /// The statefile generation for which the claim was written; on another statefile the claim may be old.
     var generation = ""
     package var device = MirrorDevice()
     /// The stage of which the host has done its part, or with `failure` has tried to.

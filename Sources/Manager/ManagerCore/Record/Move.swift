@@ -55,25 +55,25 @@ package struct Maintenance: Codable, Hashable, Sendable {
     package var isOver = false
     /// For a shutdown: the host's boot.
     ///
-    /// The maintenance ends with the next one.
+    /// The maintenance ends with the next boot.
     package var endingBoot: String?
     /// The shutdown came during an operator's maintenance, which goes on after the boot.
     package var outlastsBoot = false
     /// An operator has confirmed that the host is switched off.
     package var isConfirmedOff = false
 
-    /// The host's fence agents are verified, so it stays a member.
+    /// The maintenance is for verifying the host's fence agents, so the host stays a member.
     package var staysMember = false
 
     /// As in `MaintenanceRequest`.
     package var restarts = false
     package var ignoresDuty = false
     package var rebootsFrom: String?
-    /// The master's word for that reboot: true while the pool is whole, and nil before the host has left.
+    /// Whether the master allows the reboot: true while the pool is whole, and nil before the host has left.
     package var mayReboot: Bool?
     /// The VMs that have left the host do not return.
     package var staysEmpty = false
-    /// The shutdown is part of that of the whole pool.
+    /// Set if the host shuts down together with the whole pool.
     package var poolShutdown: PoolShutdown?
 
     package init(host: Int, by: String, wallSeconds: Int64) {
@@ -89,10 +89,10 @@ package struct Maintenance: Codable, Hashable, Sendable {
 /// The failed migrations of a running VM.
 package struct FailedMoves: Codable, Hashable, Sendable {
     package var count: Int
-    /// The hypervisor's reason for the last one.
+    /// The hypervisor's reason for the last failure.
     package var text: String
 
-    /// The pool does not try again by itself after so many.
+    /// The pool does not try again by itself after this many failures.
     static let limit = 3
 }
 

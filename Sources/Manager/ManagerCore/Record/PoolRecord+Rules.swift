@@ -3,7 +3,7 @@ import ManagerAPI
 import PoolModel
 
 extension PoolRecord {
-    /// The operator's rules, and one for each thing that several VMs need and a host has only once.
+    /// The operator's rules, plus a rule for each thing that several VMs need and a host has only once.
     var placementRules: [PlacementRule] {
         var claimants: [String: [String]] = [:]
         for vm in vms where vm.needs?.claims != nil || vm.spec.devices != nil {

@@ -75,7 +75,7 @@ package struct PoolRecord: Codable, Hashable, Sendable {
         return plan
     }
 
-    /// The VMs are in the order of their names.
+    /// Finds a VM by name, relying on `vms` being sorted by name.
     private func index(of name: String) -> Int? {
         let place = place(of: name)
         return place < vms.count && vms[place].name == name ? place : nil

@@ -2,7 +2,7 @@ package import ManagerAPI
 
 /// The space that definitions and entries may use in a record area.
 package struct RecordBudget: Sendable {
-    /// Changes of VMs may fill all of it, and new VMs `newVMBytes`.
+    /// The whole budget; changes of VMs may fill all of it, but new VMs only `newVMBytes`.
     let bytes: Int
     /// Definitions need at least this many times their size, so that there is room to replace them.
     package var definitionFactor = 1
@@ -32,7 +32,7 @@ package struct RecordBudget: Sendable {
         )
     }
 
-    /// Definitions are much alike, and compressed together.
+    /// The stored size of these definitions, which are compressed together because they are much alike.
     func size(of texts: [String]) -> Int {
         texts.isEmpty ? 0 : storedSize(Array(texts.sorted().joined(separator: "\n").utf8))
     }

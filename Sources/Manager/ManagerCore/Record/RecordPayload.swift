@@ -31,11 +31,11 @@ package struct RecordPayload: Hashable, Sendable {
         } else if !drifts.isEmpty {
             for (index, _) in drifts.dropFirst(drifts.count / 2) { report.hypervisor?.drifts[index].shed() }
         } else if report.hypervisor?.edits.popLast() != nil {
-            // No start may go ahead without the edit.
+            // Withdraw the check too, so that no start goes ahead without the dropped edit.
             report.hypervisor?.checked = .zero
         } else if report.hypervisor?.inspection.obstacles.isEmpty == false {
             report.hypervisor?.inspection.obstacles = [:]
-            // Without its obstacles the host would seem to reach every disk.
+            // Drop the address too: with it and no obstacles, the host would seem to reach every disk.
             report.hypervisor?.inspection.clientIP = nil
         } else if report.hypervisor?.homes?.others != nil {
             report.hypervisor?.homes?.others = nil

@@ -19,7 +19,7 @@ struct ServingHosts {
     func host(of servers: [StorageServerName]) -> Int? {
         let hosts = Set(
             servers.map { server -> Int? in
-                // Several hosts have the address of libvirt's own bridge, for example.
+                // Ignore floating addresses and those that several hosts have, such as libvirt's bridge.
                 guard !floating.contains(server.name), owners[server.name]?.count ?? 1 == 1 else {
                     return nil
                 }

@@ -14,7 +14,7 @@ package enum StartCause: String, Codable, Sendable {
     case failedStart = "failed-start"
     /// An order of an earlier epoch was never carried out and never can be.
     case orderVoid = "order-void"
-    /// A host reported that it runs it although the record did not know: the record follows the fact.
+    /// A host reported that it runs the VM although the record did not know, so the record follows.
     case found
     /// The VM comes from another host.
     case moved
@@ -35,7 +35,7 @@ package struct StartOrder: Codable, Hashable, Sendable {
     package var number: UInt32
     /// The order's own name.
     package var orderID: StartOrderID
-    /// The incarnation number of the master that gave it ([ACT-1]).
+    /// The incarnation number of the master that gave the order ([ACT-1]).
     package var masterNumber: UInt32
     /// The first record version that contained the order.
     package var issued: RecordVersion
@@ -53,7 +53,7 @@ package struct StartOrder: Codable, Hashable, Sendable {
     package var mustStop: Bool?
     /// Set beside `mustStop` if the operator has asked for the restart.
     var restart: RestartManner?
-    /// How long the VM may take to shut down then, in seconds; nil for the pool's `stop-grace`.
+    /// How long the VM may take to shut down for `mustStop`, in seconds; nil for the pool's `stop-grace`.
     package var graceSeconds: Int?
     /// When the operator last asked to start the VM while it had this order, in seconds since 1970.
     package var askedAgainAt: Int64?
@@ -115,7 +115,7 @@ extension GuestSpec {
         isProtected = vm.spec.priority != .unprotected
         hasChangedHost = order.cause != .requested && order.cause != .crashed
         overrides = vm.overrides ?? StartOverrides()
-        // Every earlier order is released, which takes the proof that its guest is gone.
+        // The former clients have ended: all earlier orders are released, so their guests are proved gone.
         if vm.startOrders.count == 1, !order.isRunning { formerClients.ended = vm.diskClients ?? [] }
     }
 }

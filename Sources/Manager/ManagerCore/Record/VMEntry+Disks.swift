@@ -14,7 +14,8 @@ extension VMEntry {
         var trail = (diskTrail ?? DiskTrail(needs)).newest(new.diskTrail)
         if let written = new.needs?.writtenDisks, !written.isSubset(of: needs?.writtenDisks ?? []) {
             let event = Hold.Event.newDisk(written: written)
-            // The pool has asked which disk is right. This is the answer, unless the guest has moved on.
+            // Take the new definition as the choice among the holds' candidate disks, unless the guest has
+            // changed its disks since.
             if trail.serial == diskTrail?.serial ?? 0 {
                 trail.accept(
                     holds.filter { $0.ends(with: event) }.flatMap(\.candidates).filter(written.contains)
@@ -66,14 +67,14 @@ extension VMEntry {
 extension NewDefinition {
     /// What a host must report of `live`; nil if the record has all of it.
     ///
-    /// `former` is its last report, which has the moves that no master has taken yet.
+    /// `former` is the host's last report, with the changes of disks that no master has taken yet.
     init?(_ live: LiveDefinition, of vm: VMEntry, recorded: String, former: NewDefinition? = nil) {
-        // Another version may have given the recorded disks other names.
+        // Prefer `live.needs` for the same text: another version may have named the disks differently.
         let known = vm.diskTrail ?? DiskTrail(live.text == recorded ? live.needs : vm.needs)
         // The last report is out of date if the record has another definition, and no trail.
         let isPending = former?.basedOn == vm.definitionHash || vm.diskTrail != nil
         var trail = known.newest(isPending ? former?.diskTrail : nil)
-        // The hypervisor's word alone does not take back what the emulator's files have shown.
+        // Ignore the hypervisor's list of open disks if the emulator's files have already proved it wrong.
         let last = former?.basedOn == vm.definitionHash ? former?.needs : vm.needs
         let isKnownToErr =
             live.needs?.writtenDisks == last?.writtenDisks && !trail.holds(booting: live.needs).isEmpty

@@ -9,7 +9,7 @@ package struct VMEntry: Hashable, Sendable {
     package var name: String
     /// What the operator has set.
     package var spec = VMSpec()
-    /// The content hash of its definition.
+    /// The content hash of the VM's definition.
     package var definitionHash: String
     /// Whether the VM should run.
     package var isWantedOn = false
@@ -39,7 +39,7 @@ package struct VMEntry: Hashable, Sendable {
     package var failedMoves: FailedMoves?
     /// The host in maintenance that the VM was moved away from.
     package var movedFrom: Int?
-    /// The VM is not started while it has any.
+    /// The VM is not started while it has any hold.
     package var holds: [Hold] = []
     /// Nil while the VM has had no other disks than those in `needs`.
     package var diskTrail: DiskTrail?
@@ -58,22 +58,22 @@ package struct VMEntry: Hashable, Sendable {
     package var heartbeatRestarts: [Int64]?
     package var diskHistory: DiskHistory?
     package var diskHomes: DiskHomes?
-    /// The `clientAddresses` of its newest run that has reported any; they outlast that host's report.
+    /// The `clientAddresses` of the VM's newest run that has reported any; they outlast that host's report.
     package var diskClients: [String]?
     /// Nil only after an import, until the hosts have said which of them has its definition.
     package var home: Home?
     package var handovers: Handovers?
     /// The VM's hypervisor started it at boot until it joined the pool.
     package var autostarts: Bool?
-    /// Since when the ledger has all of its outages, in seconds since 1970; nil for as long as it has any.
+    /// Since when the ledger has all outages of the VM, in seconds since 1970; nil for `Ledger.outagesSince`.
     package var recordedSince: Int64?
     /// The media without which the VM runs, because its host cannot read them.
     package var missingMedia: String?
 
-    /// The last move of its disks.
+    /// The last move of the VM's disks.
     @Boxed package var diskMove: DiskMove?
 
-    /// The deaths of hosts in a row that it may have caused.
+    /// Consecutive deaths of hosts that the VM may have caused.
     package struct Suspicion: Codable, Hashable, Sendable {
         package var hosts: [String]
         /// From the VM's start to the last of these deaths, in seconds.
@@ -104,7 +104,7 @@ package struct VMEntry: Hashable, Sendable {
 extension VMEntry {
     /// The VM's identity, which never changes; the record takes no VM without one.
     package var uuid: String { needs?.uuid ?? "" }
-    /// The entries of `GuestNeeds.storages` that it needs while it runs, unlike boot files.
+    /// The entries of `GuestNeeds.storages` that the VM needs while it runs, unlike boot files.
     var disksInUse: [String] {
         needs?.storages.filter { needs?.disks?[$0] != nil || !$0.hasPrefix("/") } ?? []
     }
@@ -114,7 +114,7 @@ extension VMEntry {
     /// The VM has left a host without a known end, and may run anywhere ([OWN-3]).
     package var hasLeft: Bool { holds.contains { if case .mayRunAnywhere = $0 { true } else { false } } }
 
-    /// The host to which the VM is bound if anything binds it; nil before it has one.
+    /// The host that the VM must stay on if it is bound; nil while the VM has no host.
     var boundHost: Int? {
         startOrders.first?.host ?? (overrides?.trustsRecord == true ? homeHost : nil) ?? home?.host
             ?? release?.host ?? homeHost

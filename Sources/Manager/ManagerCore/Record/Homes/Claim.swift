@@ -1,9 +1,9 @@
 import ManagerAPI
 
-/// A host's word that an emulator may begin, may run or may have left there ([OWN-2]).
+/// A host's statement that an emulator may begin there, may run there or may have migrated away ([OWN-2]).
 ///
-/// A host keeps it from before the emulator begins until it knows how that has ended. Its report has the
-/// claim whenever the list of guests does not say as much.
+/// The host keeps the claim from before the emulator begins until it knows how the emulator has ended. Its
+/// report includes the claim whenever the list of guests alone says less.
 package struct Claim: Codable, Hashable, Sendable {
     enum Stage: String, Codable, Sendable {
         /// No list has shown the emulator yet.
@@ -11,7 +11,7 @@ package struct Claim: Codable, Hashable, Sendable {
         case running
         /// The pool migrates the guest, so the destination's order says where it is.
         case sent
-        /// The guest's departure is noted, but the hypervisor's list is not that new yet.
+        /// The guest's departure is noted, but the hypervisor's list does not show it yet.
         case left
     }
 
@@ -71,13 +71,13 @@ package struct Claim: Codable, Hashable, Sendable {
 
 /// What the pool record keeps of a VM's moves by hand, so that late reports do no harm ([OWN-1]).
 package struct Handovers: Codable, Hashable, Sendable {
-    /// The `HomeChange.number` of its newest arrival.
+    /// The `HomeChange.number` of the VM's newest arrival.
     var number: UInt64 = 0
-    /// By the row of each host that the VM has moved on from: that host's last `ManagerReport.beat` before.
+    /// By the row of each host that the VM has left: that host's last `ManagerReport.beat` before the move.
     var beats: [Int: UInt64] = [:]
     /// The hosts that have failed with the VM, and have not run it since; each may still report a departure.
     var lostOn: [Int]?
-    /// One of them has done so after the VM was restarted.
+    /// A host in `lostOn` has reported a departure after the VM was restarted.
     var isDepartureLate = false
     /// By row: the `OtherDisks.digest` of a copy that the VM has overtaken, by running on its recorded disks.
     var overtakenCopies: [Int: String]?
@@ -101,13 +101,13 @@ extension VMEntry {
         handovers?.beats[report.host].map { report.beat <= $0 } ?? false
     }
 
-    /// Notes hosts that the VM has left; the order of the host that has it comes first.
+    /// Notes the hosts that the VM has left, and puts the start order of its present host first.
     mutating func moveOn(from beats: [Int: UInt64]) {
         changeHandovers { $0.beats.merge(beats, uniquingKeysWith: max) }
         sortOrders()
     }
 
-    /// Notes that the pool takes its run on `host` for ended by that host's failure.
+    /// Notes that the pool counts the VM's run on `host` as ended, because that host has failed.
     mutating func noteLoss(on host: Int) {
         changeHandovers { $0.lostOn = Set(($0.lostOn ?? []) + [host]).sorted() }
     }

@@ -5,7 +5,7 @@ package import ManagerAPI
 package struct Home: Codable, Hashable, Sendable {
     /// The host's row.
     package var host: Int
-    /// Names this stay.
+    /// Identifies this period in which the host is the VM's home.
     ///
     /// A host trusts its stored definition only if it was made for the same token.
     package var token: String
@@ -30,7 +30,7 @@ package struct HomeChange: Codable, Hashable, Sendable {
         case departure(wasArriving: Bool)
         /// Somebody has started or stopped the VM while no master followed.
         case power(isOn: Bool)
-        /// The host has switched its autostart off.
+        /// The host has switched the VM's autostart off.
         case autostart
         /// The host has dropped these checkpoints.
         case lostCheckpoints([String])
@@ -45,7 +45,7 @@ package struct HomeChange: Codable, Hashable, Sendable {
         var beats: [Int: UInt64]
     }
 
-    /// Higher than that of every change that the host had seen.
+    /// Higher than the number of every change that the host had seen.
     package var number: UInt64
     package var uuid: String
     package var kind: Kind
@@ -58,14 +58,14 @@ package struct HomeChange: Codable, Hashable, Sendable {
 /// A VM that has left the pool, for hosts that learn of it late.
 package struct ReleasedVM: Codable, Hashable, Sendable {
     package var uuid: String
-    /// The host that keeps its definition.
+    /// The host that keeps the VM's definition.
     package var host: Int
     package var autostarts: Bool
-    /// What was known against its disks; it counts again if the VM is protected again ([OWN-5]).
+    /// The disks that the VM had left; they count again if the VM is protected again ([OWN-5]).
     package var diskTrail: DiskTrail?
     package var holds: [Hold]?
 
-    /// How many the pool record remembers, and how many of them with their disks.
+    /// How many released VMs the pool record remembers, and how many of them with their disks.
     static let limit = 256
     static let diskLimit = 16
 }
@@ -89,9 +89,9 @@ package struct HomeReport: Codable, Hashable, Sendable {
     package var claims: [Claim]?
     /// Nil if a death certificate of the host would cover its guests.
     var mode: Mode?
-    /// By UUID: why it cannot define a VM.
+    /// By UUID: why the host cannot define a VM.
     package var errors: [String: String] = [:]
-    /// The newest change of any host whose VM it has checked.
+    /// The number of the newest change, by any host, whose VM this host has checked.
     package var checkedChange: UInt64 = 0
 
     enum Mode: String, Codable, Sendable {
@@ -108,7 +108,7 @@ package struct HomeReport: Codable, Hashable, Sendable {
 struct OtherDisks: Codable, Hashable, Sendable {
     /// As in `KnownDomain`.
     var digest: String
-    /// The disks that it writes, sorted.
+    /// The disks that the definition writes, sorted.
     var disks: [String]
 }
 

@@ -29,13 +29,13 @@ package struct Ownership: Sendable {
     package enum Entry: String, Codable, Hashable, Sendable {
         /// The pool starts the VM.
         case order
-        /// Somebody starts, creates or restores it, or its host does so at boot.
+        /// Somebody starts, creates or restores the VM, or its host does so at boot.
         case start
         /// The VM migrates to the host.
         case arrival
-        /// Another domain starts that writes to one of its disks.
+        /// Another domain starts that writes to one of the VM's disks.
         case rival
-        /// Another domain starts that only reads them, as a linked clone does.
+        /// Another domain starts that only reads the VM's disks, as a linked clone does.
         case reader
 
         var isOtherDomain: Bool { self == .rival || self == .reader }
@@ -54,7 +54,7 @@ package struct Ownership: Sendable {
 
     /// What is proved about a definition on a host that is not the owner.
     package enum Copy: Hashable, Sendable {
-        /// The VM has moved on from the copy, and the pool record has had all that it says.
+        /// The VM has left the copy's host, and the copy holds nothing that the pool record has not had.
         case leftBehind
         /// Somebody has made the copy, and it says nothing that the pool record has not had.
         case recorded
@@ -74,7 +74,7 @@ package struct Ownership: Sendable {
     package var hasLeft = false
     /// The VM's disks are in doubt.
     package var isHeld = false
-    /// The guest writes another disk than its hypervisor names, and so than a migration would open.
+    /// The guest writes a different disk from the one that its hypervisor names and a migration would open.
     package var hasOutdatedDisk = false
     /// The owner reports that its own definition is gone.
     package var ownerLacksDefinition = false
@@ -129,7 +129,7 @@ package struct Ownership: Sendable {
     /// Whether an arrival makes its host the owner ([OWN-1]).
     package func acceptsArrival(number: UInt64) -> Bool { number > arrivalNumber }
 
-    /// Whether a departure is news; it is not if the VM has been found since ([OWN-3]).
+    /// Whether a reported departure counts; it does not if the VM has been found since ([OWN-3]).
     ///
     /// `wasArriving` says that the host still had its claim for an arrival, so no later arrival was admitted.
     package func acceptsDeparture(from host: Int, number: UInt64, wasArriving: Bool) -> Bool {

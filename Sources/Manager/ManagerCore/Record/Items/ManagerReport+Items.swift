@@ -1,6 +1,6 @@
 import ManagerAPI
 
-/// A report as items; each part that grows with the pool has its own.
+/// A report as items; each part that grows with the pool has its own item.
 extension ManagerReport {
     /// What turns `old` into this report.
     package func changes(since old: ManagerReport?, _ coding: any ItemCoding) throws(RecordError) -> [String:

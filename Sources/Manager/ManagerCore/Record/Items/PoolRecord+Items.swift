@@ -86,7 +86,7 @@ extension PoolRecord {
         ("vm/" + name, definitionPrefix + name + "/needs", definitionPrefix + name + "/text")
     }
 
-    /// The entry without what its key and its other items say.
+    /// The VM's entry without the fields that are stored in its key or in its other items.
     private func state(of vm: VMEntry) -> VMEntry {
         var state = vm
         state.name = ""
