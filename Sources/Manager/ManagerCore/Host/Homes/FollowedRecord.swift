@@ -3,11 +3,11 @@ import PoolModel
 
 /// The pool record as the next master would make it from the hosts' reports ([OWN-1]).
 struct FollowedRecord {
-    /// With the hosts' `HomeChange`s.
+    /// The record with the hosts' `HomeChange`s applied.
     ///
     /// It has the version of the record that it was made from.
     let claimed: PoolRecord
-    /// With the definitions that they report, too.
+    /// `claimed`, plus the definitions that the hosts report.
     let record: PoolRecord
     /// The VMs of `record`, by UUID.
     let vms: [String: VMEntry]
@@ -17,7 +17,7 @@ struct FollowedRecord {
     /// The VMs' disks, by their names.
     private let disksByName: [String: [GuardedDisks.Disk]]
     private let keys: DiskKeys
-    /// The changes that `claimed` has in addition, and the highest number that any change is known to have.
+    /// The numbers of the changes that only `claimed` has, and the highest known number of any change.
     let pending: [UInt64]
     let newestNumber: UInt64
 

@@ -50,7 +50,7 @@ struct HomeDecider {
     }
 
     var store = HomeStore()
-    /// This run began without the book of the one before.
+    /// This run of the manager began without the previous run's `HomeStore`.
     var hasLostStore = false
     var mutation = Mutation()
     /// The VMs that somebody has undefined on this host, their home.
@@ -66,7 +66,7 @@ struct HomeDecider {
     /// It only delays; no step follows from it without evidence.
     static let grace = TimeSpan.seconds(10)
 
-    /// The token of this host's stay as the VM's home, or of the one that begins with its guest.
+    /// The token of this host's stay as the VM's home, or of the stay that begins with `guest`.
     static func token(of vm: VMEntry, on own: Int, guest: RunningGuest?) -> String? {
         if let home = vm.home, home.host == own { return home.token }
         guard !vm.hasMovedOn(from: own) else { return nil }
@@ -117,7 +117,7 @@ struct HomeDecider {
         guard let token = HomeDecider.token(of: vm, on: seen.own, guest: guest) else {
             return stray(vm, seen, isStarting: isStarting && !vm.hasMovedOn(from: seen.own))
         }
-        // Without its book, a host still knows that it removes an old copy before it runs a VM.
+        // If the store is lost, trust the definition of a VM that ran here: a start removes any old copy.
         let ranHere =
             hasLostStore && store.tokens[uuid] == nil && vm.home?.host == seen.own
             && vm.startOrders.contains { $0.host == seen.own && $0.isRunning }
@@ -140,7 +140,7 @@ struct HomeDecider {
             if domain == nil, let chores = missing(vm, seen) { return chores }
             store.tokens[uuid] = HomeStore.spoiled
         }
-        // A start takes the recorded definition, and must not inherit from an old one.
+        // Undefine before a start, so that the recorded definition inherits nothing from an old copy.
         if guest == nil, isStarting { return domain == nil ? [] : [.undefine(uuid: uuid)] }
         return isSteady ? [.define(uuid: uuid, token: token)] : []
     }
@@ -152,7 +152,7 @@ struct HomeDecider {
         guard seen.now - since >= HomeDecider.grace, !vm.hasLeft, store.claims[vm.uuid] == nil,
             seen.ownership(vm)?.isUnused(besides: seen.own) == true
         else { return [] }
-        // The missing definition may be half of a move, as long as any host may have a copy.
+        // Wait for the other hosts' lists: somebody may be moving the definition to one of them.
         let unlisted = seen.unlistedHosts(since + HomeDecider.grace)
         guard undefined.contains(vm.uuid), seen.isOff || !vm.isWantedOn else {
             return seen.liveset.isDisjoint(with: unlisted) ? nil : []
@@ -167,9 +167,9 @@ struct HomeDecider {
             store.forget(vm.uuid)
             return []
         }
-        // Whoever has put the VM into the pool has chosen among the copies that there were.
+        // A copy from before the VM joined the pool is no edit: the operator has chosen among those copies.
         if store.known?.contains(vm.uuid) == true {
-            // After an import the master has yet to choose, and may take this one.
+            // After an import the master has yet to choose, and may take this copy.
             store.tokens[vm.uuid] = store.tokens[vm.uuid] ?? (vm.home == nil ? Home.found : HomeStore.spoiled)
             store.recorded[vm.uuid] = domain.digest
         }
@@ -182,18 +182,18 @@ struct HomeDecider {
         let hasOtherDisks = copy == .unknown(hasSameDisks: false)
         otherDisks[vm.uuid] =
             hasOtherDisks ? OtherDisks(digest: domain.digest ?? "", disks: compared.disks) : nil
-        // The VM needs the place, and the copy is saved first.
+        // Remove the copy to make way for the start; the driver saves it first.
         if isStarting {
             let isInDoubt = otherDisks[vm.uuid].map { vm.doubts($0, on: seen.own, ownership) } == true
             return isInDoubt ? [] : [.undefine(uuid: vm.uuid)]
         }
-        // Until the VM has a home, this copy may be the one that the master chooses.
+        // Keep the copy until the VM has a home, because the master may choose it.
         guard let home = vm.home?.host else { return [] }
         if copy == .recorded {
             store.recorded[vm.uuid] = domain.digest
             if store.tokens[vm.uuid] != nil { copy = .leftBehind }
         }
-        // A forced start asks for the recorded definition; the home's may have left with the guest.
+        // A forced start asks for the recorded definition; the home's copy may have left with the guest.
         let isForced = vm.isWantedOn && vm.overrides?.trustsRecord == true
         var isLast = !isForced && seen.homeLacksDefinition(of: vm.uuid)
         if isLast {

@@ -3,15 +3,15 @@ import PoolModel
 
 /// Remembers the guests that no failover would restart, so that they start again after a fence of their host.
 struct UnprotectedGuests {
-    /// By UUID: when each was first seen stopped; `distantFuture` while it runs.
+    /// By UUID: when each guest was first seen stopped; `distantFuture` while it runs.
     private var stoppedAt: [String: MonotonicInstant] = [:]
     /// The guests that the fence has killed, and that are not started yet.
     private var killed: Set<String> = []
     private var givesUpAt = MonotonicInstant.distantPast
 
-    /// A fence kills the guests a moment before the reset, which must not make the host forget them.
+    /// How long a stopped guest is remembered, because a fence kills the guests just before the reset.
     private static let memory = TimeSpan.seconds(5)
-    /// How long after the host's return it waits for the pool's word on them.
+    /// How long after its return the host waits to learn whether it may start the killed guests.
     private static let timeout = TimeSpan.seconds(300)
 
     /// Nothing here waits for time to pass.
@@ -33,7 +33,7 @@ struct UnprotectedGuests {
         return stoppedAt.isEmpty ? nil : Set(stoppedAt.keys)
     }
 
-    /// Calls `start` for each that may start now, until that returns true.
+    /// Calls `start` for each killed guest that may start now, until `start` returns true.
     ///
     /// `elsewhere` are the guests of the other hosts; nil while a member has not listed them.
     mutating func restart(
@@ -48,7 +48,7 @@ struct UnprotectedGuests {
         guard !killed.isEmpty, let elsewhere = elsewhere() else { return }
         killed = killed.subtracting(elsewhere).filter { uuid in
             guard let vm = vms[uuid] else { return !start(uuid) }
-            // The master must first have ended its former run.
+            // Wait until the master has ended the VM's former run.
             guard vm.startOrders.isEmpty, !vm.isWantedOn else { return true }
             return vm.home?.host == own && vm.release?.cause == .hostLost && !start(uuid)
         }

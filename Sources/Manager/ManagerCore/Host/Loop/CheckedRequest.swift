@@ -43,7 +43,7 @@ extension MaintenanceRequest: CheckedRequest {
 extension ConfirmOffRequest: CheckedRequest {
     mutating func check(at intake: RequestIntake) throws(HypervisorError) {
         try intake.checkLength(name)
-        // A member is not off, whatever became of a host of that name in a backup.
+        // Never name a member's row: a member is not off, even if a backup's host of that name is.
         let row = intake.view.hosts.firstIndex(of: name)
         host = row.flatMap { intake.view.liveset?.members[$0] == nil ? $0 : nil }
     }
@@ -64,7 +64,7 @@ extension PoolSettingsChange: CheckedRequest {
 }
 
 extension PoolBackup: CheckedRequest {
-    /// The hypervisor is not consulted, so that one bad VM does not keep the others out.
+    /// Checks the backup's VMs without the hypervisor, so that one bad VM does not keep the others out.
     mutating func check(at intake: RequestIntake) throws(HypervisorError) {
         self = matched(to: intake.view.hosts)
         for index in vms.indices { try vms[index].check(at: intake) }

@@ -8,7 +8,7 @@ final class DefinitionFollower: LoopPart {
     let shared: LoopState
     private let homes: HomeController
     private let copies: (any LocalCopyPort)?
-    /// The orders of whose runs this host would have kept every change.
+    /// The start orders for whose guests this host has watched every change.
     private var watchedOrders: Set<StartOrderID> = []
     /// What the previous run has seen of the guests of hosts that could not report.
     private var inheritedStandIns: [HypervisorReport.Drift] = []
@@ -30,7 +30,7 @@ final class DefinitionFollower: LoopPart {
         settle(.hypervisor, driver.error)
         hypervisor.isDown = errors[.hypervisor] != nil
         hypervisor.migrationURI = settings.migrationURI
-        // Guests change while the statefile is away, too.
+        // Fall back on the local copy, because guests also change while the statefile is away.
         guard let record = view.claimed ?? newestKnownRecord,
             let own = core?.orders.host ?? view.copy?.own
         else { return }
@@ -38,7 +38,7 @@ final class DefinitionFollower: LoopPart {
         hypervisor.hasRecalled = true
         var drifts = hypervisor.drifts.filter { $0.ownersBeat == nil }
         if !homes.isResting { (hypervisor.edits, drifts) = changes(from: record) }
-        // The list may have grown too old for an answer within this turn.
+        // Compare again next turn if the driver's list has become too old during this turn.
         if driver.revision == nil { homes.endRest() }
         hypervisor.drifts = drifts + withInherited(standIn(), record)
         if checking == nil, hypervisor.checked < digest.checkedFrom { checking = (digest.checkedFrom, now) }
@@ -61,7 +61,7 @@ final class DefinitionFollower: LoopPart {
         var edits = homes.edits(in: record)
         var drifts = (digest.own + digest.unreported).compactMap { drift(of: $0, $1, in: record) }
         if homes.followed == nil {
-            // The local copy can lack orders and arrivals that the previous run knew, so its findings stay.
+            // Keep the previous run's edits: the local copy can lack orders and arrivals that it knew.
             for former in hypervisor.edits {
                 let fresh = edits.first { $0.needs?.uuid == former.needs?.uuid }
                 if fresh?.basedOn != former.basedOn { edits = edits.filter { $0 != fresh } + [former] }
@@ -84,7 +84,7 @@ final class DefinitionFollower: LoopPart {
         else { return former }
         watchedOrders.insert(order.orderID)
         let known = vm.holds.filter { $0.ends(with: .runReported) }
-        // The stored definition has every change of its own disks, but not the outcome of a block job.
+        // Keep a stopped VM's holds: its stored definition does not show the outcome of a block job.
         if driver.domains?[vm.uuid]?.isRunning != true {
             live.holds = former?.holds ?? known
             if !live.hasUnstoredDisks { live.holds.end(with: .storedDefinitionRead) }
@@ -114,7 +114,8 @@ final class DefinitionFollower: LoopPart {
 
     // MARK: Guests behind a silent manager (decision 0103)
 
-    /// Watches the hypervisors of this host's wards, and returns the reports that their managers owe.
+    /// Watches the hypervisors of the hosts from `wards`, and reports on their guests in place of their
+    /// managers.
     private func standIn() -> [HypervisorReport.Drift] {
         guard let core, let record = core.orders.record, let liveset = view.liveset else { return [] }
         let late = core.lateHosts
@@ -183,7 +184,8 @@ final class DefinitionFollower: LoopPart {
     /// Continues from the previous run's last report, which can be newer than its local copy.
     func recall(_ report: ManagerReport) {
         if view.copy == nil { hypervisor.drifts = report.hypervisor?.drifts ?? [] }
-        // On a full disk, the copy lacks the guest's last changes, and so does the stored definition.
+        // Merge the report's drifts: on a full disk, the copy and the stored definition miss the last
+        // changes.
         for drift in report.hypervisor?.drifts ?? [] where drift.ownersBeat == nil {
             guard let index = hypervisor.drifts.firstIndex(where: { $0.orderID == drift.orderID }) else {
                 hypervisor.drifts.append(drift)
@@ -204,7 +206,7 @@ final class DefinitionFollower: LoopPart {
         homes.recall(report)
     }
 
-    /// `fresh`, and what the previous run saw of other hosts' guests and those hosts have not reported since.
+    /// `fresh`, plus the previous run's findings about the guests of hosts that have not reported since.
     private func withInherited(_ fresh: [HypervisorReport.Drift], _ record: PoolRecord) -> [HypervisorReport
         .Drift]
     {
@@ -303,7 +305,7 @@ extension LivesetSnapshot {
         let last =
             before.firstIndex { isOutage ? members[$0] != nil : canReport($0) && !late.contains($0) }
             ?? before.count
-        // An outage of the storage makes all managers late, and must not connect each host with all others.
+        // Watch at most four hosts, because an outage of the storage makes all managers late at once.
         return Array(before.prefix(last + 1).filter(hosts.contains).prefix(4))
     }
 }

@@ -25,7 +25,7 @@ final class DiskMover: LoopPart {
         let recorded = digest.diskMoves.compactMap { vm in
             vm.diskMove.flatMap { next($0, of: vm, own, liveset) }
         }
-        // A VM that has left the pool must not keep its job, or stay paused.
+        // Finish the moves of VMs that have left the pool, so that no job or paused guest remains.
         let orphans = moves.filter { move in
             move.host == own && !digest.diskMoves.contains { $0.diskMove?.request.id == move.request.id }
                 && !hypervisor.hasFinished(move)
@@ -45,9 +45,10 @@ final class DiskMover: LoopPart {
         }
         let former = moves.first { $0.request.id == move.request.id }
         if former?.stage == .finishing { return former }
-        // Somebody may have switched the guest by hand.
+        // Keep the copies if the VM uses any: somebody may have switched the guest by hand.
         if !vm.movedDisks.isEmpty { move.keepsCopies = true }
-        // No master would end the move, and none restarts the VM before this host has reported ([REC-3]).
+        // With high availability off, no master would end the move, so finish it here. No later master
+        // restarts the VM before this host has reported ([REC-3]).
         if isOff { return move.at(.finishing) }
         if settings.mutation.diskSwitchNotRecorded, former?.stage == .switching { return move.at(.finishing) }
         if move.isOpen, move.stage != .checking, former?.stage != move.stage,
@@ -61,7 +62,7 @@ final class DiskMover: LoopPart {
         guard move.stage == .switching || move.resumesGuest else { return move }
         guard liveset.isMember, liveset.canReport(own) else { return former }
         guard move.stage == .finishing, let needs = vm.needs else { return move }
-        // The new disk may not pass the gate, so the guest goes on like one that starts ([GATE-1]).
+        // Resume only with a start permit, because the new disk may not pass the gate ([GATE-1]).
         return (try? reporter.permit([needs], in: liveset)) == nil ? former : move
     }
 }

@@ -13,7 +13,7 @@ package struct DutyCycle: Sendable {
         next = end + min((end - begin) * 9, longestPause)
     }
 
-    /// Records one run, unless the work ran during a pause, and so for another reason.
+    /// Records one run, unless it began during a pause, which means that something else caused it.
     mutating func mayHaveRun(from begin: MonotonicInstant, to end: MonotonicInstant) {
         if begin >= next { ran(from: begin, to: end) }
     }

@@ -18,7 +18,7 @@ final class GuestController: LoopPart {
     private var keptVersion: RecordVersion?
     /// Ends that the driver has reported before the record areas were open.
     private var earlyEnds: [GuestEnd] = []
-    /// A driver may need an action repeated although nothing has changed.
+    /// The last turn had actions; a driver may need them repeated although nothing has changed.
     private(set) var hadActions = false
     private var nextLeaving = MonotonicInstant.distantPast
 
@@ -169,14 +169,14 @@ final class GuestController: LoopPart {
     }
 
     private func adopt(_ spec: GuestSpec, _ order: StartOrder) {
-        // The VM may have been released while no master acts.
+        // Skip a VM that has left the pool; that can happen while no master acts.
         guard homes.followed.map({ $0.vms[spec.uuid] != nil }) ?? true else { return }
         do throws(HypervisorError) {
             try driver.adopt(spec)
             let text = "'\(spec.name)', started by somebody else, runs by order \(order.orderID) from now on"
             log.notice(text, metadata: ["vm": spec.name])
         } catch {
-            // The guest keeps running in any case, so the order has not failed.
+            // Do not fail the order, because the guest keeps running in any case.
             if case .preparing = error { return }
             log.error("\(error)", metadata: ["vm": spec.name])
         }
@@ -190,13 +190,13 @@ final class GuestController: LoopPart {
             let text =
                 "it did not start within \(seconds) s: \(view.core?.orders.waiting[spec.name] ?? "no reason is known")"
             log.error("'\(spec.name)': \(text)", metadata: ["vm": spec.name])
-            // The order ends only when no guest is listed for it any more.
+            // Also kill a start that has begun: the order ends only when no guest is listed for it.
             core?.failed(spec.name, order.orderID, text)
             if hasBegun { attempt(spec.uuid) { () throws(HypervisorError) in try driver.kill(spec.uuid) } }
             return
         }
         var spec = spec
-        // The VM's home may have reported a change that the record does not have yet.
+        // Prefer the followed definition: the VM's home may have reported a change that the record lacks.
         if let followed = homes.followed, let vm = followed.vms[spec.uuid],
             let text = followed.record.definition(of: vm)
         {
@@ -267,7 +267,8 @@ final class GuestController: LoopPart {
 
     private func resume(_ spec: GuestSpec, _ order: StartOrder) {
         carryOut(spec, order, "has migrated here and was resumed") { () throws(HypervisorError) in
-            // A disabled pool gives no permit, and restarts nothing. The guest must not stay paused for that.
+            // A disabled pool gives no permit and restarts nothing, so there the guest may resume without
+            // one.
             let vm = homes.followed?.vms[spec.uuid]
             if let reason = vm.flatMap({ startGuard.mirrors.obstacle(to: $0) }) {
                 throw .preparing(name: spec.name, reason: reason)
@@ -283,7 +284,8 @@ final class GuestController: LoopPart {
 
     private func migrateOut(_ vm: String, _ address: String, to host: Int) {
         if homes.hasDefinition(of: vm) {
-            // The destination defines it from the pool record, and its snapshots are removed here.
+            // Wait until the record is current: the destination defines the VM from it, and the migration
+            // removes the snapshots here.
             if let (entry, order) = digest.own.first(where: { $0.vm.uuid == vm }),
                 hypervisor.drifts.contains(where: { $0.orderID == order.orderID && $0.definition != nil })
             {
@@ -319,7 +321,7 @@ final class GuestController: LoopPart {
     }
 
     private func shutDown(reboots: Bool, _ by: String) {
-        // After a stall of this manager, the master may have taken its word back.
+        // Reboot only after a fresh reading: during a stall, the master may have withdrawn its permission.
         guard host.now() >= nextLeaving, !reboots || host.now() - (view.readAt ?? .distantPast) < .seconds(2)
         else { return }
         nextLeaving = host.now() + GuestController.leavingInterval
@@ -362,7 +364,7 @@ final class GuestController: LoopPart {
                     to: destination.flatMap { core?.payloads[$0]?.report.hypervisor?.migrationURI }
                 )
             case .unpause:
-                // Without a permit it stays paused, and the supervisor tries again.
+                // Without a permit the guest stays paused, and the supervisor tries again.
                 try? driver.unpause(vm.uuid) { () throws(StartRefusal) in
                     try daemon.permit(epoch: liveset.epoch, masterNumber: liveset.masterNumber)
                 }
@@ -400,7 +402,7 @@ final class GuestController: LoopPart {
         if (vm.spec.policy?.heartbeatSeconds ?? 0) > 0 {
             seen.guestAgentAnsweredAt = driver.askGuestAgent(vm.uuid)
         }
-        // A path that has only vanished may still be open and working.
+        // A vanished path counts only after a disk error, because the open file may still work.
         let lost = guest.pause == .diskError ? missing.all : missing.failing
         seen.lostDisk = guest.lostDisk ?? (lost.isEmpty ? nil : vm.disksInUse.first(where: lost.contains))
         if let disk = seen.lostDisk {
@@ -416,7 +418,7 @@ final class GuestController: LoopPart {
         else { return false }
         var reports = core.payloads.mapValues(\.report)
         if !liveset.storageLive.contains(liveset.own) {
-            // The reports are old then. Vouches show that the other hosts still have their storage.
+            // Without the statefile the reports are old, but vouches show that the peers still have storage.
             guard liveset.isVouched else { return false }
             liveset.storageLive = Set(liveset.members.keys)
             for row in reports.keys { reports[row]?.epoch = liveset.epoch }
@@ -426,7 +428,7 @@ final class GuestController: LoopPart {
         for (row, report) in reports where report.facts?.gaps?.storages.contains(disk) != false {
             barred[row] = "may have lost the disk too"
         }
-        // A host that logs in to such storage reports a loss as an obstacle, which the plan heeds.
+        // Bar hosts that do not check Ceph disks; the others report a lost disk as an obstacle.
         for (row, report) in reports where needsLogin && report.hypervisor?.inspection.clientIP == nil {
             barred[row] = "does not check such disks"
         }
@@ -438,7 +440,7 @@ final class GuestController: LoopPart {
             wallSeconds: 0
         )
         input.silent = core.silentHosts
-        // Only whether the VM fits counts here, and that is quick to answer.
+        // Plan without failures to tolerate: only whether the VM fits counts, and that is quick to answer.
         var quick = RecordTransaction(input)
         quick.record.settings.failuresToTolerate = nil
         return quick.plan([quick.need(of: vm, barred: barred)]).unplaced.isEmpty
@@ -447,7 +449,7 @@ final class GuestController: LoopPart {
     private func cancelMove(of vm: VMEntry, _ order: StartOrder, _ guest: Guest) {
         let arrival = vm.startOrders.first { $0.arrival?.of == order.orderID }?.arrival
         if guest.state == .leaving {
-            // Without an order, the destination has failed.
+            // Also cancel if the destination has no order any more, which means that it has failed.
             guard arrival?.cancellation != nil || arrival?.stage ?? .withdrawn == .withdrawn else { return }
             driver.cancelMigration(vm.uuid, to: nil)
         } else if let reason = arrival?.cancellation {

@@ -7,7 +7,7 @@ final class GuestReporter: LoopPart {
     /// Which guests may run here.
     enum Presence {
         case none
-        /// Only such as are no VMs of the pool, and use no disk of one ([LEAVE-5]).
+        /// Only guests that are not VMs of the pool and use no disk of such a VM ([LEAVE-5]).
         case others
         case pool
     }
@@ -17,7 +17,7 @@ final class GuestReporter: LoopPart {
     /// What the daemon was told last; nil if it must be told again.
     private(set) var reported: Presence?
     private var reportedAt = MonotonicInstant.distantPast
-    /// The daemon needs them for a tombstone, so it is told of a change in the same turn ([WRITE-3]).
+    /// Where guests write; the daemon needs this for a tombstone, so it is told in the same turn ([WRITE-3]).
     var routes = WriteRoutes() { didSet { if routes != oldValue { reported = nil } } }
 
     /// As in `GuestsCommand`.
@@ -26,7 +26,7 @@ final class GuestReporter: LoopPart {
     private var passage: GatePassage? { didSet { if passage != oldValue { reported = nil } } }
     /// By UUID or name: the VMs that were to run here lately.
     ///
-    /// One whose order became void is expected again.
+    /// A VM whose order became void is expected again.
     private var arrivals: [String: (needs: GuestNeeds, at: MonotonicInstant)] = [:]
     private var examined: (version: RecordVersion?, at: MonotonicInstant) = (nil, .distantPast)
 
@@ -53,11 +53,11 @@ final class GuestReporter: LoopPart {
         let vms = digest.own.map(\.vm) + unordered.compactMap { record.vm(uuid: $0) }
         for vm in vms { if let needs = vm.needs { arrivals[vm.uuid] = (needs, examined.at) } }
         let volumes = driver.volumes
-        // The record describes the next boot. What runs can have other devices.
+        // Add the running guests' devices, because the record describes only the next boot.
         let live = guests.filter { $0.uuid.map(arrivals.keys.contains) == true }.compactMap(\.liveNeeds)
         let expected = arrivals.sorted { $0.key < $1.key }.map { key, arrival in
             var needs = arrival.needs
-            // A hook may mount a local file system from a disk that other hosts have too.
+            // Assume a bypass: a hook may mount a local file system from a disk that other hosts have too.
             if digest.hooked.contains(key) { needs.gateBypass = "disks that a hook provides" }
             return (needs.name ?? key, needs)
         }

@@ -18,7 +18,7 @@ final class HomeController: LoopPart {
     private var moves: [String: PendingClaim] = [:]
     /// By UUID: only a list from after this instant says what has become of a claim.
     private var listsAfter: [String: MonotonicInstant] = [:]
-    /// By a guest that a migration has paused: the reading that would show its destination's claim.
+    /// For each guest that a migration has paused: the reading that would show its destination's claim.
     private var awaitedReadings: [String: UInt64] = [:]
     /// By UUID: when this host learnt that the VM's home has lost its definition.
     private var soughtSince: [String: MonotonicInstant] = [:]
@@ -280,7 +280,7 @@ final class HomeController: LoopPart {
                 decider.store.known?.remove(uuid)
             }
         case .stopped(let uuid, let isByOperator):
-            // During a shutdown, libvirt-guests stops them all. systemd forces its end after 30 minutes.
+            // Ignore libvirt-guests' stops during a host shutdown, which systemd ends within 30 minutes.
             guard isOff, let vm = followed?.vms[uuid], vm.isWantedOn,
                 host.now() - shared.shutdownAnnouncedAt > .seconds(1800),
                 isByOperator || vm.spec.onGuestShutdown == .stayOff
@@ -419,7 +419,7 @@ final class HomeController: LoopPart {
             let former = hypervisor.edits.first { $0.needs?.uuid == vm.uuid }
             guard let recorded = record.definitions[vm.definitionHash] else { return nil }
             let live = isSettled(vm) ? presentDefinition(of: vm, recorded: recorded, former: former) : nil
-            // No order stands for this guest, so no report on a run says that it may have left.
+            // Note a departure here: this guest has no order, so no drift would report that it may have left.
             if live?.hasLeft == true { noteStrandedSource(of: vm.uuid) }
             if let live { return NewDefinition(live, of: vm, recorded: recorded, former: former) }
             return former?.basedOn == vm.definitionHash && former?.isNew(for: vm, in: record) == true
@@ -534,7 +534,7 @@ final class HomeController: LoopPart {
         for guest in guests where guest.isExecuting && decider.store.claims[guest.id] == nil {
             claim(running: guest.id, named: guest.name, boot: settings.boot, at: host.wallSeconds)
         }
-        // Only this host's record area says which numbers its changes have had.
+        // Wait for this host's record area: only it says which change numbers are already used.
         guard core != nil else { return }
         awaitedReadings = awaitedReadings.filter { listed[$0.key]?.migration != nil }
         for claim in decider.store.claims.all {
@@ -643,7 +643,7 @@ final class HomeController: LoopPart {
     private func arrive(_ claim: Claim) -> Bool {
         guard let followed = self.followed else { return false }
         guard let vm = followed.vms[claim.uuid], vm.home != nil else { return true }
-        // A definition that has come with the guest is the one that its source had.
+        // Keep a definition that has arrived with the guest, because it is the source's definition.
         let digest = driver.domains?[vm.uuid]?.digest
         let isNew =
             digest != nil && digest != claim.formerCopy && digest != decider.store.recorded[vm.uuid]
@@ -688,7 +688,7 @@ final class HomeController: LoopPart {
         return true
     }
 
-    /// Puts into the next report every claim that the list of guests does not stand for.
+    /// Puts into the next report every claim that the list of guests does not already imply.
     private func reportClaims() {
         let open = decider.store.claims.toReport
         let pending = (startClaims + moves.values).map(\.claim)
@@ -726,7 +726,7 @@ extension RunningGuest {
 }
 
 extension LivesetSnapshot {
-    /// No view that this host knows counts on its present life, so no certificate will cover its guests.
+    /// This host's present life is in no view that it knows, so no death certificate will cover its guests.
     fileprivate var isOutside: Bool {
         phase == .left || phase == .heldOut
             || [.empty, .joining].contains(phase) && members[own] != ownNumber

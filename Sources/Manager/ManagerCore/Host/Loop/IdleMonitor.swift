@@ -18,13 +18,13 @@ struct IdleMonitor {
 
     private var last: Inputs?
     private var wasWaiting = true
-    /// The last turn that was judged can have another result than the one before.
+    /// The turn that was judged last may have a different result from the turn before it.
     private(set) var hasWork = true
     /// Grows with each turn whose inputs are new.
     private(set) var changeCount = 0
     private var busyAt = MonotonicInstant.distantPast
 
-    /// One change is usually followed by others, which should not wait for an idle manager.
+    /// How long the manager stays busy after a change, because further changes usually follow.
     private static func alertness(isWoken: Bool) -> TimeSpan { isWoken ? .milliseconds(150) : .seconds(3) }
 
     /// `isSettled` says that no decision waits for time to pass, and `isWoken` that hosts announce changes.
@@ -56,7 +56,7 @@ struct RecordDigest {
     private(set) var ownDisks: Set<String> = []
     /// Where each order is in `own`, by the name that drivers know.
     private(set) var ownIndex: [String: Int] = [:]
-    /// By their places in `own`: the guests for which no time runs, as they were last supervised.
+    /// By index in `own`: the guests for which no timer runs, as they were last supervised.
     var healthy: [Int: Guest] = [:]
     /// The VMs that are held until this host has reported about their last run.
     private(set) var unreported: [(vm: VMEntry, order: StartOrder)] = []

@@ -43,7 +43,7 @@ final class LoopState {
 
 /// One duty of the manager's loop, with the state that only it changes.
 ///
-/// A part knows only those that its initialiser names, so the dependencies run one way.
+/// A part knows only the parts that its initialiser names, so the dependencies run one way.
 protocol LoopPart: AnyObject {
     var shared: LoopState { get }
 }

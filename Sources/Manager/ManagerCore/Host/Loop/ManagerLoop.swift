@@ -12,7 +12,7 @@ package final class ManagerLoop: LoopPart {
         package var boot: String
         /// How often the record areas are read: half a statefile round.
         package var readInterval: TimeSpan
-        /// Where other hosts reach this one's libvirtd.
+        /// Where other hosts reach this host's libvirtd.
         package var migrationURI: String?
         package var mutation = Mutation()
 
@@ -123,7 +123,7 @@ package final class ManagerLoop: LoopPart {
             reader.notePoll(at: now)
         }
         let answers = intake.takeRequests(now)
-        // The operator's next question must see what the request has changed.
+        // Publish before answering, so that the operator's next question sees the change.
         if !answers.isEmpty { publish() }
         answers.forEach(operators.settle)
         controller.takeEnds()
@@ -172,7 +172,7 @@ package final class ManagerLoop: LoopPart {
             controller.dealWithGuests()
             decide(inputs, now)
         }
-        // The word that only other guests run is renewed with each report, so it is checked each time.
+        // Never reuse `.others`: each report renews that statement, so it is checked each time.
         let isKnown = !rest.hasWork && reporter.reported != .others
         reporter.reportIfDue((isKnown ? reporter.reported : nil) ?? controller.presence, now)
         exchange(now)
@@ -361,7 +361,7 @@ package final class ManagerLoop: LoopPart {
             {
                 reader.wantAll()
             }
-            // The areas may still be sought on a statefile that the pool has left.
+            // Redirect areas that are not open yet, or they are sought on a statefile that the pool has left.
             if generation == nil, liveset.statefile != view.liveset?.statefile {
                 _ = store.move(to: liveset.statefile)
             }
@@ -390,7 +390,8 @@ package final class ManagerLoop: LoopPart {
     // MARK: Deciding
 
     private func decide(_ inputs: IdleMonitor.Inputs, _ now: MonotonicInstant) {
-        // The master would take the ends of the guests for crashes, and order them back to this host.
+        // Report nothing while fencing: the master would take the guests' ends for crashes, and order the VMs
+        // back to this host.
         guard view.liveset?.isFencing != true else { return }
         core?.answers = inputs.answers
         core?.hypervisor = hypervisor

@@ -6,7 +6,7 @@ final class MirrorController: LoopPart {
     /// What this run of the manager knows of one mirror, besides its report.
     private struct Memory {
         var rule: MirrorRule?
-        /// An earlier run may have left the permit.
+        /// Whether the fence handler may succeed; nil at first, as an earlier run may have left a permit.
         var isPermitted: Bool?
         /// The first reading that began after the statefile had the claim.
         var reading: UInt64?
@@ -28,7 +28,7 @@ final class MirrorController: LoopPart {
     private var sparedAt = MonotonicInstant.distantPast
     private(set) var isIdle = true
 
-    /// After this time without the peer, the daemon knows whether this host has lost its heartbeats too.
+    /// How long a claim waits after the peer is lost, so that the daemon knows if heartbeats are lost too.
     private static let claimDelay = TimeSpan.seconds(3)
 
     init(_ shared: LoopState, drbd: (any MirrorDriver)?, homes: HomeController, reporter: GuestReporter) {
@@ -53,7 +53,7 @@ final class MirrorController: LoopPart {
     func obstacle(to vm: VMEntry, isByHand: Bool = false) -> String? {
         for mirror in core?.orders.record?.mirrors(of: vm) ?? [] {
             if isByHand { handStarts.insert(vm.uuid) }
-            // Only the report that shows the end of the source has its last claim.
+            // Wait until the source reports its guest gone; only that report has the source's final claim.
             let awaitsSource =
                 memories[mirror.path]?.rule?.use == .incoming && peerReport(of: mirror)?.guest(of: vm) != nil
             guard awaitsSource || !isReady(mirror.path) else { continue }

@@ -103,7 +103,8 @@ final class Protector: LoopPart {
         driver.domains?[uuid] == nil || live(uuid) != nil
     }
 
-    /// A member protects a running guest only with a permit, or it could withdraw with it ([LEAVE-5]).
+    /// Gets a permit before a member protects a running guest, so that the host cannot withdraw while that
+    /// guest runs ([LEAVE-5]).
     private func mayProtect(_ uuids: [String]) -> Bool {
         let running = uuids.filter { driver.domains?[$0]?.isRunning == true }
         guard let liveset = view.liveset, liveset.isMember, liveset.poolState == .active, !running.isEmpty

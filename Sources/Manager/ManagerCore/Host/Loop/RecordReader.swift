@@ -18,7 +18,7 @@ final class RecordReader: LoopPart {
     /// When the daemon was last asked.
     private var polledAt = MonotonicInstant.distantPast
 
-    /// How often the areas of hosts are read that are off.
+    /// How often to read the areas of hosts that are off.
     private static let absentInterval = TimeSpan.seconds(5)
     /// How often this host's own area is checked for damage; that also keeps its session alive.
     private static let checkInterval = TimeSpan.seconds(60)
@@ -69,7 +69,7 @@ final class RecordReader: LoopPart {
         store.read(number, scope)
     }
 
-    /// Nil if a rule needs a reading of all areas, or if the slots cannot tell.
+    /// The rows to read; nil if a rule needs all areas, or if the slots do not show which have changed.
     private func changedRows(_ now: MonotonicInstant) -> Set<Int>? {
         guard let core, let liveset = view.liveset, let announced = self.announced,
             liveset.canReport(liveset.own), core.orders.record != nil,

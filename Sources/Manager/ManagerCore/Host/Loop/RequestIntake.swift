@@ -7,7 +7,7 @@ final class RequestIntake: LoopPart {
     let shared: LoopState
     private let startGuard: StartGuard
 
-    /// How long a request waits for a master while high availability is off, when no host acts as one.
+    /// How long a request waits while high availability is off, and no host acts as master.
     private static let disabledTimeout = TimeSpan.seconds(5)
 
     init(_ shared: LoopState, startGuard: StartGuard) {
@@ -56,7 +56,7 @@ final class RequestIntake: LoopPart {
     private func mastersAnswer(to request: HostRequest, _ now: MonotonicInstant) -> HostAnswer? {
         if let answer = core?.answer(to: request.id) { return answer }
         var reason = "no master answered within \(request.deadline - request.askedAt)"
-        // A recent request may have been answered just before the pool was disabled.
+        // Wait a little: a recent request may have been answered just before the pool was disabled.
         if view.liveset?.poolState == .disabled, now - request.askedAt > RequestIntake.disabledTimeout {
             reason = RequestRules.whileDisabled
         } else if now <= request.deadline {

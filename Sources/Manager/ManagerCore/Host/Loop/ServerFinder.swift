@@ -10,7 +10,7 @@ final class ServerFinder: LoopPart {
 
     init(_ shared: LoopState) { self.shared = shared }
 
-    /// No answer is awaited about the disks that are `missing`.
+    /// Adds to `facts` which hosts serve the storage, without waiting for the disks that are `missing`.
     func describe(in facts: inout HostFacts, missing: Set<String>) {
         if awaitsServers || digest.needs.storages != last.storages || host.now() - last.at >= .seconds(3) {
             look(missing)

@@ -32,7 +32,7 @@ final class StallMonitor: LoopPart {
         let isolation = cutOff != knownCutOff || cutOff?.untilNanoseconds == nil ? cutOff : nil
         let isCalm = isolation == nil && missing.stalled.isEmpty && stalls.open.isEmpty
         for guest in guests where !isCalm || !guest.seemsToWork {
-            // A guest that was restarted by hand gets no order of its own while the statefile is away.
+            // Fall back on the UUID: a guest restarted by hand gets no order while the statefile is away.
             guard
                 let index = guest.orderID.map({ digest.ownIndex[$0] })
                     ?? digest.own.firstIndex(where: { $0.vm.uuid == guest.uuid })
@@ -75,7 +75,7 @@ final class StallMonitor: LoopPart {
         if let onset = vm.disksInUse.lazy.compactMap({ missing.stalled[$0] }).first {
             lasts(.diskLost, wall(onset.lowerBound.nanoseconds) - 1, wall(onset.upperBound.nanoseconds))
         } else if guest.lostDisk != nil || guest.writeBan != nil {
-            // The driver asks Ceph seldom, and waits long for its answer.
+            // Date the loss back, because the driver asks Ceph seldom and waits long for its answer.
             lasts(.diskLost, lastSeen - 40, now)
         } else if guest.pause == .diskError
             || guest.state == .paused && guest.migration != .postCopy && !vm.hasMovedOn(from: order.host)

@@ -14,8 +14,8 @@ struct PendingClaim {
         if reading == nil, core.payloads[core.orders.host]?.report.homes?.claims?.contains(claim) == true {
             reading = core.readings + 1
         }
-        // An area that is damaged, or still blank after `pool recover`, may lack a claim.
-        // Only a member knows which hosts are dead.
+        // Every host that may be on needs a usable area: a damaged one, or one that is blank after `pool
+        // recover`, may lack a claim. Only a member knows which hosts are dead.
         let resting = (core.newestRecord?.maintenance ?? []).filter { !$0.isConfirmedOff }.map(\.host)
         let hosts = core.liveset.map { $0.isMember ? resting + $0.liveset : $0.rows }
         let isComplete = hosts?.allSatisfy {
@@ -33,7 +33,7 @@ struct HandStart {
     var pending: PendingClaim?
 }
 
-/// Every emulator on a disk of the pool begins with `Ownership.refusal` ([OWN-2]).
+/// Checks `Ownership.refusal` before any emulator begins on a disk of the pool ([OWN-2]).
 final class StartGuard: LoopPart {
     let shared: LoopState
     private let homes: HomeController
@@ -66,7 +66,7 @@ final class StartGuard: LoopPart {
         case refuse(String)
     }
 
-    /// Answers the hook; it asks the hypervisor nothing, because that waits for the hook.
+    /// Answers the hook without asking the hypervisor, which is itself waiting for the hook.
     func answerHandStarts(_ now: MonotonicInstant) {
         guard !handStarts.isEmpty else { return }
         view.interimRefusals = [:]
@@ -139,7 +139,7 @@ final class StartGuard: LoopPart {
         case .checked(let found, let local):
             shared = followed.sharers(of: start.needs, local: local).merging(found) { first, _ in first }
         case .refused(let reason): storage = .refuse(reason)
-        // Storage that hangs proves nothing, but the hook may have its own proof.
+        // Leave the decision to the hook: hanging storage proves nothing, but the hook may have a proof.
         case .pending where vm == nil && shared.isEmpty: return nil
         case .pending(let reason): storage = .wait(reason)
         }
@@ -150,12 +150,12 @@ final class StartGuard: LoopPart {
         claim(&start, uuid, isPoolVM: vm != nil, followed, shared)
         let isRecorded = core.map { start.pending?.isRecorded($0) == true } ?? false
         if let refusal = ownersVerdict(on: start, followed, shared, isRecorded: isRecorded) { return refusal }
-        // A forced start passes without the statefile, but not before the claim has had its time.
+        // A forced start passes without a recorded claim, but only after `decisionLimit`.
         if start.attempt.isAllowed, !isRecorded, host.now() - start.request.askedAt <= StartHook.decisionLimit
         {
             return nil
         }
-        // The reports that this host has may be old.
+        // Skip the host checks for a forced start without a recorded claim: the reports may be old.
         let isJudged = isRecorded || !start.attempt.isAllowed
         guard storage == nil, let vm else { return storage ?? .admit }
         return (isJudged ? hostsVerdict(on: start, vm, followed) : nil)
@@ -163,7 +163,7 @@ final class StartGuard: LoopPart {
     }
 
     private func mirrorsVerdict(on start: HandStart, _ vm: VMEntry, _ followed: FollowedRecord) -> Verdict {
-        // libvirt would resume the guest without asking whether its source has written alone ([MIRROR-5]).
+        // Refuse migrations by hand: libvirt would resume even if the source has written alone ([MIRROR-5]).
         guard !start.attempt.isIncoming || followed.record.mirrors(of: vm).isEmpty else {
             return .refuse("'\(vm.name)' has a mirrored disk; migrate it with 'holdfast vm migrate'")
         }
@@ -197,7 +197,7 @@ final class StartGuard: LoopPart {
         start.pending = PendingClaim(claim)
     }
 
-    /// Asks the decider of the VM itself, and of each VM in `shared`, which names the disk in common.
+    /// Asks `Ownership` about the VM itself, and about each VM in `shared`, with which it shares a disk.
     private func ownersVerdict(
         on start: HandStart,
         _ followed: FollowedRecord,
@@ -205,7 +205,7 @@ final class StartGuard: LoopPart {
         isRecorded: Bool
     ) -> Verdict? {
         guard let core, let claim = start.pending?.claim else { return nil }
-        // The reports that this host has may be old.
+        // Do not judge a forced start without a recorded claim: this host's reports may be old.
         if start.attempt.isAllowed, !isRecorded { return nil }
         for var vm in ([claim.uuid] + claim.sharesWith).compactMap({ followed.vms[$0] }) {
             let entry = vm.uuid == claim.uuid ? claim.entry : claim.sharing
@@ -215,7 +215,7 @@ final class StartGuard: LoopPart {
             }
             if hypervisor.hasFinished(vm.diskMove) { vm.diskMove = nil }
             guard var ownership = homes.ownership(of: vm) else { return .wait("the daemon does not answer") }
-            // A forced start needs no claim, so this host's last report may lack it.
+            // Ask the driver too: a forced start needs no claim, so this host's last report may lack it.
             if entry.isOtherDomain, driver.guests().contains(where: { $0.uuid == vm.uuid }) {
                 ownership.uses.append(Ownership.Use(.guest, on: core.orders.host))
             }
@@ -227,7 +227,7 @@ final class StartGuard: LoopPart {
                 ownership.ownerKeepsRunning = source == .keepsRunning
             }
             if start.attempt.isAllowed {
-                // The operator answers for what no host can tell, but not against a host that works.
+                // A forced start overrules doubts and silent hosts, but not what a working host reports.
                 vm.holds.removeAll { $0.ends(with: .found) || $0.hostOfCopy != nil }
                 ownership.hasOutdatedDisk = false
                 ownership.hasLeft = false
@@ -246,7 +246,7 @@ final class StartGuard: LoopPart {
         return nil
     }
 
-    /// Asks the VM's home whether the guest that arrives is its own; nil if there is nobody to ask.
+    /// Asks the VM's home whether it is the source of the arriving guest; nil if there is nobody to ask.
     private func sourceVerdict(of vm: VMEntry, _ owner: Ownership, request: String) -> SourceVerdict? {
         guard let core, let home = owner.owner, home != core.orders.host,
             owner.uses.contains(where: { $0.host == home }),
@@ -255,7 +255,7 @@ final class StartGuard: LoopPart {
         return driver.checkSource(of: vm.uuid, at: address, request: request)
     }
 
-    /// Whether this host is fit for the VM; nil if it is.
+    /// The objection to running the VM on this host; nil if the host is fit for it.
     private func hostsVerdict(on start: HandStart, _ vm: VMEntry, _ followed: FollowedRecord) -> Verdict? {
         let isAllowed = start.attempt.isAllowed
         guard let core, let liveset = view.liveset else {
@@ -263,7 +263,7 @@ final class StartGuard: LoopPart {
         }
         let own = core.orders.host
         let transaction = view.transaction(followed.record, budget: core.budget)
-        // A disk that is plugged into a running domain has no claim.
+        // Check who uses the disks, because a disk that is plugged into a running domain has no claim.
         let users = DiskUsers(transaction, vms: [], besides: isAllowed ? core.silentHosts : [])
         if !start.attempt.isIncoming, let rival = users.rival(of: vm) { return .wait(rival) }
         guard !isAllowed else { return nil }
@@ -316,7 +316,8 @@ final class StartGuard: LoopPart {
         {
             return .preparing(name: vm.name, reason: "this host's old definition of it is being removed")
         }
-        // Only a living owner admits a start by hand, and an incoming guest waits for its source's word.
+        // Wait for a new reading, which would show a start by hand. That is needless if the home is dead and
+        // so admits no start, or for an incoming guest, which waits for its source's confirmation.
         var isRecorded = order.arrival != nil || vm.home.map { liveset.liveset.contains($0.host) } != true
         if !isRecorded {
             let reading = lookouts[order.orderID] ?? core.readings + 1

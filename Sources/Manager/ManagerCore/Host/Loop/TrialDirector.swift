@@ -71,7 +71,7 @@ final class TrialDirector: LoopPart {
     /// Why a stand-in would be in the way now; nil if it would not.
     private var trialObstacle: String? {
         guard let liveset = view.liveset else { return "gets no answer from its daemon" }
-        // A start on any host may wait for `checking`.
+        // `checking` counts as busy, because a start on any host may be waiting for it.
         let isBusy =
             follower.checking != nil || !startGuard.handStarts.isEmpty
             || !isOff && digest.own.contains { !$0.order.isRunning }

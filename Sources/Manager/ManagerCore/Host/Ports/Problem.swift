@@ -2,7 +2,7 @@ package import DaemonAPI
 
 /// An alert that lasts, as a line of an incident; all its words come from the table of conditions.
 package struct Problem: Equatable, Sendable {
-    /// The name of the event that reports its beginning: `host-lost`.
+    /// The name of the event that reports the problem's beginning: `host-lost`.
     package var kind: String
     /// The problem's name in the runbook: `HoldfastHostLost`.
     package var alertName: String

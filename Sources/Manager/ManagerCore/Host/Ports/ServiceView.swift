@@ -10,7 +10,7 @@ package struct ServiceView: Sendable {
     /// For this host's report: its answers to the requests that stand.
     package var answers: [HostAnswer] = []
     @Boxed package var agents = FenceAgentDecider(agents: [], checkInterval: .forever)
-    /// The pool's problems; nil while this host cannot judge it.
+    /// The pool's problems; nil while this host cannot judge the pool.
     package var problems: [Problem]?
     /// The conditions that only the service loop can find.
     package var ownConditions: [Condition] = []

@@ -26,14 +26,14 @@ struct AreaMonitor: Sendable {
 
     mutating func learn(_ slots: [ManagerBeat?], now: MonotonicInstant) {
         for case (let row, let beat?) in slots.enumerated() where beats[row]?.beat != beat {
-            // The first one may be of any age.
+            // The first beat that is seen may be of any age, so it does not count as fresh.
             beats[row] = (beat, beats[row] == nil ? .distantPast : now)
         }
     }
 
     mutating func learn(_ areas: [AreaContent], now: MonotonicInstant) {
         damaged = [:]
-        // While this host could not read, the others may have been unable to write.
+        // Restart the silence timers after a gap in the readings: the others may have been unable to write.
         if now - readAt > ManagerReport.silence / 2 {
             let silent = hosts(silentFor: ManagerReport.silence)
             for row in areas.indices where !silent.contains(row) { watchedSince[row] = now }
@@ -69,7 +69,8 @@ struct AreaMonitor: Sendable {
         }
     }
 
-    /// When the slot of `row` last said anew that its area is as it was read; nil if it does not say so.
+    /// When the slot of `row` last confirmed that its area is unchanged since it was read; nil if it does
+    /// not.
     func unchangedAt(_ row: Int) -> MonotonicInstant? {
         guard let (beat, since) = beats[row], damaged[row] == nil else { return nil }
         return beat.sequence <= sequences[row] ?? 0 ? since : nil

@@ -21,7 +21,7 @@ struct GuestSupervisor {
         var storageLossSeconds: Int?
         var wallSeconds: Int64 = 0
         var job: GuestJob?
-        /// Another host of the pool has the other end of its migration by hand.
+        /// Another host of the pool has the other end of the guest's migration by hand.
         var hasPartner = false
     }
 
@@ -41,8 +41,7 @@ struct GuestSupervisor {
         var failingSince: MonotonicInstant?
         /// Since when the guest is paused for none of the reasons in `Guest.Pause`.
         var stalledSince: MonotonicInstant?
-        /// The guest's present migration by hand has had its other end in the pool, and since when that is
-        /// gone.
+        /// Whether the migration by hand has had its other end in the pool, and since when that end is gone.
         var hadPartner = false
         var aloneSince: MonotonicInstant?
         /// As in `RunningGuest`.
@@ -64,18 +63,18 @@ struct GuestSupervisor {
     private(set) var states: [StartOrderID: State] = [:]
 
     static let unsentWrites = "has ended, but its last writes may still reach its disk"
-    /// Snapshots and migrations pause a guest for a moment.
+    /// How long an unexplained pause is tolerated; snapshots and migrations pause a guest for a moment.
     private static let stallLimit = TimeSpan.seconds(20)
-    /// Longer than a probe needs to find a disk lost.
+    /// How long a guest's I/O may fail; this is longer than a probe needs to find a disk lost.
     private static let failureLimit = TimeSpan.seconds(30)
-    /// The two ends of a migration do not report its outcome at the same moment.
+    /// How long a migration may lack its other end, as the two ends do not report at the same moment.
     private static let aloneLimit = TimeSpan.seconds(10)
     private static let unpauseInterval = TimeSpan.seconds(2)
     /// How long a guest that was killed, or has ended, may take to be proved gone.
     static let proofLimit = TimeSpan.seconds(30)
     /// The time limit for writes in a closed socket, which the kernel gives up by itself.
     private static let socketLimit = TimeSpan.seconds(180)
-    /// How long the other VMs may migrate after that.
+    /// How long the other VMs may migrate before the host resets for an overdue proof.
     static let emptyingLimit = TimeSpan.seconds(120)
 
     func awaitsReadiness(_ vm: VMEntry, _ order: StartOrder) -> Bool {
@@ -154,7 +153,7 @@ struct GuestSupervisor {
         state.aloneSince = state.hadPartner && !seen.hasPartner ? state.aloneSince ?? now : nil
         let isAlone = now - (state.aloneSince ?? now) > GuestSupervisor.aloneLimit
         if guest.migration == .postCopy || guest.migration == .postCopyInterrupted {
-            // A destination that has all of the memory just goes on, so it waits for libvirt's word.
+            // Wait for libvirt to report the interruption: a destination with all the memory just goes on.
             guard isAlone, guest.migration == .postCopyInterrupted || hasMovedOn else { return nil }
             return .kill(why: "was killed because it has lost a part of its memory in a post-copy migration")
         }
@@ -162,7 +161,7 @@ struct GuestSupervisor {
         state.stalledSince =
             guest.state == .paused && guest.pause == nil && !isMigrating ? state.stalledSince ?? now : nil
         if now - (state.stalledSince ?? now) > GuestSupervisor.stallLimit {
-            // 'virsh resume' would put its old memory over newer disks.
+            // Kill the old copy: 'virsh resume' would run its old memory against newer disks.
             if hasMovedOn {
                 return .kill(why: "was killed here because it has migrated, and this copy is old")
             }
@@ -171,7 +170,8 @@ struct GuestSupervisor {
                 ? "is paused by its hypervisor (a watchdog device, a snapshot or a dump), and left alone"
                 : "is paused by a migration, and left alone; resume it only if it has never run at the destination"
         }
-        // The destination would open the disk that libvirt names, and may have admitted it before the hold.
+        // Also abort if libvirt names an outdated disk: the destination would open that disk, and may have
+        // admitted the migration before the hold.
         let leadsBack = seen.hasPartner && seen.vm.outdatedDisk != nil
         return (isAlone || leadsBack) && !hasMovedOn ? .abortMigration : nil
     }

@@ -37,7 +37,8 @@ extension ManagerState {
     /// Whether the pool has a new statefile from `pool recover`, and no master has written to it yet.
     var isRecovering: Bool { newestRecord?.recoveries ?? 0 < liveset?.recoveries ?? 0 }
 
-    /// The members that have not put their local copies on that statefile; any may be the newest ([REC-2]).
+    /// The members that have not put their local copies on the new statefile; any copy may be the newest
+    /// ([REC-2]).
     var awaitedCopies: [Int] {
         guard isRecovering, let liveset else { return [] }
         return liveset.members.keys.sorted().filter {

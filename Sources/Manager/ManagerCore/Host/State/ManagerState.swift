@@ -39,7 +39,7 @@ package struct AreaWrite: Hashable, Sendable {
 /// - A new master uses a reading that began after it became acting master ([ACT-3]). It decides only after
 ///   its own copy of the newest record is acknowledged.
 package struct ManagerState: Sendable {
-    /// The part that every host has.
+    /// Carries out this host's start orders; every host does that, master or not.
     @Boxed package private(set) var orders: OrderFollower
     /// What this host does about the record.
     package private(set) var role = MasterRole.none
@@ -60,13 +60,13 @@ package struct ManagerState: Sendable {
     var budget: RecordBudget
     @Boxed private var decider = RestartDecider()
     @Boxed private var part: PoolRecord?
-    /// The record of this host's local copy, until it is a member.
+    /// The record of this host's local copy, until the host is a member.
     @Boxed private var kept: PoolRecord?
     private var acknowledged: RecordPayload?
     private var inFlight: RecordPayload?
     /// The sequence that this host's area has since its last write.
     private var writtenSequence: UInt64 = 0
-    /// The numbers of the newest reading that was begun, and of the newest of all areas that has ended.
+    /// The numbers of the newest reading that has begun, and of the newest finished reading of all areas.
     private(set) var readings: UInt64 = 0
     private(set) var lastReading: UInt64 = 0
     /// The first reading that began after the newest death certificate.
@@ -124,7 +124,7 @@ package struct ManagerState: Sendable {
         formerLife = previous.flatMap {
             let former = $0.report
             guard former.boot != boot, former.number != 0 else { return former.formerLife }
-            // The manager of a host that has withdrawn beats on after its guests have ended.
+            // Date the end by the guests' results: a withdrawn host's manager beats on after they end.
             let endedAt = former.running.isEmpty ? former.results.compactMap(\.wallSeconds).max() : nil
             return .init(number: former.number, endedAt: endedAt)
         }
@@ -138,7 +138,7 @@ package struct ManagerState: Sendable {
         if let liveset, liveset.certificates != snapshot.certificates { readingAfterDeath = readings + 1 }
         liveset = snapshot
         orders.learn(snapshot)
-        // The area gets it in the same write as the first report of this epoch ([REC-2]).
+        // Write the local copy's record together with the first report of this epoch ([REC-2]).
         if snapshot.isMember, let kept = kept.take(), kept.version.epoch <= snapshot.epoch,
             kept.version > part?.version ?? .zero
         {
@@ -156,7 +156,7 @@ package struct ManagerState: Sendable {
     /// Records what the slots say of the managers.
     mutating func learn(_ beats: [ManagerBeat?], now: MonotonicInstant) {
         areaMonitor.learn(beats, now: now)
-        // At rest, the previous run has left its last beats only in the slot.
+        // Continue from the slot's beat: an idle previous run has left its last beats only there.
         guard let own = areaMonitor.beats[orders.host]?.beat, own.count > beat else { return }
         beat = own.count
         formerBeatWallSeconds = own.wallSeconds
@@ -307,7 +307,7 @@ package struct ManagerState: Sendable {
     mutating func keepBeating(now: MonotonicInstant, wallSeconds: Int64) {
         guard now - beatAt >= .seconds(1) else { return }
         isBeatDue = now - max(beatWrittenAt, beatShownAt + .seconds(1)) >= ManagerState.beatInterval
-        // The next run may know only the last beat that was written, and must count on from above this one.
+        // Follow the wall clock, so that the next run counts higher even if this beat is never written.
         beat = max(beat + 1, UInt64(max(wallSeconds, 0)))
         beatAt = now
         beatWallSeconds = wallSeconds

@@ -74,7 +74,7 @@ extension ManagerView {
     /// Why this host cannot say which VMs the pool has; nil if it can.
     package var whyRecordIsUnknown: String? {
         guard record == nil else { return nil }
-        // A pool that was never enabled has no record.
+        // No record is no error here: a pool that was never enabled has none.
         if hasReadAreas, core?.damaged.isEmpty == true, liveset?.recoveries == 0 { return nil }
         let error = [.recordOpening, .recordReading, .recordDamage].compactMap { errors[$0] }.first
         return error ?? "the manager has not read it yet"

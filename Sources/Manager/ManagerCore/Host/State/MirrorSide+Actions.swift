@@ -9,7 +9,7 @@ extension MirrorSide {
         if finished != mirror.stage { finished = nil }
         if let wanted = mirror.choice, choice != wanted.id, mirror.stage != .removing {
             if let action = action(toFollow: wanted, on: host) {
-                // The chosen copy may have been lost since, so it must have shown itself in this boot.
+                // Discard only if the chosen copy was seen in this boot; it may have been lost since.
                 return action != .discard || device.isSplit && rule.peerHasData ? [action] : rule.actions
             }
             choice = wanted.id
@@ -51,7 +51,7 @@ extension MirrorAction {
     /// How long the action is not repeated.
     func pause(after outcome: Outcome) -> TimeSpan {
         switch self {
-        // A disk that fails again at once must not hold the guest up all the time.
+        // Wait long, so that a disk that fails again at once does not keep holding the guest up.
         case .attach: .seconds(15)
         case .connect: .seconds(5)
         case .promote, .demote, .abandon: outcome == .done ? .zero : .seconds(1)

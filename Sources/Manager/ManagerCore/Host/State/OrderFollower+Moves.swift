@@ -50,20 +50,20 @@ extension OrderFollower {
         _ record: PoolRecord,
         _ liveset: LivesetSnapshot
     ) -> GuestAction? {
-        // A VM was sent here just as this host asked to leave. It could neither run nor let the host go.
+        // Rejoin if a VM arrived just as this host asked to leave; else it could not run, nor the host leave.
         if liveset.phase == .leaving, !record.isInMaintenance(host),
             running.contains(where: { $0.guest.orderID != nil })
         {
             return .rejoin
         }
         guard let entry = record.maintenance(of: host), (entry.lastBoot ?? boot) == boot else {
-            // The master forgets a maintenance that ends while its host is still leaving.
+            // Rejoin without an entry too: the master forgets a maintenance that ends during the leaving.
             if liveset.phase != .leaving, liveset.phase != .left { hasAskedToLeave = false }
             return hasAskedToLeave && liveset.phase == .left ? .rejoin : nil
         }
         guard !entry.isOver else { return liveset.phase == .left ? .rejoin : nil }
         if let shutdown = entry.poolShutdown {
-            // A host may serve the disks of other hosts' VMs.
+            // Wait for all VMs of the pool, because this host may serve the disks of other hosts' VMs.
             let isQuiet = !record.vms.contains { $0.startOrders.contains { liveset.members[$0.host] != nil } }
             return shutdown.powersOff && (isQuiet || shutdown.isOverdue)
                 ? .powerOff(by: entry.by) : nil

@@ -10,7 +10,7 @@ extension OrderFollower {
 
     /// The order is over.
     ///
-    /// A guest of its VM was started by hand since, and gets a new one.
+    /// A guest of its VM was started by hand since, and gets a new order.
     func hasEnded(_ order: StartOrder) -> Bool { results.contains { $0.orderID == order.orderID } }
 
     /// Gives a guest that somebody else started the order that the master made for it.

@@ -86,7 +86,7 @@ package struct OrderFollower: Sendable {
         guard let previous, previous.host == host else { return }
         seen = previous.seen
         interruptedSequence = previous.interruptedSequence
-        // The destination of a migration may still wait for this word.
+        // Keep the confirmations of migrations, even after a boot: a destination may still wait for them.
         results = previous.results.filter { $0.outcome == .migratedOut }
         // A new boot is a new life, so the old orders and epoch do not apply.
         guard previous.boot == boot else { return }
@@ -98,7 +98,7 @@ package struct OrderFollower: Sendable {
     /// Records the daemon's liveset.
     package mutating func learn(_ snapshot: LivesetSnapshot) {
         liveset = snapshot
-        // A host that has just booted may show an older view than the record is from.
+        // Ignore a view that is older than the record, as a host that has just booted may show.
         if snapshot.poolState == .disabled, let record, snapshot.epoch >= record.version.epoch {
             interruptedSequence = record.sequence?.request.token
         }
@@ -107,7 +107,7 @@ package struct OrderFollower: Sendable {
             // Orders for an earlier life name its number; a later life never carries them out.
             number = admitted
         }
-        // A late answer must not take back what was shown.
+        // Never lower the epoch that was shown, even if an answer comes late.
         epoch = max(epoch, snapshot.epoch)
     }
 
@@ -131,7 +131,7 @@ package struct OrderFollower: Sendable {
         }
         guard !results.isEmpty else { return }
         let named = Set(part.vms.flatMap(\.startOrders).map(\.orderID))
-        // The master no longer holds the order, so nobody can give it again.
+        // Drop the results of orders that the record no longer holds; nobody can give those again.
         results.removeAll { !named.contains($0.orderID) }
     }
 
@@ -153,7 +153,7 @@ package struct OrderFollower: Sendable {
         actions += running.compactMap { takeover($0.guest, record) }
         actions += running.compactMap { migration($0.guest, record, liveset) }
         reportMissingUnmanaged(running, record)
-        // A slow start advances only when the call is repeated.
+        // Leave out guests that are still starting: a slow start advances only when the call is repeated.
         let names = Set(
             running.filter { $0.guest.state != .starting }.compactMap { record.vm(of: $0.guest)?.name }
         )

@@ -9,7 +9,7 @@ struct StallLog {
     private(set) var untaken: [GuestStall] = []
     private var number: Int64 = 0
 
-    /// A snapshot pauses a guest for a moment.
+    /// The shortest pause that is recorded, in seconds; a snapshot pauses a guest for a moment.
     private static let shortestPause: Int64 = 2
     private static let limit = 1024
 

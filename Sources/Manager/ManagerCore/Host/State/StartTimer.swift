@@ -22,11 +22,13 @@ struct StartTimer {
 
     private static let lockInterval = TimeSpan.seconds(2)
 
-    /// `hasBegun` means that the hypervisor works on it; a large VM needs minutes to get its memory.
+    /// Decides what to do about an order now.
+    ///
+    /// `hasBegun` means that the hypervisor is starting the VM; a large VM needs minutes to get its memory.
     mutating func step(_ orderID: StartOrderID, hasBegun: Bool, now: MonotonicInstant) -> Step {
         var start = starts[orderID] ?? Start(since: now)
         defer { starts[orderID] = start }
-        // The driver tells why a start has failed only once its guest is gone.
+        // Restart the timer when the guest is gone: only then does the driver tell why the start failed.
         if exchange(&start.hasBegun, with: hasBegun), !hasBegun { start.since = now }
         let limit = hasBegun ? 300 : 45
         guard now - start.since < .milliseconds(limit * 1000) else { return .giveUp(afterSeconds: limit) }
@@ -36,7 +38,7 @@ struct StartTimer {
         return .attempt
     }
 
-    /// The time in which an order waits for its turn, or in which the driver watches it, does not count.
+    /// Restarts the timer of an order that waits for its turn, or that the driver watches.
     mutating func queue(_ orderID: StartOrderID, now: MonotonicInstant) { starts[orderID]?.since = now }
 
     /// Why the order waits for a disk lock; nil if it does not.
