@@ -69,7 +69,7 @@ struct Debounced<Value: Equatable & Sendable>: Sendable {
         candidate = value
     }
 
-    /// Records the current value; returns the previous one when the new one takes effect.
+    /// Records the current value; returns the previous value when the new value takes effect.
     mutating func take(_ present: Value, after span: TimeSpan, now: MonotonicInstant) -> Value? {
         if present != candidate {
             candidate = present

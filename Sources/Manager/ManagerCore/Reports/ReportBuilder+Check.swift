@@ -119,7 +119,7 @@ extension ReportBuilder {
 }
 
 extension GuestNeeds {
-    /// A folder beside its first disk, if it keeps firmware state in libvirt's own folders.
+    /// A folder beside the VM's first disk, if the VM keeps firmware state in libvirt's own folders.
     fileprivate var suggestedStateFolder: String? {
         guard firmware?.contains(where: { $0.hasPrefix("/var/lib/libvirt/") }) == true,
             let disk = storages.first(where: {

@@ -103,7 +103,7 @@ extension ReportBuilder {
         -> [Condition]
     {
         var found: [Condition] = []
-        // The source of a migration is paused, and writes nothing.
+        // Do not count the source of a migration, which is paused and writes nothing.
         let hosts = Set(vm.startOrders.filter(\.isRunning).map(\.host)).sorted().filter { host in
             guard vm.startOrders.count > 1, let guest = reports[host]?.guest(of: vm) else { return true }
             return guest.state != .paused || guest.migration == nil

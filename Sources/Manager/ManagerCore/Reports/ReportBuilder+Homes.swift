@@ -73,7 +73,7 @@ extension ReportBuilder {
                 order.isRunning = true
                 return order
             }
-            // From now on the order stands for the guest.
+            // Give the guest the assumed order, so that it does not count as unmanaged.
             if let order, let index = reports[order.host]?.running.firstIndex(where: { $0.isRun(of: vm) }) {
                 armed.reports[order.host]?.running[index].orderID = order.orderID
             }

@@ -28,7 +28,7 @@ extension ReportBuilder {
         input.isForecast = true
         input.suspectsVMs = rows.count == 1
         input.liveset.poolState = .active
-        // Starts that are under way would otherwise hold back later restart groups.
+        // Treat starts under way as complete, or they would hold back later restart groups.
         Self.completeStarts(&input.record)
         let (restarts, losses) = forecast(input, of: rows)
         report.restarts = restarts

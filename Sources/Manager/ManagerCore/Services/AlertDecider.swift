@@ -71,7 +71,7 @@ struct AlertDecider {
         // The failover condition needs neither the daemon nor a place in the pool.
         let present = [failover.standing].compactMap(\.self) + judged
         let (begun, ended) = timer.update(present, now: seen.now)
-        // `FenceAgentDecider` announces a lie itself, with its evidence.
+        // Leave out a lying agent; `FenceAgentDecider` announces that itself, with its evidence.
         return begun.filter { $0.code != .fenceAgentLied }.compactMap { PoolAlert($0) }
             + ended.filter { isRepaired($0, seen) }.compactMap { PoolAlert(endOf: $0) }
     }
@@ -83,7 +83,7 @@ struct AlertDecider {
             && [.vmMissing, .vmMayRunTwice].contains(condition.code)
     }
 
-    /// A condition also vanishes when this host can no longer see it, or when a worse one takes its place.
+    /// Whether a vanished condition is repaired, and not just out of sight or replaced by a worse condition.
     private func isRepaired(_ condition: Condition, _ seen: ServiceSnapshot) -> Bool {
         guard let status = seen.status, canJudge(condition, seen) else { return false }
         switch condition.code {
@@ -114,7 +114,7 @@ struct AlertDecider {
         problems = isKnown ? ((losses ?? []) + lasting).compactMap { Problem($0) } : nil
     }
 
-    /// The host that sends in place of a master: the first one whose manager works; nil if none has to.
+    /// The host that sends in place of a master: the first host whose manager works; nil if none is needed.
     private func standIn(_ view: ManagerView) -> Int? {
         guard hasAlertedWhileOff, let core = view.core, let liveset = view.liveset else { return nil }
         let working = Set(core.payloads.keys).subtracting(core.silentHosts)

@@ -5,13 +5,13 @@ import PoolModel
 struct DutySurvey {
     /// For this host's report.
     private(set) var duty: StorageDuty?
-    /// An account is kept when the last guest that has it stops.
+    /// How to reach the storage; it is kept when the last guest with that account stops.
     private var source: StorageDuty.Source?
     private var hasAnswered = false
     private var dueAt = MonotonicInstant.distantPast
 
     private static let interval = TimeSpan.seconds(5)
-    /// For a host that serves no part of it.
+    /// How often a host asks that serves no part of the storage.
     private static let calmInterval = TimeSpan.seconds(60)
 
     mutating func step(_ seen: ServiceSnapshot, into orders: inout [ServiceOrder]) {

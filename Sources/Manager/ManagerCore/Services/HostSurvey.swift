@@ -28,10 +28,10 @@ struct HostSurvey {
     private var dueAt = MonotonicInstant.distantPast
     private var isBusy = false
 
-    /// Each look at the watchdog scans every process.
+    /// The time between surveys; it is long because each look at the watchdog scans every process.
     private static let interval = TimeSpan.seconds(10)
 
-    /// A repair is to show soon.
+    /// The time between surveys while something is wrong, so that a repair shows soon.
     private static let repairInterval = TimeSpan.seconds(2)
 
     func conditions(on host: String) -> [Condition] { found?.libvirt?.conditions(on: host) ?? [] }
@@ -49,7 +49,7 @@ struct HostSurvey {
         var facts =
             seen.status.map { HostFacts($0, watchdogObstacles: found?.watchdogObstacles ?? []) }
             ?? HostFacts(daemonError: seen.statusError)
-        // A host often dies just after its daemon. Its last report must still name its mounts.
+        // Report the mounts even without a daemon, because a host often dies just after its daemon.
         found?.storage.add(to: &facts)
         facts.addresses = found?.addresses
         facts.availableMiB = found?.availableMiB
@@ -60,7 +60,7 @@ struct HostSurvey {
     mutating func ended(_ findings: HostFindings?) -> Bool {
         isBusy = false
         guard var findings else { return false }
-        // Each change of a report wakes every manager of the pool.
+        // Ignore small changes, because each change of a report wakes every manager of the pool.
         if let old = found?.availableMiB, let new = findings.availableMiB, abs(new - old) <= old / 8 {
             findings.availableMiB = old
         }

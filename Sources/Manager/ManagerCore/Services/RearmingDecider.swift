@@ -6,7 +6,7 @@ struct RearmingDecider {
     var plan: RearmingPlan?
     private var askedAt = MonotonicInstant.distantPast
 
-    /// The daemon is asked until the pool is on, because its restart loses the request.
+    /// How often the request is repeated until the pool is on, because a restart of the daemon loses it.
     private static let interval = TimeSpan.seconds(30)
 
     init(_ plan: RearmingPlan?) { self.plan = plan }

@@ -14,7 +14,7 @@ package struct RearmingPlan: Hashable, Sendable {
     /// When, in seconds since 1970.
     package var wallSeconds: Int64
     package var by: String
-    /// The pool was seen switched off since.
+    /// The pool was seen switched off since the plan was made.
     package var hasBeenOff: Bool
 
     package init(wallSeconds: Int64, by: String, hasBeenOff: Bool = false) {

@@ -103,7 +103,7 @@ package final class ServiceLoop {
         for plan in shared.takeRearmingPlans() {
             rearming.plan = plan
             lookedAt = .distantPast
-            // The control socket writes that file too.
+            // Forget what was saved, because the control socket writes this file too.
             saved[ServiceFile.rearming(plan).name] = nil
         }
         readView()
@@ -128,14 +128,14 @@ package final class ServiceLoop {
         let known = seen.view.liveset
         seen.view = shared.view
         seen.now = work.now()
-        // The view of a loop that hangs says nothing about the present.
+        // Do not count a hanging loop as idle; its view is out of date.
         if seen.now - (seen.view.turnedAt ?? .distantPast) > ManagerLoop.idleInterval * 2 {
             seen.view.isIdle = false
         }
         if let known, lookedAt > seen.view.daemonAnsweredAt ?? .distantPast { seen.view.liveset = known }
         if !seen.view.isIdle { busyAt = seen.now }
         let tasks = seen.view.tasks
-        // A new task is begun with a new status.
+        // Fetch a fresh status before a new task begins.
         if tasks != seen.tasks {
             seen.tasks = tasks
             lookedAt = .distantPast
@@ -214,7 +214,7 @@ package final class ServiceLoop {
                 isUrgent = true
             case .announce(let alert):
                 announce(alert)
-                // An agent that has lied is a problem of the pool.
+                // Look again at once, because an agent that has lied is a problem of the pool.
                 if alert.kind == .fenceAgentLied { lookedAt = .distantPast }
             }
         }

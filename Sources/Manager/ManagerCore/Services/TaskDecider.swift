@@ -17,7 +17,7 @@ struct TaskDecider {
     private var repeatAt = MonotonicInstant.distantFuture
 
     private static let repeatInterval = TimeSpan.seconds(20)
-    /// An order for the daemon that is older is not carried out; its sender waits for 60 s.
+    /// The age beyond which an order for the daemon is not carried out; its sender waits for 60 s.
     private static let orderSeconds: Int64 = 60
 
     var answers: [HostAnswer] { results.values.sorted { $0.id < $1.id } }
@@ -42,7 +42,7 @@ struct TaskDecider {
             case let unknown as UnknownRequest:
                 begun.insert(id)
                 ended(id, error: unknown.refusal(by: seen.view.host))
-            // The loop that owns the driver answers the others.
+            // The loop that owns the driver answers all other requests.
             default: break
             }
         }
@@ -101,7 +101,7 @@ struct TaskDecider {
         let refusal =
             seen.refusal(toRunAgentsOf: asked.host, agents)
             ?? (isEmptied ? nil : "somebody has ended the maintenance of \(asked.host)")
-        // This host may not have read the report of the emptied one yet.
+        // Wait until this host has read the report that shows the other host empty.
         guard refusal != nil || seen.view.hostsUnderTest.contains(asked.host) else { return }
         begun.insert(id)
         guard refusal == nil else { return ended(id, error: refusal) }

@@ -23,7 +23,7 @@ enum DefinitionRules {
     {
         if let reason = lengthRefusal(text) { return reason }
         let budget = transaction.input.budget
-        // A change that does not grow is always taken.
+        // A new definition that is no larger than the old one is always accepted.
         guard budget.bytes != .max,
             text.utf8.count > transaction.record.definitions[vm.definitionHash]?.utf8.count ?? 0
         else { return nil }
@@ -41,8 +41,8 @@ enum DefinitionRules {
 
     /// Why a VM with these needs, whose paths are those of `host`, cannot be in one pool with `others`.
     ///
-    /// Others may read the disk of a VM that is off, as linked clones do with their template. It then does
-    /// not start while they are on.
+    /// Others may read the disk of a VM that is off, as linked clones do with their template. That VM then
+    /// does not start while the readers are on.
     static func clash(
         _ needs: GuestNeeds?,
         on host: Int?,

@@ -44,7 +44,7 @@ package struct Evacuation: Codable, Hashable, Sendable {
                 }
             )
             reasons = Dictionary(uniqueKeysWithValues: plan.unplaced.map { ($0.name, $0.sentence) })
-            // The VM would be stopped, and not started again.
+            // A hold rules out the restart: the VM would be stopped, and not started again.
             for vm in vms where stuck.contains(vm.name) {
                 reasons[vm.name] = vm.holds.reason ?? reasons[vm.name]
             }

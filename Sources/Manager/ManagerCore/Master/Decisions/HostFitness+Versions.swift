@@ -3,8 +3,8 @@ import ManagerAPI
 extension HostFitness {
     /// Why the versions of `host` rule out a migration of the running VM; nil if they are not known to.
     ///
-    /// QEMU 10 reports the flag `ht` that QEMU 7 hides, and libvirt takes that for another CPU. It was seen
-    /// in both directions between libvirt 9.0 and 11.3.
+    /// QEMU 10 reports the flag `ht` that QEMU 7 hides, and libvirt takes that for another CPU. The failure
+    /// was seen in both directions between libvirt 9.0 and 11.3.
     func versionWarning(_ vm: VMEntry, on host: Int) -> String? {
         guard let source = vm.startOrders.first?.host, source != host,
             let hasFlag = inspections[source]?.htFlags?[vm.uuid],

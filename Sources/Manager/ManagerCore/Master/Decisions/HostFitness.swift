@@ -100,7 +100,7 @@ struct HostFitness {
         }
     }
 
-    /// One rule for each thing that hosts have only so many of, and that several VMs need.
+    /// One rule for each limited resource of the hosts that several VMs need.
     private func countedRules(_ record: PoolRecord) -> [PlacementRule] {
         let names = Set(inspections.flatMap { ($0?.capacities ?? [:]).keys })
         guard !names.isEmpty else { return [] }

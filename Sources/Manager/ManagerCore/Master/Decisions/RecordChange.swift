@@ -39,7 +39,7 @@ package indirect enum RecordChange: Hashable, Sendable {
     case homeChange(host: Int, HomeChange, isAccepted: Bool)
     /// An outage has begun or ended; the ledger keeps at most `limit`.
     case outage(VMOutage, limit: Int)
-    /// A host has failed, or more is known of that.
+    /// A host has failed, or more is known about its failure.
     case failure(HostFailure, limit: Int)
     /// The ledger has the stalls of a host up to this number.
     case stallsTaken(host: Int, Int64)

@@ -66,7 +66,7 @@ extension RecordTransaction {
         (move.stage, move.witnesses) = (.planning, rows.map(name))
     }
 
-    /// Why the VM is no longer as the move has found it; nil if it is.
+    /// How the VM has changed since the move began, so that the move must end; nil if it has not.
     private func interruption(of move: DiskMove, _ vm: VMEntry) -> String? {
         for mirror in mirrors(for: move) where mirror.stage == .creating {
             if let reason = refusal(ofStage: mirror) { return reason }

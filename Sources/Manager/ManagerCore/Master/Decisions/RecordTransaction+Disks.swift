@@ -25,7 +25,8 @@ extension RecordTransaction {
         }
     }
 
-    /// Remembers the local files on a VM's home, so that no host takes its own file of that name for one.
+    /// Remembers the local files on a VM's home, so that no host mistakes its own file of that name for the
+    /// disk.
     private mutating func followLocalDisks(of vm: VMEntry) {
         guard let home = vm.home?.host, vm.diskHomes?.host ?? home == home,
             let local = input.reports[home]?.hypervisor?.inspection.localDisks
@@ -38,7 +39,7 @@ extension RecordTransaction {
         if !homes.files.isEmpty, homes != vm.diskHomes { amend(vm.name) { $0.diskHomes = homes } }
     }
 
-    /// Notes when the pool learnt that a disk was left; a file that is written later is another one.
+    /// Notes when the pool learnt that a disk was left; a file that is written later counts as a new disk.
     mutating func dateLeftDisks() {
         for vm in record.vms where vm.diskTrail?.left.contains(where: { $0.at == nil }) == true {
             amend(vm.name) { [now = input.wallSeconds] in $0.diskTrail?.date(at: now) }
@@ -87,7 +88,7 @@ extension RecordTransaction {
 
     /// The host that keeps the memory of a stopped VM, which a boot from its disks would make stale.
     func hostWithSavedMemory(of vm: VMEntry) -> Int? {
-        // Any other host than its home discards the image with its old definition.
+        // Only the home counts: any other host discards the saved memory with its old definition.
         (vm.home.map { [$0.host] } ?? input.liveset.rows).first {
             mayBeOn($0) && input.reports[$0]?.hypervisor?.inspection.saved?.contains(vm.uuid) == true
         }
@@ -139,9 +140,9 @@ extension PoolDisks {
         }
         let guests = reports.flatMap { $0.hypervisor?.inspection.unmanaged ?? [] }
         foreign = Set(guests.filter { record.vm(uuid: $0.uuid) == nil }.flatMap(\.disks.keys))
-        // The target of one VM's block job is no copy of another VM's disk.
+        // Count a block job's target as foreign, so that it is not taken for a copy of another VM's disk.
         for case .blockJob(_, let target) in record.vms.flatMap(\.holds) { foreign.insert(target) }
-        // No guest writes to the pool's own copy alone before the record has it ([OWN-6]).
+        // Likewise a disk move's copy: no guest writes only to it before the record has it ([OWN-6]).
         for vm in record.vms {
             for copy in vm.diskMove?.copies ?? [] where !vm.movedDisks.contains(copy) {
                 foreign.insert(copy.to)

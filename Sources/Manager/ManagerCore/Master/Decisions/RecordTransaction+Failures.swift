@@ -4,11 +4,11 @@ import PoolModel
 
 /// The history of the hosts.
 extension RecordTransaction {
-    /// Records the losses that this host has seen, and what hosts know of their own after a boot.
+    /// Records the losses that this host has seen, and what hosts know of their own failures after a boot.
     mutating func noteFailures() {
         for loss in input.liveset.losses { noteFailure(of: loss.index, life: loss.number) }
         for row in input.liveset.rows {
-            // A host can boot before the pool is done with its former life.
+            // Wait until the pool is done with the former life; the host can boot before that.
             guard let life = input.reports[row]?.formerFailure?.life,
                 input.liveset.members[row] ?? 0 > life || !input.liveset.liveset.contains(row)
             else { continue }
@@ -47,7 +47,7 @@ extension RecordTransaction {
         if failure.cause == .silent, let former = input.reports[row]?.formerFailure, former.life == life {
             failure.cause = former.wasFenced ? .fenced : .crashed
         }
-        // A slot keeps last words through later lives.
+        // Skip last words that are already recorded, because a slot keeps them through later lives.
         if let words = seen?.lastWords, failure.lastWords == nil, failure.backAt == nil,
             ![.silent, .crashed].contains(failure.cause), !all.contains(where: { $0.lastWords == words })
         {
@@ -69,18 +69,19 @@ extension RecordTransaction {
             seen.map { wall(min($0.certifiedAtNanoseconds, $0.fencedAtNanoseconds ?? .max)) + 1 } ?? .max
         )
         if let lost = seen?.storageLostAtNanoseconds.map(wall) {
-            // The host resets a fixed time after it has lost a disk. If that fits, both went together.
+            // The host resets a fixed time after it loses a guest's disk. If the times fit, it lost that disk
+            // together with the statefile.
             let limit = record.settings.storageLossSeconds ?? RecordSettings.defaultStorageLossSeconds
             let isSameCable = seen?.fence == .guestDiskLost && latest - lost <= limit + 60
             return TimeRange(lost - 1, isSameCable ? lost + 2 : latest)
         }
-        // A host that was fenced or rebooted quickly was never silent.
+        // Use the last sign only if a silence followed; a host that was fenced or rebooted quickly had none.
         if let seen, seen.lastSignAtNanoseconds < seen.noticedAtNanoseconds, seen.removal != .partitioned,
             case let sign = wall(seen.lastSignAtNanoseconds), sign + 1 >= beat ?? 0
         {
             return TimeRange(sign - 1, min(sign + 2, latest))
         }
-        // A manager's beat reaches the statefile every few seconds.
+        // Fall back on the manager's last beat, which reaches the statefile every few seconds.
         return beat.map {
             TimeRange($0, input.silent.contains(host) && seen != nil ? latest : min($0 + 5, latest))
         }

@@ -25,7 +25,7 @@ extension RecordTransaction {
     mutating func endHolds() {
         for vm in record.vms {
             guard let order = vm.unreportedOrder else { continue }
-            // The operator may have decided meanwhile.
+            // Stop waiting if the hold is gone: the operator may have decided meanwhile.
             guard vm.holds.contains(where: { $0.ends(with: .hostReturned) }) else {
                 amend(vm.name) { $0.unreportedOrder = nil }
                 continue
@@ -40,7 +40,7 @@ extension RecordTransaction {
             }
             amend(vm.name) { entry in
                 entry.unreportedOrder = nil
-                // A home that it was given meanwhile must define it again.
+                // If the VM has a new home by now, change the token so that the home defines it again.
                 if entry.definitionHash != vm.definitionHash, entry.home?.host != order.host {
                     entry.home?.token = "\(order.orderID)+"
                 }
@@ -55,6 +55,6 @@ extension RecordTransaction {
 }
 
 extension StartOrder {
-    /// The destination of a migration resumes its guest without a master.
+    /// The guest has run or may have: the destination of a migration resumes it without a master.
     fileprivate var mayHaveRun: Bool { isRunning || arrival?.stage == .freed }
 }

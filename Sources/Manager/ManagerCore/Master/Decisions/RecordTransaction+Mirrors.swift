@@ -21,7 +21,7 @@ extension RecordTransaction {
         let sides = status(of: mirror).sides
         let finished = sides.values.count { $0.finished == mirror.stage }
         if sides.values.count(where: { $0.choice == mirror.choice?.id }) == 2 { mirror.choice = nil }
-        // An export may be older than the last growth.
+        // Take the devices' size if it is larger: an imported backup may predate the last growth.
         mirror.bytes = sides.values.compactMap(\.device.bytes).reduce(mirror.bytes, max)
         switch mirror.stage {
         case .ready: break
@@ -93,7 +93,8 @@ extension RecordTransaction {
             guard vms.flatMap(fitness.mirrors(of:)).contains(where: { $0.soleHost == name(row) }) else {
                 return false
             }
-            // Without the statefile its guests still serve; without its network they do not.
+            // A host's guests still serve without the statefile, so spare it. Without the network they do
+            // not, so spare it only if no VM could restart elsewhere.
             return !input.liveset.canReport(row)
                 || !vms.contains { $0.spec.priority != .unprotected && risk(of: $0, on: row) == nil }
         }

@@ -24,7 +24,7 @@ extension RecordTransaction {
                 let drift = newest(byOrder[order.orderID] ?? [], of: order)
             else { continue }
             if let home = vm.home, home.host != order.host {
-                // Somebody has migrated it away since.
+                // Ignore the report if somebody has migrated the VM away since.
                 if order.isRunning || vm.hasMovedOn(from: order.host) { continue }
                 // The VM has run there, so the old home's definition is out of date.
                 amend(vm.name) { $0.home = Home(order) }
@@ -55,13 +55,13 @@ extension RecordTransaction {
         return (working ?? others.first ?? drifts.first { $0.host == order.host })?.drift
     }
 
-    /// Applies a live definition; returns why that is impossible.
+    /// Applies a live definition; returns a hold if that is impossible.
     mutating func follow(_ live: NewDefinition, for vm: VMEntry) -> Hold? {
         guard live.isNew(for: vm, in: record) else { return nil }
         guard vm.uuid == live.needs?.uuid else {
             return .definitionUnknown(cause: .otherVM)
         }
-        // The VM's host reports again once it has read the newer definition.
+        // Skip a change to an older definition; the host reports again once it has read the newer one.
         guard live.basedOn == vm.definitionHash else {
             return live.needs?.storages == vm.needs?.storages
                 ? nil : .definitionUnknown(cause: .concurrentChange)
@@ -102,8 +102,8 @@ extension RecordTransaction {
         if let mate = placedMates(of: vm).first(where: { $0.startOrders.contains { $0.arrival != nil } }) {
             return "waits until \(mate.name), with which it must run, has migrated"
         }
-        // A disk can be attached by hand after the registration.
-        // A forced start answers only for the hosts that cannot tell.
+        // Look for other users of the disks, because a disk can be attached by hand after the registration. A
+        // forced start ignores only the silent hosts.
         let users = DiskUsers(self, vms: [], besides: vm.overrides?.trustsRecord == true ? input.silent : [])
         if let rival = users.rival(of: vm) { return "is not started: \(rival)" }
         if vm.overrides?.trustsRecord != true {
@@ -128,7 +128,7 @@ extension RecordTransaction {
         {
             return "\(use.words(name)); no second copy is started"
         }
-        // Whoever starts the VM again, or repairs a failed start, may have edited the definition.
+        // Wait for reports: whoever starts the VM again or repairs a failed start may have edited it.
         if vm.search != nil || vm.release?.cause == .failedStart,
             case let hosts = awaitedHosts(of: vm).filter(isUnheard), !hosts.isEmpty
         {
@@ -161,7 +161,7 @@ extension RecordTransaction {
             + " ('holdfast host confirm-off' if a host is switched off)"
     }
 
-    /// A host that has left the liveset can still run guests that somebody starts by hand.
+    /// Whether a host may be on; even outside the liveset it can run guests that somebody starts by hand.
     func mayBeOn(_ host: Int) -> Bool {
         if input.liveset.liveset.contains(host) { return true }
         guard input.liveset.hasHost(host) else { return false }

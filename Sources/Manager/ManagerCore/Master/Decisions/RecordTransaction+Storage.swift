@@ -22,7 +22,7 @@ extension RecordTransaction {
         record.vms.filter { $0.isWantedOn && fitness.diskServers(of: $0).contains(host) }
     }
 
-    /// What stops with a host because only it serves that; nil if nothing does.
+    /// The storage that only this host serves, in words; nil if there is none.
     func servedStorage(of host: Int) -> String? {
         guard fitness.statefileServer != host else { return "the statefile" }
         let names = vms(servedBy: host).map(\.name)
@@ -31,7 +31,7 @@ extension RecordTransaction {
 
     /// Why the storage cannot do without a host now; nil if nothing is known against it.
     ///
-    /// It does not know of a host that is about to be switched off, and learns of a death only after 25 s.
+    /// Ceph does not know of a host that is about to be switched off, and learns of a death only after 25 s.
     func dutyObstacle(toStopping host: Int) -> String? {
         func duty(_ row: Int) -> StorageDuty? {
             (input.reports[row]?.facts?.storageDuty).flatMap { $0.daemons.isEmpty ? nil : $0 }

@@ -97,7 +97,7 @@ struct RecordTransaction {
             + " \(mute.sorted().map(name).joined(separator: ", "))"
     }
 
-    /// The hosts of a backup may run its VMs without being members of this pool.
+    /// Why imported VMs must wait: the backup's hosts may run them without being members of this pool.
     func doubtAboutImport() -> String? {
         guard let since = record.restoredIn else { return nil }
         let missing = (record.awaitedHosts ?? []).filter { name in

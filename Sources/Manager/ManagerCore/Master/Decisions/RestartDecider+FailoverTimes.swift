@@ -11,11 +11,11 @@ extension RestartDecider {
             let loss = input.liveset.losses.first(where: {
                 $0.index == proof.index && $0.number == proof.number
             }),
-            // Otherwise the VM stayed off, and an operator started it later.
+            // It is no failover if the VM stayed off, and an operator started it later.
             vm.wantedSince.epoch < loss.removedIn
         else { return nil }
         let now = input.now.nanoseconds
-        // The pacing starts again with each epoch and manager. Then the order's whole seconds tell more.
+        // Also use the order's wall-clock age, because the pacing can have restarted since the order.
         let seconds = min(max(input.wallSeconds &- order.wallSeconds &- 1, 0), 86_400)
         let ordered =
             now - max(pacing.age(of: order.orderID, now: input.now).nanoseconds, seconds * 1_000_000_000)

@@ -34,7 +34,7 @@ extension RestartDecider {
                 ready.append(vm)
             }
         }
-        // A group leaves as one, so a VM waits for a mate that is only delayed.
+        // VMs that must run together leave together, so a VM waits for one of them that is only delayed.
         for vm in ready {
             let late = transaction.placedMates(of: vm).first { mate in
                 requests.contains { $0.name == mate.name } && ordering.reasons[mate.name] == nil
@@ -42,7 +42,7 @@ extension RestartDecider {
             }
             if let late { ordering.delays[vm.name] = "it moves together with \(late.name)" }
         }
-        // What is restarted elsewhere keeps its place there, as in the dry run.
+        // A VM that is to restart elsewhere keeps its planned place there, as in the dry run.
         let restarting = transaction.restarts(after: ordering)
         for vm in ready where restarting.contains(where: { $0.name == vm.name }) {
             ordering.reasons[vm.name] = "it is restarted elsewhere"
@@ -121,7 +121,7 @@ extension RestartDecider {
     /// An operator's migration is tried once; migrations for maintenance are retried.
     private func giveUp(_ vm: VMEntry, _ ordering: Ordering, _ transaction: inout RecordTransaction) {
         guard let request = vm.moveTo, let reason = ordering.reasons[vm.name] else { return }
-        // The reboots must see that it has failed.
+        // Keep a failed return to the rebooting host, so that `pool reboot` sees the failure.
         guard !request.isReturn || transaction.record.rebootingHost != request.host else { return }
         guard transaction.hasGivenUp(vm) || !request.isReturn && !transaction.follows(vm) else { return }
         transaction.add(.move(vm: vm.name, .forgotten(reason)))
@@ -177,7 +177,7 @@ extension RestartDecider {
         case .hostDead(let proof):
             if transaction.isActive { clear(vm, startOrder, "\(proof.host) has failed", &transaction) }
         case .done(let result):
-            // Only the source knows why a transfer broke off, and it may report that later.
+            // Wait for the source's report, because only the source knows why a transfer broke off.
             let refusal = source.flatMap { transaction.evidence.refusal(of: startOrder, by: $0) }
             if refusal == nil, source != nil, arrival.stage == .preparing, arrival.cancellation == nil,
                 transaction.evidence.guest(of: vm)?.state == .leaving,
@@ -229,7 +229,7 @@ extension RestartDecider {
         _ text: String,
         _ transaction: inout RecordTransaction
     ) {
-        // The destination can report the end of a cancelled migration before the source says why.
+        // Add the reason for the cancellation: the destination can report the end before the source says why.
         let text = startOrder.arrival?.cancellation.map { "\(text) (\($0))" } ?? text
         transaction.add(.move(vm: vm.name, .cleared(startOrder.orderID, text)))
         let failed = FailedMoves(
@@ -247,8 +247,9 @@ extension RestartDecider {
 }
 
 extension RecordTransaction {
-    /// Whether the pool has stopped trying to migrate the VM; nobody watches the verification of a fence
-    /// agent.
+    /// Whether the pool has stopped trying to migrate the VM.
+    ///
+    /// It never gives up during the verification of a fence agent, which no operator watches.
     func hasGivenUp(_ vm: VMEntry) -> Bool {
         guard let failed = vm.failedMoves, let host = vm.startOrders.first?.host else { return false }
         return failed.count >= FailedMoves.limit && record.maintenance(of: host)?.staysMember != true
@@ -256,7 +257,7 @@ extension RecordTransaction {
 
     fileprivate mutating func end(_ entry: Maintenance, returnsVMs: Bool) {
         for vm in record.vms where vm.movedFrom == entry.host {
-            // A VM that waits for a start prefers its former host anyway.
+            // Only a VM with an order migrates back; a VM that waits for a start prefers its former host.
             let returns =
                 returnsVMs && vm.moveTo == nil && vm.startOrders.last.map { $0.host != entry.host } == true
             amend(vm.name) {
@@ -280,14 +281,14 @@ extension RecordTransaction {
         }
     }
 
-    /// Whether a VM with which it must run has left its host, or is leaving.
+    /// Whether a VM that must run together with `vm` has left the host of `vm`, or is leaving.
     fileprivate func follows(_ vm: VMEntry) -> Bool {
         placedMates(of: vm).contains { $0.startOrders.last?.host != vm.startOrders.first?.host }
     }
 }
 
 extension RunningGuest {
-    /// Whether a host that must reset waits for its migration.
+    /// Whether a host that must reset waits for this guest's migration.
     var mayLeaveBeforeReset: Bool {
         state == .leaving || state == .running && orderID != nil && error == nil && migrationBlocker == nil
     }

@@ -50,9 +50,10 @@ extension RestartDecider {
         for missing in plan.unplaced {
             ordering.reasons[missing.name] = missing.sentence
         }
-        // Under a promise, the first hosts to report in a new view must not get what only others can hold.
+        // With failures to tolerate, wait for all members' reports: a plan for the first few could spoil
+        // that.
         let isAfterShutdown = transaction.record.maintenance?.contains { $0.endingBoot != nil } == true
-        // Nor should they get all VMs of a large host, if the others need only a moment.
+        // Also wait briefly if many VMs start, so that the first hosts to report do not get them all.
         let isMany = ready.count > transaction.record.settings.parallelStarts && !transaction.input.isForecast
         if transaction.record.settings.failuresToTolerate ?? 0 > 0 || isAfterShutdown
             || isMany && isViewNew(at: now),
@@ -150,11 +151,11 @@ extension RestartDecider {
         case nil, .requested: preferred = vm.homeHost ?? (isFree ? vm.home?.host : nil)
         case .crashed, .found:
             preferred = isFree || vm.search != nil ? vm.release?.host : nil
-        // A host that gives its gate up for the VM makes the order void by that.
+        // Prefer the same host: it may have voided the order only by giving up its gate for this VM.
         case .moved, .orderVoid: preferred = vm.release?.host
         case .hostLost, .failedStart: preferred = nil
         }
-        // Only another host shows whether the VM or its last host is at fault.
+        // Avoid the last host after repeated deaths: only another host shows whether the VM is at fault.
         guard vm.search == nil, let last = vm.release?.host,
             vm.release?.cause == .hostLost && vm.isSuspect
                 || vm.release?.cause == .crashed && transaction.keepsDying(vm, on: last)

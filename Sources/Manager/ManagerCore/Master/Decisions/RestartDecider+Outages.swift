@@ -32,10 +32,10 @@ extension RestartDecider {
                 guard let guest = transaction.evidence.guest(of: vm), guest.state == .running,
                     guest.stall == nil
                 else { continue }
-                // The VM has not run when this master last decided, give or take the way of a report.
+                // The VM was still down at this master's last decision, give or take a report's delay.
                 let notBefore =
                     order.cause == .found || !outage.hasStopped ? outage.began.latest : order.wallSeconds
-                // The clock's seconds are rounded down, so the present one has not ended.
+                // Add a second, because the clock's seconds are rounded down.
                 outage.ended = TimeRange(max(notBefore, (decidedAt ?? 0) - 2), input.wallSeconds + 1)
                 outage.nextHost = transaction.name(order.host)
             } else if vm == nil || stopped.contains(outage.vm) {
@@ -68,14 +68,14 @@ extension RecordTransaction {
         outage.hasStopped = false
         let known = record.ledger.outages.filter { $0.vm == vm.name }
         if let open = known.last(where: { $0.ended == nil }) {
-            // An outage that is open covers all that follows its begin.
+            // An open outage covers every stall after its beginning.
             if open.began == stall.began {
                 outage.number = open.number
             } else if stall.ended?.earliest ?? .max >= open.began.earliest {
                 return
             }
         }
-        // A new manager reports its daemon's last isolation again.
+        // Skip a stall that is already recorded: a new manager reports its daemon's last isolation again.
         if let end = stall.ended,
             known.contains(where: {
                 $0.began.earliest <= stall.began.latest && $0.ended?.latest ?? .min >= end.earliest
@@ -88,7 +88,7 @@ extension RecordTransaction {
         add(.outage(outage, limit: input.budget.outageLimit))
     }
 
-    /// A VM has one outage at a time, with its first cause.
+    /// Begins an outage unless the VM has an open one, which keeps its first cause.
     fileprivate mutating func beginOutage(
         of vm: VMEntry,
         after order: StartOrder,
@@ -112,13 +112,13 @@ extension RecordTransaction {
 
     private func outage(of vm: VMEntry, lost order: StartOrder) -> VMOutage {
         var began = end(of: order.host, life: order.number) ?? TimeRange(order.wallSeconds, input.wallSeconds)
-        // The manager of a host that has withdrawn goes on, and has seen the end itself.
+        // Prefer the end that the host has reported: the manager of a withdrawn host keeps running.
         if let result = input.reports[order.host]?.result(of: order.orderID), let end = result.wallSeconds,
             end < began.earliest
         {
             began = TimeRange(min(result.lastSeenAt ?? order.wallSeconds, end - 2), end)
         }
-        // Nobody has seen the VM run since its manager fell silent.
+        // The outage may date from the manager's last beat, as nobody has seen the VM run since.
         if let beat = lastBeat(of: order.host, life: order.number), beat < began.earliest - 5 {
             began.earliest = beat
         }

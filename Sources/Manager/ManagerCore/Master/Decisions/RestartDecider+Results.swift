@@ -111,7 +111,7 @@ extension RestartDecider {
         let longest = transaction.record.settings.longestWaitSeconds
         let text = "on \(transaction.name(startOrder.host)): \(result.text)"
         transaction.noteUnwatched(vm, since: result.unwatchedSince)
-        // The report of a stop takes some seconds, in which the operator may have asked for a start.
+        // Honour a start that the operator asked for in the few seconds that the report of a stop takes.
         let isAskedAgain = startOrder.askedAgainAt.map { transaction.input.wallSeconds - $0 < 10 } == true
         switch result.outcome {
         case .failed:
@@ -135,7 +135,7 @@ extension RestartDecider {
         case .stopped:
             var release = OrderRelease(cause: .requested, host: startOrder.host, text: text)
             if startOrder.mustStop == true, startOrder.restart == nil {
-                // A host to which it could not migrate may well start it.
+                // Forget failed migrations: a host that could not receive the VM may well start it.
                 pacing.forgive(vm.name)
                 release.cause = .moved
                 release.text =
@@ -206,7 +206,7 @@ extension RestartDecider {
         on host: Int,
         _ transaction: inout RecordTransaction
     ) {
-        // If the guest has an order, an operator has stopped it since, unless the record is from a backup.
+        // A guest with an order was stopped by an operator and stays off, unless the record is a backup's.
         guard !vm.isWantedOn, guest.isExecuting, guest.state != .stopping,
             guest.orderID == nil || transaction.record.restoredIn != nil
         else { return }
@@ -247,7 +247,8 @@ extension RecordTransaction {
         case .hostDead: return isActive
         case .pending, .unknown: return false
         case .running:
-            // The arrival speaks for a host that cannot, so a host without the statefile can be emptied.
+            // Trust the arrival if the old host cannot report, so a host without the statefile can be
+            // emptied.
             return input.reports[order.host].map(vm.outdates) == true
                 && (!input.liveset.canReport(order.host) || input.silent.contains(order.host))
         }

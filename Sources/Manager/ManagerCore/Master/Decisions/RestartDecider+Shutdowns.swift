@@ -34,7 +34,7 @@ extension RestartDecider {
                     continue
                 }
                 if isWholePool { continue }
-                // After a new view, every target is ruled out for a moment.
+                // Wait for all reports: after a new view, every target is ruled out for a moment.
                 let isStuck = ordering.reasons[vm.name] != nil && transaction.hasHeardAllMembers
                 guard isLate || isStuck || !vm.migratesAtShutdown || pacing.failedMoveCount(vm.name) > 1
                 else { continue }
@@ -73,7 +73,7 @@ extension RestartDecider {
         let limit =
             entries.compactMap(\.poolShutdown?.limitSeconds).min() ?? record.settings.shutdownLimitSeconds
             ?? RecordSettings.defaultShutdownLimitSeconds
-        // A new master has only the wall clock to go by.
+        // Also use the wall clock, because a new master has not watched the shutdown from its start.
         let watched =
             shutdownSince.values.max().map { Int((input.now - $0).nanoseconds / 1_000_000_000) } ?? 0
         let begun = entries.filter { !$0.outlastsBoot }.map(\.wallSeconds).max() ?? input.wallSeconds
@@ -89,12 +89,12 @@ extension RestartDecider {
         let share = limit / Set(record.vms.filter(\.isWantedOn).map(\.rank)).count
         let count = Set(waiting.map(\.rank)).count
         guard left <= count * share || !running.contains(where: { $0.rank > next }) else { return }
-        // A guest that is killed takes some seconds to end, and its host to report that.
+        // Leave five seconds for a killed guest to end, and for its host to report that.
         let grace = max(1, min(record.settings.stopGraceSeconds, left - (count - 1) * share - 5))
         for vm in waiting {
             transaction.amend(vm.name) { entry in
                 entry.cancelMove("the pool shuts down")
-                // A guest that is stopped in the middle of a migration may not shut down in order.
+                // Let a migration end first if time allows: a migrating guest may not shut down in order.
                 guard vm.rank == next,
                     left <= (count - 1) * share || vm.startOrders.allSatisfy({ $0.arrival == nil })
                 else { return }
@@ -126,7 +126,7 @@ extension RecordTransaction {
         }
     }
 
-    /// An entry of `pool shutdown`, while that still waits for VMs.
+    /// An entry of `pool shutdown`, while the shutdown still waits for VMs.
     private func poolShutdown(among entries: [Maintenance]) -> Maintenance? {
         guard
             let entry = entries.first(where: { $0.poolShutdown?.isOverdue == false })
@@ -134,7 +134,7 @@ extension RecordTransaction {
         return record.vms.contains { !places(of: $0.name).isEmpty } ? entry : nil
     }
 
-    /// A host that boots while the pool shuts down must not get its VMs.
+    /// Extends the pool's shutdown to hosts that boot meanwhile, so that they get no VMs.
     mutating func extendPoolShutdown() {
         let entries = shutdownsOfMembers
         guard let model = poolShutdown(among: entries) else { return }

@@ -13,7 +13,7 @@ extension VMEntry {
         suspicion.flatMap { isSuspect ? Int(min($0.seconds + 10, 60)) : nil }
     }
 
-    /// Whether two different hosts have died under the VM; one that dies twice may be at fault itself.
+    /// Whether two different hosts have died under the VM; a host that dies twice may be at fault itself.
     fileprivate var startsAlone: Bool { Set(suspicion?.hosts ?? []).count > 1 }
 }
 
@@ -36,7 +36,7 @@ extension RecordTransaction {
         guard window > 0, let diedAt = unexplainedDeath(of: order) else {
             return amend(vm.name) { $0.suspicion = nil }
         }
-        // The order came too late to be carried out.
+        // Do not blame the VM if its order came after the host's death.
         guard order.wallSeconds <= diedAt else { return }
         let (host, seconds) = (name(order.host), diedAt - order.wallSeconds)
         let isRestart = ![.moved, .found].contains(order.cause)
@@ -53,7 +53,7 @@ extension RecordTransaction {
         }
     }
 
-    /// The suspect whose time on the host is most like that before the former death.
+    /// The suspect whose run time before this death is closest to its run time before the previous death.
     private func likeliestSuspect(on host: Int, diedAt: Int64) -> String? {
         let suspects = input.record.vms.compactMap { vm -> (misfit: Int64, vm: VMEntry)? in
             guard let former = vm.suspicion, vm.isSuspect, let order = vm.startOrders.first,
@@ -85,7 +85,7 @@ extension RecordTransaction {
         return diedAt
     }
 
-    /// Whether the VM had crashed twice on that host within a day, before it did now.
+    /// Whether the VM had crashed twice on that host within a day, before the present crash.
     func keepsDying(_ vm: VMEntry, on host: Int) -> Bool {
         record.ledger.outages.count {
             $0.vm == vm.name && [.crashed, .hung].contains($0.cause) && $0.host == name(host)

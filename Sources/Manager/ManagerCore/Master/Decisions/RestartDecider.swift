@@ -163,7 +163,7 @@ package struct RestartDecider: Sendable {
             for request in report.requests where !answered.contains(request.id) {
                 guard isMember || request.endsMaintenance(of: host) else { continue }
                 guard transaction.record.answers.count < PoolRecord.answerLimit else { return }
-                // After a new view, every host is ruled out for a moment.
+                // Defer an early refusal: after a new view, every host is ruled out for a moment.
                 if isEarly, !RequestRules.answer(request, transaction).isAccepted {
                     defersRequests = true
                     break
@@ -195,11 +195,11 @@ package struct RestartDecider: Sendable {
                 guard let vm = transaction.record.vm(of: guest) else { continue }
                 guard !vm.startOrders.contains(where: { $0.host == host && $0.number == report.number })
                 else { continue }
-                // The host of an arrival reports that itself, with the definition.
+                // Skip old reports and arrivals; a host reports an arrival itself, with the definition.
                 if vm.outdates(report) || report.homes?.entries(for: vm.uuid).contains(.arrival) == true {
                     continue
                 }
-                // Only a forced stop that is asked for now may end such an emulator.
+                // Leave an emulator that may only serve disks alone, unless a forced stop is asked for now.
                 let isForced = vm.isStopForced && vm.wantedSince == transaction.record.version
                 if guest.mayOnlyServeDisks(of: vm), !isForced { continue }
                 transaction.adoptDefinition(of: vm, guest, on: host)

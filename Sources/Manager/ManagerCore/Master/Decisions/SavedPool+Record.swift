@@ -22,14 +22,14 @@ extension SavedPool {
         let evidence = transaction.evidence
         var hosts = liveset.hosts.indices.map { row in
             let report = evidence.report(of: row)
-            // While all hosts lack the statefile, the plan is for the time after.
+            // If all hosts lack the statefile, plan for the time when it is back.
             let isAble =
                 report?.hypervisor?.isDown != true
                 && (liveset.storageLive.isEmpty || liveset.storageLive.contains(row) && !silent.contains(row))
             var host = Host(
                 id: liveset.name(row),
                 memoryTotalBytes: (report?.totalMiB ?? 0) << 20,
-                // The host's own memory is no part of what its manager reports ([manager] memory).
+                // No overhead on a usable host: its report omits the host's own memory ([manager] memory).
                 memoryOverheadBytes: isAble ? 0 : (report?.totalMiB ?? 0) << 20,
                 enabled: !record.isInMaintenance(row),
                 live: report != nil
@@ -91,7 +91,7 @@ extension SavedPool.VM {
             return
         }
         for row in liveset.rows {
-            // The planner reads the rules itself.
+            // Leave out obstacles that come from placement rules; the planner reads the rules itself.
             if fitness.rules.obstacle(to: id, on: row) == nil, let reason = fitness.obstacle(entry, on: row) {
                 obstacles = (obstacles ?? [:]).merging([liveset.name(row): reason]) { $1 }
             }

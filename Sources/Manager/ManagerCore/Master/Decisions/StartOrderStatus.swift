@@ -51,7 +51,7 @@ final class GuestIndex {
         return (place(vm.uuid) ?? place(vm.name)).map { report.running[$0] }
     }
 
-    /// There are few, so a VM that is off need not be looked for on every host.
+    /// The paused guests of all hosts, cached so that a VM that is off need not be sought on every host.
     func pausedGuests(in reports: [Int: ManagerReport]) -> [(host: Int, guest: RunningGuest)] {
         paused =
             paused
@@ -118,7 +118,7 @@ struct Evidence {
         )
     }
 
-    /// The guest that the VM's host reports of it; nil where it runs nowhere, or nothing is known.
+    /// The VM's guest as its host reports it; nil if the VM runs nowhere, or nothing is known.
     func guest(of vm: VMEntry) -> RunningGuest? {
         vm.startOrders.first.flatMap { report(of: $0.host) }.flatMap { index.guest(of: vm, in: $0) }
     }
@@ -141,7 +141,7 @@ struct Evidence {
 
     /// Whether the order's host has confirmed the migration; this stays valid after the host dies.
     func hasMigratedOut(_ startOrder: StartOrder) -> Bool {
-        // An empty source takes a new number when the pool is enabled again.
+        // Accept a report of any life: an empty source takes a new number when the pool is enabled again.
         guard let report = reports[startOrder.host] else { return false }
         return report.result(of: startOrder.orderID)?.outcome == .migratedOut
             || report.number == startOrder.number && mutation.sourceFreedEarly
@@ -181,8 +181,8 @@ struct Evidence {
             return nil
         }
         guard let report = hasShownEpoch(startOrder.host) else { return nil }
-        // The new life may run the VM by a later order, which a damaged area has lost. That run is found
-        // again.
+        // Only a guest of this very order refutes the proof. A guest of a later order, which a damaged area
+        // has lost, is found again.
         if let guest = report.guest(of: vm), guest.orderID == startOrder.orderID {
             return nil
         }

@@ -96,7 +96,7 @@ struct StartPacing: Sendable {
         (notBefore[vm] ?? .distantPast) > now
     }
 
-    /// The hosts that must not try it for now.
+    /// The hosts that must not try the VM for now.
     func barredHosts(_ vm: String, now: MonotonicInstant) -> [Int] {
         (bars[vm] ?? [:]).filter { $0.value > now }.map(\.key)
     }

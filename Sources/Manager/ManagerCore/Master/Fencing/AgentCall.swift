@@ -54,7 +54,7 @@ package struct AgentCall: Hashable, Sendable {
 
     /// The answer to the action `metadata`.
     ///
-    /// Agents ignore an option that they do not know, so a typing mistake would go unnoticed.
+    /// It checks the options' names, because agents silently ignore an option that they do not know.
     package func answer(_ metadata: AgentMetadata) -> AgentAnswer {
         guard !metadata.leavesPowerOn else {
             return .failed("it cuts no power, so a host that it calls off can still run")

@@ -53,7 +53,7 @@ extension FenceAgentDecider {
     private mutating func nextToCheck(_ lives: IncarnationsReport, now: MonotonicInstant) -> FenceLevel? {
         if let asked = levels.first(where: { health[$0.id]?.request != nil }) { return asked }
         guard lives.isActive, !lives.isUnsettled(at: now) else { return nil }
-        // A management board has few sessions, so hosts that start together do not ask it together.
+        // Stagger the hosts' first checks, because a management board allows only a few sessions.
         let first = now + .seconds(2) * (lives.host(named: lives.own)?.row ?? 0)
         for level in levels where health[level.id]?.dueAt == nil {
             health[level.id, default: LevelHealth()].dueAt = first
@@ -99,7 +99,9 @@ extension FenceAgentDecider {
         health[level.id] = found
     }
 
-    /// Whether this host alerts about the agents of `host`: the master does, and another member about its.
+    /// Whether this host alerts about the agents of `host`.
+    ///
+    /// The master does so for all other hosts, and another member does so for the master.
     private func speaks(about host: String, _ lives: IncarnationsReport) -> Bool {
         let deputy = lives.hosts.first { $0.isMember && $0.name != host }?.name
         return lives.own == (lives.master == host ? deputy : lives.master)

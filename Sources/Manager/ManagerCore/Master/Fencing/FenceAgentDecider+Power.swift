@@ -8,7 +8,7 @@ struct PowerOff: Sendable {
         /// The next level is tried at this time.
         case waiting(until: MonotonicInstant)
         case switchingOff(FenceLevel, AgentSequence)
-        /// The level said *off*; the proof is given when the host has been silent for Tn.
+        /// The level said *off*; the proof is given when the host has been silent for the network timeout.
         case watching(FenceLevel, saidAt: MonotonicInstant, nextProof: MonotonicInstant)
         /// No further level is tried; the certificate comes by another rule.
         case idle
@@ -24,7 +24,7 @@ struct PowerOff: Sendable {
     var tries = 0
     /// The levels that were told to switch off.
     var asked: Set<String> = []
-    /// The level whose word was given to the daemon.
+    /// The level whose *off* was given to the daemon.
     var provedBy: String?
 
     /// How often each level is tried.
@@ -80,8 +80,8 @@ extension FenceAgentDecider {
                 proveWhenSilent(&job, host, lives, now: now)
             }
         case .switchingOff(let level, let sequence):
-            // After a certificate, an *off* could only hit the host's next boot. It may still finish if an
-            // *on* follows, which must not overtake it.
+            // After a certificate, cancel the *off*: it could only hit the host's next boot. Let it finish
+            // only if an *on* follows, which must not overtake it.
             guard mayAct || host?.isCertified == true && level.agents.contains(where: \.powersOn) else {
                 calls.cancel(sequence.calls)
                 job.stage = .waiting(until: now)
@@ -131,7 +131,7 @@ extension FenceAgentDecider {
             if trust.isVerified(level.proofID) || mutation.unverifiedAgentBelieved {
                 job.stage = .watching(level, saidAt: now, nextProof: now)
             } else {
-                // A later level may be verified.
+                // Go on to the next level only if the host has a verified level.
                 let own = levels.filter { $0.host == level.host }
                 job.stage = own.contains { trust.isVerified($0.proofID) } ? .waiting(until: now) : .idle
                 sentence += "; that is no proof, because 'holdfast fence verify \(level.host)' has not passed"
@@ -151,7 +151,7 @@ extension FenceAgentDecider {
         )
     }
 
-    /// Gives the proof when a round after the agents' word shows that the host has been silent for Tn.
+    /// Gives the proof when a round after the agents' *off* shows the host silent for the network timeout.
     private mutating func proveWhenSilent(
         _ job: inout PowerOff,
         _ host: IncarnationsReport.Host,
@@ -172,7 +172,7 @@ extension FenceAgentDecider {
         calls.orders.append(.confirm(proof))
     }
 
-    /// Includes the agents that failed, because their *off* may have taken effect all the same.
+    /// Switches the host on, also with agents that failed, because their *off* may have taken effect.
     private mutating func switchOn(_ job: inout PowerOff, of name: String, now: MonotonicInstant) {
         let asked = levels.filter { job.asked.contains($0.id) && trust.trusts($0.id) }
         let agents = asked.flatMap(\.agents).filter(\.powersOn)

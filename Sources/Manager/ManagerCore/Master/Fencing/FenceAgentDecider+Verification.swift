@@ -20,7 +20,7 @@ struct Verification: Sendable {
     /// Why the verification has failed; the agents are told *on* all the same.
     var failure: String?
 
-    /// A server's firmware can need many minutes.
+    /// How long the host may take to boot; a server's firmware can need many minutes.
     static let bootLimit = TimeSpan.seconds(1800)
 
     init(_ level: FenceLevel) { self.level = level }
@@ -98,7 +98,7 @@ extension FenceAgentDecider {
         saidAt: MonotonicInstant,
         now: MonotonicInstant
     ) {
-        // A host that is only cut off lives for G, which is longer than Ts.
+        // A sign after the storage timeout refutes *off*; a host that is only cut off lives longer than that.
         if host.lastSign ?? .distantPast > saidAt + lives.storageTimeout, !mutation.livingHostVerifies {
             switchOn(
                 &run,

@@ -2,10 +2,10 @@ package import DaemonAPI
 package import ManagerAPI
 package import PoolModel
 
-/// Decides when fence agents run, and when their word becomes a proof of death ([DEAD-4]).
+/// Decides when fence agents run, and when their *off* becomes a proof of death ([DEAD-4]).
 ///
-/// Every host has one. All of them check the agents; only the master switches power. Nothing waits for it:
-/// without its proof, a host is certified dead by time.
+/// Every host has such a decider. All of them check the agents; only the master switches power. Nothing waits
+/// for the decider: without its proof, a host is certified dead by time.
 package struct FenceAgentDecider: Sendable {
     package enum Event: Sendable {
         /// The daemon's answer of this moment; calls start only on this event.
@@ -23,7 +23,8 @@ package struct FenceAgentDecider: Sendable {
     let levels: [FenceLevel]
     let checkInterval: TimeSpan
     let mutation: Mutation
-    /// The shell keeps it on disk and reports it to the other hosts.
+    /// Which agents are distrusted or verified; the shell keeps this on disk and reports it to the other
+    /// hosts.
     package internal(set) var trust = AgentTrust()
     var calls = AgentCalls()
     /// By host.

@@ -11,7 +11,8 @@ extension IncarnationsReport {
 
     /// Whether this host is the master of a view that a recent round has shown to be the newest.
     ///
-    /// It need not act yet. A new master acts only after the old one's certificate, which agents can provide.
+    /// The host need not be acting yet. A new master acts only after the old master's death certificate,
+    /// which agents can provide.
     func leads(at now: MonotonicInstant) -> Bool {
         isActive && master == own && now - lastRound < storageTimeout
     }

@@ -4,7 +4,8 @@ package import PoolModel
 
 /// Decides which clients of dead hosts the master takes over, so that their storage frees the disk locks.
 ///
-/// A take-over of a living host's client would take the disks away from its guests. No order waits for it.
+/// A take-over of a living host's client would take the disks away from its guests. No order waits for a
+/// take-over.
 package struct LockReleaseDecider: Sendable {
     /// The clients of one dead life at one server or cluster.
     package struct Target: Hashable, Sendable {
@@ -30,7 +31,9 @@ package struct LockReleaseDecider: Sendable {
     /// The take-overs that have not ended yet.
     private var running: Set<Target> = []
 
-    /// Later than this after a host's last sign, its leases have run out, and it may run outside the pool.
+    /// How long after a host's last sign a take-over is allowed.
+    ///
+    /// Later, its leases have run out, and it may run outside the pool.
     private static let window = TimeSpan.seconds(300)
     private static let attempts = 5
     private static let pause = TimeSpan.seconds(2)

@@ -1,19 +1,20 @@
 import DaemonAPI
 import PoolModel
 
-/// The word of a level's agents that a life of a host is off, to be compared with that life's signs.
+/// The statement of a level's agents that a life of a host is off, to be compared with that life's signs.
 struct OffClaim: Sendable {
     enum Verdict {
         case stands
         /// The life has shown a sign that no write or datagram from before the claim explains.
         case refuted
-        /// Another life has taken its place.
+        /// The host has begun another life.
         case obsolete
     }
 
     private let number: UInt32
     private let saidAt: MonotonicInstant
-    /// The life's last sign, once everything that it sent before `saidAt` has had Ts to arrive.
+    /// The life's last sign, once everything that it sent before `saidAt` has had the storage timeout to
+    /// arrive.
     private var finalSign: MonotonicInstant?
 
     /// The life `number` must have begun before the agents were started.

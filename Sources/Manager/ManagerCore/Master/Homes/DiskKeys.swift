@@ -20,7 +20,7 @@ struct DiskKeys {
 }
 
 extension VMEntry {
-    /// The host on which the paths of its definition count.
+    /// The host on which the paths of the VM's definition apply.
     var place: Int? { startOrders.first?.host ?? home?.host ?? homeHost }
 }
 

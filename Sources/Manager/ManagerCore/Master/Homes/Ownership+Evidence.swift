@@ -16,7 +16,7 @@ extension Ownership {
 }
 
 extension VMEntry {
-    /// The hold for a disk that its definition has, and that it has left.
+    /// The hold for a disk that the VM has left, but that its definition still names.
     var outdatedDisk: Hold? { holds.first { $0.ends(with: .trailCompared) } }
 
     /// The pool restarted the VM before it learnt that the lost run had left; only the operator ends this.
@@ -45,11 +45,11 @@ extension Evidence {
             guard let report = reports[host], let homes = report.homes, counts(report, in: record)
             else { continue }
             var kinds = homes.entries(for: vm.uuid).map(Ownership.Use.Kind.claim)
-            // While a master acts, the order stands for its guest.
+            // Count the guest only if no start order represents it, or if high availability is off.
             if let guest = index.guest(of: vm, in: report), guest.orderID == nil || homes.mode == .off {
                 kinds.append(.guest)
             }
-            // A forced start answers for the VM on a host that is no member, but not for other domains.
+            // A forced start ignores the VM's own uses on a non-member, but not those by other domains.
             if vm.overrides?.trustsRecord == true, homes.mode == .outside, !liveset.liveset.contains(host) {
                 kinds.removeAll { $0 != .claim(.rival) && $0 != .claim(.reader) }
             }
@@ -88,12 +88,12 @@ extension Evidence {
 
     /// Whether a report may still be true.
     ///
-    /// A view says nothing of a report from a later one, and a host that has just booted has no view.
-    /// A certificate ends only what a watchdog has guarded, so it says nothing of a host that was no member.
+    /// A view says nothing of a report from a later view, and a host that has just booted has no view. A
+    /// certificate ends only what a watchdog has guarded, so it says nothing of a host that was no member.
     func counts(_ report: ManagerReport, in record: PoolRecord) -> Bool {
         if liveset.liveset.contains(report.host) || report.epoch > liveset.epoch { return true }
         guard let mode = report.homes?.mode else { return false }
-        // A pool becomes active only with every host that runs something ([JOIN-3]).
+        // Count it unless the pool is active, which needs every host that runs something ([JOIN-3]).
         guard liveset.poolState == .active, liveset.isMember else { return true }
         return mode == .outside && record.maintenance(of: report.host)?.isConfirmedOff != true
     }

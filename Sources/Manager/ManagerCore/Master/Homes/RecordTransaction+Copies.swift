@@ -14,7 +14,7 @@ extension RecordTransaction {
             var next = vm
             next.holds.removeAll { $0.hostOfCopy.map(input.liveset.hosts.contains) == false }
             for row in input.liveset.rows {
-                // A manager that has just begun does not know its copies yet.
+                // Skip a manager that has just started and does not know its copies yet.
                 guard let homes = input.reports[row]?.homes, homes.others != nil else { continue }
                 next.follow(homes.otherDisks?[vm.uuid], on: row, named: name(row), runs: runs, ownership)
             }
@@ -102,7 +102,9 @@ struct CopyMonitor: Sendable {
 
     /// The beats of the VM's host since each copy was seen.
     private var beats: [Copy: Set<UInt64>] = [:]
-    /// The beats are at least a second apart, and a working manager reports a guest's end within three.
+    /// How many new beats prove that the VM ran on.
+    ///
+    /// Beats are at least a second apart, and a working manager reports a guest's end within three.
     static let beatsNeeded = 8
 
     var isWaiting: Bool { !beats.isEmpty }

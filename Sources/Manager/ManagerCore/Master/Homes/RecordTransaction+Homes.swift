@@ -63,7 +63,7 @@ extension RecordTransaction {
     mutating func followEdits() {
         for vm in record.vms
         where vm.startOrders.isEmpty && vm.holds.contains(where: { $0.ends(with: .definitionFits) }) {
-            // The VM's home has a smaller one now, or reports the large one again.
+            // End the hold if the definition on the VM's home fits into the record now.
             guard let host = vm.home?.host, vm.release?.host == host, evidence.hasShownEpoch(host) != nil,
                 let edits = input.reports[host]?.hypervisor?.edits
             else { continue }
@@ -95,7 +95,7 @@ extension RecordTransaction {
 
     /// Keeps the stored definition of a new VM on the host that runs it.
     ///
-    /// A guest that a former pool has started may run beside an outdated one.
+    /// A guest that a former pool has started may run beside an outdated definition.
     mutating func adoptDefinition(of vm: VMEntry, _ guest: RunningGuest, on host: Int) {
         guard vm.home == nil, vm.search == .everyHost, let copy = input.reports[host]?.copy(of: vm),
             guest.orderID == nil || copy.wasHome == true
@@ -103,7 +103,7 @@ extension RecordTransaction {
         amend(vm.name) { $0.home = Home(host: host, token: Home.found) }
     }
 
-    /// Moves each home to where its VM runs, and finds one for each VM that needs one.
+    /// Moves each home to where its VM runs, and finds a home for each VM that needs one.
     mutating func followHomes() {
         for vm in record.vms {
             forgetHandovers(of: vm)
@@ -122,7 +122,7 @@ extension RecordTransaction {
         }
     }
 
-    /// A guest that no watchdog has guarded leaves the pool with its host.
+    /// Holds a VM whose home was removed from the pool while it ran the guest without a watchdog.
     private mutating func holdIfRemoved(_ vm: VMEntry) {
         guard let host = vm.home?.host, !input.liveset.hasHost(host), let report = input.reports[host],
             report.homes?.mode != nil, let guest = report.guest(of: vm), guest.orderID == nil
@@ -130,7 +130,7 @@ extension RecordTransaction {
         amend(vm.name) { $0.holds.add(.mayRunAnywhere(from: "a removed host")) }
     }
 
-    /// A former host has nothing more to report once it no longer lists the VM.
+    /// Forgets the VM's former hosts once they no longer list it, and so have nothing more to report.
     private mutating func forgetHandovers(of vm: VMEntry) {
         for host in (vm.handovers?.beats ?? [:]).keys.sorted() {
             guard let report = input.reports[host], !vm.outdates(report), report.guest(of: vm) == nil,
@@ -141,7 +141,7 @@ extension RecordTransaction {
         }
     }
 
-    /// A VM that waits for the operator needs a host on which it can be edited.
+    /// Whether the VM needs a new home; a VM that waits for the operator needs a host to be edited on.
     private func needsHome(_ vm: VMEntry) -> Bool {
         guard let home = vm.home, input.liveset.hasHost(home.host) else { return true }
         return vm.isWantedOn && !vm.holds.isEmpty && !vm.hasLeft && vm.unreportedOrder == nil
@@ -163,7 +163,7 @@ extension RecordTransaction {
                 }
             }
         }
-        // The master must know what each host has, before any of them removes it.
+        // Wait until the master knows each host's definitions, before any host removes its copy.
         if vm.home == nil,
             input.liveset.members.keys.contains(where: {
                 !input.silent.contains($0) && input.reports[$0]?.homes?.others == nil
@@ -171,7 +171,7 @@ extension RecordTransaction {
         {
             return
         }
-        // Otherwise the VM's start gives it a home.
+        // A VM that is about to start gets its home from that start.
         guard !vm.isWantedOn || vm.failures > 0 || !vm.holds.isEmpty else { return }
         let preferred = [vm.homeHost, vm.release?.host].compactMap(\.self)
         guard

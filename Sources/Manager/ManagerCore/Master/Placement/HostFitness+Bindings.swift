@@ -1,7 +1,7 @@
 import FailoverPlanner
 import ManagerAPI
 
-/// What binds a VM to some hosts: the operator's word, its devices, and required rules.
+/// What binds a VM to some hosts: the operator's setting, its devices, and required rules.
 extension HostFitness {
     /// Why the VM may never start on `host`, as a sentence about the host; nil if it may.
     func restriction(of vm: VMEntry, on host: Int) -> String? {
@@ -21,7 +21,8 @@ extension HostFitness {
             return devices.first { map[$0] == nil }.map { "has no mapping for its device \($0)" }
         }
         guard let own = vm.boundHost, hosts.indices.contains(own), !hosts[own].isEmpty else {
-            // The first start decides where the operator's word binds it. A device is never guessed.
+            // If only the operator binds the VM, its first start picks the host. A device's host is never
+            // guessed.
             return vm.boundHost == nil && vm.needs?.migrationBlocker == nil
                 ? nil
                 : "is not known to be its host (\(reason)); name one with 'holdfast vm start --force --host'"

@@ -14,12 +14,12 @@ extension RecordTransaction {
         for vm in record.vms {
             let isRuled = fitness.rules.names(vm.name)
             if isRuled { planner.places[vm.name] = places(of: vm.name) }
-            // A migrating VM of a rule counts on both of its hosts.
+            // Skip a migrating VM of a rule; `places` already counts it on both of its hosts.
             guard planner.failures > 0, vm.spec.priority == .restart, !asked.contains(vm.name),
                 let host = vm.startOrders.first?.host, inService.contains(host),
                 !isRuled || vm.startOrders.count == 1
             else { continue }
-            // A VM that no other host can run is lost with its host under any plan.
+            // Skip a VM that no other host can run: it is lost with its host under any plan.
             let allowed = HostSet(rows: inService.filter { fitness.obstacle(vm, on: $0) == nil })
             guard allowed.count > 1 else { continue }
             planner.protected.append(
@@ -46,7 +46,7 @@ extension RecordTransaction {
         for host in input.liveset.hosts.indices {
             let verdict = triesAnyway ? fitness.refusal(of: vm, on: host) : fitness.obstacle(vm, on: host)
             need.barred[HostIndex(host)] = targetObstacle(host) ?? verdict ?? own[host]
-            // The operator may name such a host.
+            // Avoid a host with a dead uplink, unless the operator has named it.
             if fitness.deadUplink(of: vm, on: host) != nil, preferred != host || vm.homeHost != host {
                 need.avoided.insert(HostIndex(host))
             }
@@ -54,7 +54,7 @@ extension RecordTransaction {
         return need
     }
 
-    /// What a running VM needs of a host to migrate there; `target` is the only one that it may go to.
+    /// What a running VM needs of a host to migrate there; `target` is the only host that it may go to.
     func migrationNeed(of vm: VMEntry, to target: Int? = nil, barred: [Int: String] = [:]) -> PlannerVM {
         var barred = barred
         for host in input.liveset.hosts.indices {
@@ -74,7 +74,7 @@ extension RecordTransaction {
             }
         }
         var need = need(of: planned, barred: barred)
-        // The planner places protected VMs first, and must not leave a part of their group behind.
+        // Rank the VM as protected if its group has a protected VM, so that the group is placed together.
         if placedMates(of: vm).contains(where: { $0.spec.priority == .restart }) {
             need.rank.isBestEffort = false
         }
@@ -83,7 +83,7 @@ extension RecordTransaction {
 
     /// Says that the kernel of `host` has less memory than a migration needs; a restart is tried anyway.
     func lackOfMemory(for vm: VMEntry, on host: Int) -> String? {
-        // Huge pages are counted by themselves.
+        // Leave out VMs with huge pages, which are counted separately.
         func size(_ vm: VMEntry) -> Int { vm.needs?.counted?.isEmpty == false ? 0 : vm.needs?.memoryMiB ?? 0 }
         guard let available = input.reports[host]?.facts?.availableMiB, size(vm) > 0 else { return nil }
         let coming = arrivals.filter { $0.host == host && $0.vm != vm.name }.compactMap { record.vm($0.vm) }

@@ -49,7 +49,7 @@ extension RecordTransaction {
         var next = record
         next.settings = goal
         let after = HostFitness([:], hosts: hosts, record: next)
-        // A host's removal can leave a contradiction, which must not block other changes.
+        // Refuse only a new contradiction; one left by a host's removal must not block other changes.
         if let reason = after.rules.contradiction, reason != fitness.rules.contradiction,
             change.removedRules == nil
         {
@@ -73,7 +73,7 @@ extension RecordTransaction {
         if vm.startOrders.isEmpty, let reason = vm.diskMoveObstacle {
             return "'\(vm.name)' is not started: \(reason)"
         }
-        // A template that waited for its clones would take their disk at the next failover.
+        // Refuse now: a template that waited for its clones would take their disk at the next failover.
         if !vm.isWantedOn, overrides?.trustsRecord != true,
             let clash = DefinitionRules.clash(
                 vm.needs,

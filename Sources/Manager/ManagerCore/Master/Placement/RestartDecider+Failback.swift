@@ -10,7 +10,7 @@ struct FailbackSchedule: Sendable {
     /// A migration becomes due by the mere passing of time.
     fileprivate(set) var isWaiting = false
 
-    /// A host that has just returned, or a cable that was just pulled, may change again.
+    /// How long to wait first: a host that has just returned, or a cable just pulled, may change again.
     static let settling = TimeSpan.seconds(15)
 }
 
@@ -24,7 +24,7 @@ extension RestartDecider {
             failback.isWaiting = false
             return
         }
-        // What has changed since the last look must not be forgotten.
+        // Look at most once a second, but stay waiting so that a change since the last look is not missed.
         guard now - failback.lookedAt >= .seconds(1) else { return failback.isWaiting = true }
         failback.lookedAt = now
         guard transaction.hasHeardAllMembers,
@@ -68,7 +68,7 @@ extension RestartDecider {
     private func candidates(forFailback transaction: RecordTransaction) -> Set<String> {
         let rules = (transaction.record.settings.rules ?? []).filter(\.failsBack)
         let broken = rules.isEmpty ? [] : transaction.brokenRules.map(\.name)
-        // A VM of a rule that holds may have to make way.
+        // Include the VMs of unbroken failback rules, because they may have to make way.
         var names = Set(rules.contains { broken.contains($0.name) } ? rules.flatMap(\.vms) : [])
         guard transaction.record.settings.staysWithoutUplink != true else { return names }
         for vm in transaction.record.vms where vm.spec.priority == .restart {

@@ -13,12 +13,12 @@ extension MaintenanceRequest: MasterRequest {
         let liveset = transaction.input.liveset
         if let reason = RequestRules.wrongHost(host, liveset) { return reason }
         let name = transaction.name(host)
-        // A shutdown happens in any case.
+        // Never refuse a shutdown; it happens in any case.
         guard isOn, endingBoot == nil else { return nil }
         if rebootsFrom != nil, let reason = transaction.obstacleToReboots(besides: nil) {
             return "\(name) is not rebooted: \(reason)"
         }
-        // The pool ends such a maintenance by itself, and must not do so under this operator's hands.
+        // Refuse if a sequence owns the maintenance: the pool would end it while this operator relies on it.
         if let entry = transaction.record.maintenance(of: host), !entry.isOver,
             let running = transaction.record.sequence,
             entry.rebootsFrom != nil
@@ -108,7 +108,7 @@ extension MaintenanceRequest: MasterRequest {
         let (name, liveset) = (transaction.name(host), transaction.input.liveset)
         guard rebootsFrom == nil else { return rebootProgress(transaction) }
         guard !isOn else { return evacuationProgress(transaction) }
-        // The view of a host that has left still shows the pool as it was.
+        // Check the host's own phase too: the view of a host that has left still shows the old pool.
         let facts = transaction.input.reports[host]?.facts
         guard liveset.isMember, liveset.members[host] != nil, facts == nil || facts?.phase == .member else {
             return RequestProgress(.stalled, "\(name) has not joined yet")
@@ -188,7 +188,7 @@ extension RecordTransaction {
         let lacked = record.vms.lazy.filter { $0.moveTo?.host == host }.compactMap {
             fitness.obstacle($0, on: host)
         }
-        // Another host's failure is for the next step to find.
+        // Count only members as unheard; the next step finds another host's failure.
         let unheard = input.liveset.members.keys.sorted().map(name).first {
             facts?.unheard.contains($0) == true
         }
@@ -213,7 +213,7 @@ extension RecordTransaction {
 
     /// Checks the pool until a host may reboot, and calls that reboot off at the first problem.
     mutating func guardReboots() {
-        // After a new view, every host is ruled out for a moment.
+        // Wait for all reports: after a new view, every host is ruled out for a moment.
         for var entry in record.maintenance ?? [] where !entry.isOver && isActive && hasHeardAllMembers {
             guard entry.rebootsFrom != nil, entry.rebootsFrom == input.reports[entry.host]?.boot else {
                 continue

@@ -74,7 +74,7 @@ extension ChooseCopyRequest: MasterRequest {
         guard status.state == (choice.discardsOther ? .split : .degraded) else {
             return "\(mirror.device) is \(status.state) now; see 'holdfast mirror list'"
         }
-        // A host in maintenance is no member, and its copy is not lost.
+        // Ask whether the peer reports: a host in maintenance is no member, but still has its copy.
         let reports =
             transaction.input.liveset.hosts.firstIndex(of: peer).map(transaction.input.silent.contains)
             == false

@@ -8,7 +8,7 @@ extension PoolSettingsChange: MasterRequest {
     private func words(were old: RecordSettings?) -> String {
         let parts = [
             settings.isEmpty ? nil : "set " + settings.words(were: old?.texts),
-            // The address of a receiver may be a secret.
+            // Leave out the values, because the address of a receiver may be a secret.
             alerts.map { _ in "change the alerts" },
             rules.map { "set the rule " + $0.map(\.name).joined(separator: ", ") },
             removedRules.map { "remove the rule " + $0.joined(separator: ", ") },

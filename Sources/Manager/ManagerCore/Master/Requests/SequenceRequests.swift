@@ -73,13 +73,14 @@ extension CancelSequenceRequest: MasterRequest {
 }
 
 extension RecordTransaction {
-    /// Whether high availability has been off since the last sequence began; no master can end it meanwhile.
+    /// Whether high availability has been off since the last sequence began; no master can end the sequence
+    /// meanwhile.
     var isSequenceInterrupted: Bool {
         guard let token = record.sequence?.request.token else { return false }
         return input.reports.values.contains { $0.interruptedSequence == token }
     }
 
-    /// Nobody expects a sequence to go on hours later, when high availability is switched on again.
+    /// Ends an interrupted sequence, so that it does not go on when high availability returns hours later.
     mutating func endInterruptedSequence() {
         guard isSequenceInterrupted else { return }
         for entry in record.maintenance ?? [] where entry.rebootsFrom != nil { callOffReboot(entry) }
@@ -104,11 +105,12 @@ extension RestartDecider {
         if let begunAt = running.begunAt {
             var result = running.progress(of: step, transaction)
             if result.state == .working || result.state == .stalled {
-                // A host that stays off must not keep the sequence, and with it all later ones, waiting.
+                // Time the step out, so that a host that stays off does not block this and all later
+                // sequences.
                 let isCleanup = running.failure != nil
                 guard isCleanup || now - begunAt > RunningSequence.stepSeconds else { return }
                 result = RequestProgress(.failed, "a step has not ended within an hour: \(result.message)")
-                // Otherwise the host would reboot whenever it becomes empty, long after this failure.
+                // Call the reboot off, or the host would reboot whenever it becomes empty, even much later.
                 if !isCleanup, let host = transaction.record.rebootingHost,
                     let entry = transaction.record.maintenance(of: host),
                     entry.rebootsFrom == transaction.input.reports[host]?.boot
@@ -118,7 +120,7 @@ extension RestartDecider {
             }
             running.finishStep(result)
         } else if !transaction.hasHeardAllMembers {
-            // After a new view, every host is ruled out for a moment.
+            // Wait: after a new view, every host is ruled out for a moment.
             return
         } else if step.addressee == .master, let refusal = answer(step, &transaction) {
             running.finishStep(RequestProgress(.failed, refusal))

@@ -42,7 +42,7 @@ extension Registration: MasterRequest {
         entry.firmwareSerials = firmwareSerials
         entry.holds = holds
         entry.diskTrail = diskTrail
-        // Somebody else may have started it.
+        // Search all hosts before the first start, because somebody else may have started the VM.
         entry.search = .everyHost
         entry.checkedFrom = record.version
         entry.recordedSince = wallSeconds
@@ -127,7 +127,7 @@ extension StartRequest: MasterRequest {
                 if entry.release?.cause == .moved { entry.release?.cause = .requested }
             }
             if overrides?.trustsRecord == true {
-                // The operator says that it has no run that the pool does not know.
+                // The operator confirms that the VM does not run anywhere unknown to the pool.
                 entry.holds.end(with: .found)
                 entry.handovers?.isDepartureLate = false
             }
@@ -387,7 +387,7 @@ extension VMEntry {
         needs = request.needs
     }
 
-    /// Whether the report of its home does not show yet that the host has the definition of that version.
+    /// Whether the report of the VM's home does not yet show the definition of record `version`.
     func awaitsHome(_ report: ManagerReport, _ version: RecordVersion) -> Bool {
         report.seen < version || report.homes?.unsettled.contains(uuid) == true
     }

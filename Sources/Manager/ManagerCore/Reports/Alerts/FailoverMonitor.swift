@@ -14,7 +14,7 @@ struct FailoverMonitor: Sendable {
     mutating func update(_ view: ManagerView, _ status: StatusReport?, now: MonotonicInstant) {
         let cause =
             if let status { FailoverMonitor.cause(view, status) } else { FailoverMonitor.noDaemon(view) }
-        // A daemon that restarts ends nothing.
+        // Keep the alert while the daemon is down; a restart of the daemon repairs nothing.
         if status == nil, cause == nil, standing != nil, !FailoverMonitor.knowsWorkingHost(view) { return }
         guard let cause else {
             self = FailoverMonitor()
@@ -98,7 +98,7 @@ struct FailoverMonitor: Sendable {
             + " confirm-dead \(host.name)'"
     }
 
-    /// What keeps the master from deciding, as it sees it itself.
+    /// What keeps this host from deciding, if it is the master.
     private static func ownFault(_ view: ManagerView, _ status: StatusReport) -> String? {
         guard status.master == status.host else { return nil }
         if !status.statefile.isLive {
@@ -117,7 +117,7 @@ struct FailoverMonitor: Sendable {
             record.hasProtectedVMs
         else { return nil }
         let silent = view.core?.silentHosts ?? []
-        // Maintenance is how an operator says that a host may stay away.
+        // Ignore hosts in maintenance; the operator has allowed them to stay away.
         let others = status.hosts.filter { !$0.isOwn && record.maintenance(of: $0.index) == nil }
         let fit = others.filter {
             $0.standing == .member && $0.isStorageLive && !silent.contains($0.index)
@@ -129,7 +129,7 @@ struct FailoverMonitor: Sendable {
 }
 
 extension StatusReport {
-    /// Whether a daemon without a statefile has learnt that other hosts are armed and have theirs.
+    /// Whether a daemon without a statefile has learnt that other hosts are armed and reach the statefile.
     fileprivate var isPoolWorking: Bool { generation.isEmpty && workingHosts?.isEmpty == false }
 }
 

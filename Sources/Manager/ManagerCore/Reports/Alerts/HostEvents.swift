@@ -24,7 +24,7 @@ struct HostEvents: Sendable {
         return [PoolAlert(.masterChanged, present, "\(present) is the pool's master now, \(before)")]
     }
 
-    /// A host records a self-fence in its slot, or in its next life if it had no time.
+    /// Finds a new self-fence, which a host records in its slot, or in its next life if it had no time.
     private mutating func fence(of host: HostReport) -> PoolAlert? {
         var life = Life(number: host.incarnation.number, selfFences: host.selfFences)
         let former = lives[host.name]

@@ -7,13 +7,13 @@ struct LostHosts: Sendable {
 
     /// Drops the alerts that are over, then adds those among `found`, so that each stands at least once.
     mutating func update(_ found: [PoolAlert], _ status: StatusReport, _ record: PoolRecord) {
-        // Maintenance is how an operator says that a host may stay away.
+        // Ignore hosts in maintenance; the operator has allowed them to stay away.
         let missing = status.hosts.filter {
             ($0.standing != .member || $0.phase == .fenced) && record.maintenance(of: $0.index) == nil
         }
         alerts.removeAll { alert in !missing.contains { $0.name == alert.subject } }
         for alert in found where alert.kind == .hostLost || alert.kind == .hostFenced { put(alert) }
-        // A host that was lost before this daemon started has no certificate here.
+        // Also add hosts that were lost before this daemon started; they have no certificate here.
         for host in missing where !host.isInLiveset && host.phase != .left {
             guard let reason = host.removedFor, reason != .left,
                 !alerts.contains(where: { $0.subject == host.name })

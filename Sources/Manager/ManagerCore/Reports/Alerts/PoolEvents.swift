@@ -4,7 +4,7 @@ import Health
 import ManagerAPI
 import PoolModel
 
-/// Finds the single events of the pool in a member's state, each once; `AlertTimer` has what lasts.
+/// Finds each one-time event of the pool in a member's state; `AlertTimer` handles lasting conditions.
 ///
 /// Every member does this, so that each can show the events. The caller decides who publishes them.
 struct PoolEvents: Sendable {
@@ -32,7 +32,7 @@ struct PoolEvents: Sendable {
         now: MonotonicInstant
     ) -> [PoolAlert] {
         guard let liveset = view.liveset, liveset.isMember, let record = view.core?.newestRecord else {
-            // A host outside the pool cannot judge its state.
+            // Start afresh: a host outside the pool cannot judge the pool's state.
             self = PoolEvents()
             return []
         }
@@ -89,7 +89,7 @@ struct PoolEvents: Sendable {
             most: outlook.answer.maxFailures,
             wanted: wanted
         )
-        // A host in maintenance also lowers the required number by one.
+        // Ignore a drop that maintenance explains: each such host also lowers the required number by one.
         guard let former = promise.take(present, after: Condition.Alert.settling, now: now),
             !present.isBroken, !former.isBroken, present.most < former.most,
             former.most - present.most > former.wanted - present.wanted

@@ -27,12 +27,12 @@ package struct Incident: Equatable, Sendable {
     package let openedWallSeconds: Int64
     package var state = State.open
     package var closedWallSeconds: Int64?
-    /// The highest level of its problems so far.
+    /// The highest level of the incident's problems so far.
     package var level: AlertLevel
     /// The title of the incident's first problem of that level.
     package var title: String
     package var problems: [Problem] = []
-    /// The newest lines of its history, oldest first.
+    /// The newest lines of the incident's history, oldest first.
     package var notes: [IncidentNote] = []
     /// How many earlier lines were dropped.
     package var omittedNoteCount = 0

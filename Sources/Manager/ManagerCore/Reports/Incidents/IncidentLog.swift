@@ -21,7 +21,7 @@ package struct IncidentLog: Sendable {
     /// A receiver may not have heard of them yet.
     private var closed: [Incident] = []
     private var inherited: IncidentMark?
-    /// What happened shortly before an incident belongs to it: restarts can be faster than alerts.
+    /// Notes from just before an incident, which belong to it because restarts can be faster than alerts.
     private var earlyNotes: [IncidentNote] = []
     private var resolvesAt = MonotonicInstant.distantPast
     private let host: String
@@ -31,7 +31,7 @@ package struct IncidentLog: Sendable {
     static let closedLimit = 16
     /// How long the last message of an incident is retried.
     static let closedMemory = TimeSpan.seconds(86_400)
-    /// A new manager needs 30 s to find out that a VM is still down.
+    /// How long an inherited incident stays open; a new manager needs 30 s to see that a VM is still down.
     static let takeoverTimeout = TimeSpan.seconds(45)
 
     /// `inherited` is the mark that the previous manager of this host left.

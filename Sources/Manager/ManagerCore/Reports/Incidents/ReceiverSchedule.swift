@@ -89,7 +89,7 @@ package struct ReceiverSchedule: Sendable {
             let isPointless = incident.state == .superseded && last == nil
             return isPointless ? nil : incident.stateSince
         }
-        // The message that resolves it follows soon.
+        // Send nothing if all problems have ended; the message that resolves the incident follows soon.
         guard incident.problems.contains(where: { $0.untilWallSeconds == nil }) else { return nil }
         guard let last else { return incident.stateSince + pace.groupWait }
         if incident.level > last.level { return last.at + pace.groupWait }
