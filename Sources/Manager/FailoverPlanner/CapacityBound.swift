@@ -49,7 +49,7 @@ enum CapacityBound {
         guard load.kinds.reaches.count <= mostReaches, load.bonds.all.allSatisfy({ movesAsOne($0, load) })
         else { return false }
         return load.kinds.reaches.indices.allSatisfy { number in
-            // The caller has paid for one look at the VMs.
+            // Charge the budget from the second reach on; the caller has paid for the first.
             if number > 0 { budget -= load.vms.count / 8 }
             return findsAlways(number, load, failures, targets)
         }
@@ -67,7 +67,7 @@ enum CapacityBound {
             && Set(bond.members.map { load.kinds.reachOf[$0] }).count <= 1
     }
 
-    /// The memory of a VM's group, and from how many hosts other VMs can keep it at most.
+    /// The memory of a VM's group, and the most hosts that other VMs can close to the group.
     private static func demand(of vm: Int, _ load: PoolLoad) -> (size: Int, closed: Int) {
         guard load.bonds.binds(vm) else { return (load.vms[vm].size, 0) }
         let mates = load.bonds.mates(of: vm)

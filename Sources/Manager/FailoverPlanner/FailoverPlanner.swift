@@ -11,7 +11,7 @@ package struct FailoverPlanner {
     /// The hosts that run each VM of a rule, or are about to.
     package var places: [String: [HostIndex]] = [:]
     package var failures = 0
-    /// The running VMs that must survive those failures.
+    /// The running VMs that must survive `failures` more host failures.
     package var protected: [LoadedVM] = []
 
     /// How much the exact search may try while a restart waits for it.
@@ -47,7 +47,7 @@ package struct FailoverPlanner {
         return plan
     }
 
-    /// A migration can fail, so no VM may count on the place that another one is only about to leave.
+    /// Bars the places that other VMs are only about to leave, because their migrations can fail.
     private func barringSources(_ vm: PlannerVM, among vms: [PlannerVM]) -> PlannerVM {
         guard rules.names(vm.name) else { return vm }
         var vm = vm
@@ -101,7 +101,7 @@ package struct FailoverPlanner {
             guard let host = vm.preferred, load.openHosts(for: index).contains(host) else { continue }
             load.place(index, on: host)
         }
-        // A VM can wait for days, and is planned again in every turn.
+        // Skip the search if no host is open: a VM can wait for days, and is planned again in every turn.
         let hasChoice = load.homeless.contains { !load.openHosts(for: $0).isEmpty }
         var placed = hasChoice ? RestartAssignment(load, failures: failures, budget: Self.budget).hosts : [:]
         for (vm, home) in zip(vms, load.homes) where home != nil { placed[vm.name] = home }
@@ -110,7 +110,7 @@ package struct FailoverPlanner {
 
     private func explain(_ vm: PlannerVM, among vms: [PlannerVM], _ placed: [String: HostIndex]) -> UnplacedVM
     {
-        // What later restart groups have taken was not enough for it either.
+        // Count the memory that later restart groups took as free; even that was too little for this VM.
         let later = vms.filter { vm.rank < $0.rank }
         let names = rules.group(of: vm.name)
         let mates = vms.filter { $0.name != vm.name && names.contains($0.name) }

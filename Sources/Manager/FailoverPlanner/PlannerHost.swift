@@ -29,7 +29,7 @@ package struct PlannerVM: Hashable, Sendable {
     package var rank: PlannerRank
     /// The first choice: the host that the operator named for this start, or the VM's previous host.
     package var preferred: HostIndex?
-    /// The last choice: hosts on which one of its networks has lost its cable.
+    /// The last choice: hosts on which one of the VM's networks has lost its cable.
     package var avoided = HostSet()
     /// Hosts the VM must not go to for now, each with the reason in words.
     package var barred: [HostIndex: String]

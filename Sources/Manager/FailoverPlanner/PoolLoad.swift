@@ -8,11 +8,11 @@ package struct LoadedVM: Hashable, Sendable {
     package var size: Int
     /// Where the VM is accounted for; nil: it must be placed first.
     package var home: HostIndex?
-    /// The hosts that have its storage, its networks and enough CPUs.
+    /// The hosts that have the VM's storage, its networks and enough CPUs.
     package var allowed: HostSet
     /// The VM's restart group, which decides who gets scarce memory.
     var order = 0
-    /// By row, how much it dislikes each host; it may be empty.
+    /// By row, how much the VM dislikes each host; it may be empty.
     var penalties: [Int] = []
 
     /// The VM with these needs.
@@ -99,7 +99,7 @@ package struct PoolLoad: Hashable, Sendable {
         return vms(on: one).map { kinds.kinds[$0] } == vms(on: other).map { kinds.kinds[$0] }
     }
 
-    /// Puts a VM without a host there, with its group.
+    /// Puts a VM that has no host on `host`, with its group.
     mutating func place(_ vm: Int, on host: HostIndex) {
         guard bonds.binds(vm) else { return put(vm, on: host) }
         for member in group(of: vm) { put(member, on: host) }

@@ -8,14 +8,14 @@ package import PoolModel
 package struct RestartAssignment: Sendable {
     /// The host of each VM that got one, by its name.
     package private(set) var hosts: [String: HostIndex] = [:]
-    /// The VMs that got none, in the order in which they were tried.
+    /// The VMs that got no host, in the order in which they were tried.
     package private(set) var unplaced: [String] = []
     /// Whether every VM got a host and the pool then tolerates the requested failures.
     package private(set) var keepsTolerance = false
 
     /// Places the VMs of `load` that have no host, aiming to tolerate `failures` more failures.
     package init(_ load: PoolLoad, failures: Int, budget: Int = 1_000_000) {
-        // A VM that fits nowhere must not keep the search from placing the others.
+        // Leave out VMs that fit nowhere, so that the search can still place the others.
         let hopeless = Set(load.homeless.filter { load.openHosts(for: $0).isEmpty }.map { load.vms[$0].name })
         let rest = hopeless.isEmpty ? load : load.without(hopeless)
         guard let (placed, kept) = Self.placeAll(rest, failures: failures, budget: budget) else {

@@ -16,14 +16,14 @@ package enum HostRefusal: Hashable, Sendable {
     }
 }
 
-/// A VM for which no host was found, with the reason of each.
+/// A VM for which no host was found, with each host's reason.
 package struct UnplacedVM: Hashable, Sendable {
     package var name: String
     /// What the VM needs, in MiB.
     package var memoryMiB: Int
     /// One reason for each host that was looked at.
     package var refusals: [HostRefusal]
-    /// The VMs that must start on one host with it; `memoryMiB` includes them.
+    /// The VMs that must start on one host with this VM; `memoryMiB` includes them.
     package var mates: [String] = []
 
     package init(name: String, memoryMiB: Int, refusals: [HostRefusal]) {

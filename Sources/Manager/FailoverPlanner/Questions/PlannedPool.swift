@@ -59,7 +59,7 @@ struct PlannedPool {
             loaded.penalties = filter.rules.penalties(of: vm.id, avoiding: avoided, rowCount: free.count)
             return loaded
         }
-        // The VMs of a host that is being emptied are no reason for others to come.
+        // Ignore the VMs on a host that is being emptied, so that rules draw no other VMs there.
         let alive = Self.alive(pool.hosts)
         let staying = places.filter { alive.contains($0.value) }
         load = PoolLoad(

@@ -75,7 +75,7 @@ package struct PoolQuestion {
         return answer
     }
 
-    /// No room helps against the failure of a host that serves storage.
+    /// Adds the VMs that fail with a host that serves their storage; no free memory helps them.
     private func addServedStorage(to answer: inout PoolAnswer) {
         for host in now.hosts {
             guard let vms = host.dependants else { continue }

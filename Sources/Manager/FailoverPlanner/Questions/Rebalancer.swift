@@ -170,7 +170,7 @@ struct Rebalancer {
         var (state, work) = (start, 10 * work)
         let wanted = max(failures, min(2, pool.load.alive.count - 1))
         let kept = toleratedFailures(state, upTo: wanted, &work)
-        // A VM that waits for a host needs the room more.
+        // Move nothing while a VM waits for a host, because that VM needs the room more.
         guard kept >= 0 else { return state }
         steps: for _ in 0..<200 {
             let before = ruleScore(state)

@@ -9,9 +9,9 @@ package struct Bond: Hashable, Sendable {
     var members: [Int]
     /// The hosts of the rule's other VMs, which are not restarted and so are lost with their hosts.
     var anchors: [HostIndex] = []
-    /// If the members may share a host while it has enough of something: how much each takes.
+    /// How much each member takes of a limited resource, if they may share a host that has enough of it.
     var amounts: [Int: Int]?
-    /// By row, how much of that the anchors leave.
+    /// By row, how much of that resource the anchors leave.
     var room: [Int] = []
 }
 

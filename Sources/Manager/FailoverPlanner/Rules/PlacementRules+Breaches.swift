@@ -58,7 +58,7 @@ extension PlacementRules {
 
     private var present: HostSet { HostSet(rows: hosts.indices.filter { !hosts[$0].isEmpty }) }
 
-    /// How many better priorities the rule has than that of `host`.
+    /// How many of the rule's priorities are better than the priority of `host`.
     private func steps(from host: HostIndex, _ rule: PlacementRule, _ usable: HostSet) -> Int {
         let own = rule.hosts?[hosts[host.row]]
         let better = (rule.hosts ?? [:]).filter { name, priority in
