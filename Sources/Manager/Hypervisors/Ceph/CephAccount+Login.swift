@@ -5,7 +5,7 @@ package import ManagerAPI
 import PoolModel
 
 extension CephAccount {
-    /// The login with the key that this host's libvirt has; it blocks for as long as that hangs.
+    /// The login with the key that this host's libvirt has; it blocks for as long as libvirt hangs.
     package func login(libvirtURI: String) throws(CephError) -> CephLogin {
         let connection: LibvirtConnection
         do { connection = try LibvirtConnection(uri: libvirtURI) } catch {
@@ -14,9 +14,10 @@ extension CephAccount {
         return try login(connection)
     }
 
-    /// Nobody can read a private secret, so Ceph then looks for the user's keyring on this host.
+    /// The login; with a private secret, which nobody can read, Ceph looks for the user's keyring on this
+    /// host.
     func login(_ connection: LibvirtConnection) throws(CephError) -> CephLogin {
-        // QEMU's default is that of librados.
+        // The user defaults to "admin", as in QEMU and librados.
         var login = CephLogin(user: user ?? "admin", configuration: configuration, monitors: monitors)
         guard let secret else { return login }
         do { login.key = try connection.value(ofSecret: secret).map { Data($0).base64EncodedString() } } catch

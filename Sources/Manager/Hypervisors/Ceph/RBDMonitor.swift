@@ -57,7 +57,7 @@ final class RBDMonitor: Sendable {
 
     func keep(_ uuids: Set<String>) { change { $0.keep(uuids) } }
 
-    /// Each account has its own lane.
+    /// Changes the state and updates the prober, in which each account has its own lane.
     private func change(_ body: (inout RBDState) -> Void) {
         state.withLock { state in
             body(&state)
@@ -81,7 +81,7 @@ final class RBDMonitor: Sendable {
             $0.living = look.living
         }
         var failed: [String: [String]] = [:]
-        // An emulator that waits for Ceph may not answer libvirt.
+        // Ask libvirt only if Ceph answers: an emulator that waits for Ceph may not answer libvirt.
         for (uuid, run) in look.runs
         where run.hasDiskError && answer.findings.contains(where: { $0.error == nil }) {
             failed[uuid] = connection.failedDisks(of: uuid)
@@ -137,7 +137,7 @@ final class RBDMonitor: Sendable {
             zip(disks, account.inspect(disks, connection) { _ in }.findings)
         }
         let uuid = checks.domain.uuid
-        // The monitors need a second for a blocklist entry. The emulator starts meanwhile.
+        // Blocklist in the background while the emulator starts; Ceph's monitors need a second for that.
         if !former.ended.isEmpty, findings.contains(where: { $0.1.error == nil }),
             releasing.withLock({ $0.insert(uuid).inserted })
         {
@@ -152,8 +152,8 @@ final class RBDMonitor: Sendable {
         state.withLock { $0.predecessors[uuid] = watchers }
         for (disk, finding) in findings {
             if let error = finding.error {
-                // An upgraded host may lack the package, or a private secret's keyring. Its VMs must still
-                // fail over, and the obstacle tells the operator. With a wrong key the emulator fails too.
+                // Start anyway: an upgraded host may lack the package, or a private secret's keyring. The
+                // obstacle tells the operator, and with a wrong key the emulator fails by itself.
                 if error.kind == .noProgram || error.kind == .login { continue }
                 let reason = "this host \(disk.obstacle(error))"
                 return error.kind == .unreachable

@@ -7,7 +7,7 @@ package struct RBDState: Sendable {
     /// An emulator of this host whose guest has been resumed.
     package struct Run: Equatable, Sendable {
         package var pid: Int32
-        /// The identities of the disks that it has open.
+        /// The identities of the disks that the emulator has open.
         package var disks: Set<String>
         package var hasDiskError = false
 
@@ -23,14 +23,14 @@ package struct RBDState: Sendable {
         package let disks: [RBDDisk]
         package let checksCapabilities: Bool
         package let living: [String]
-        /// By UUID: the emulators that ran before it began.
+        /// By UUID: the emulators that ran before the request began.
         package let runs: [String: Run]
     }
 
     private struct Check {
         var error: CephError?
         var missingRight: CephError?
-        /// Two looks in a row have failed, so the other hosts have had the time for one.
+        /// Two probes in a row have failed, so the other hosts have had time to probe too.
         var isLost = false
         /// An emulator has changed while Ceph was asked.
         var isStale = false
@@ -49,12 +49,14 @@ package struct RBDState: Sendable {
     package private(set) var vms: [String: (disks: [RBDDisk], isWantedOn: Bool)] = [:]
     /// This host's address as Ceph sees it.
     package private(set) var ip: String?
-    /// By UUID: the watchers that were there before its last start on this host.
+    /// By UUID: the watchers that were there before the VM's last start on this host.
     package var predecessors: [String: Set<String>] = [:]
     private var checks: [RBDDisk: Check] = [:]
     private var runs: [String: RunState] = [:]
 
-    /// A blocklist entry can come and go between two looks; then only the emulator's errors show it.
+    /// How long an emulator may fail on a readable disk before it counts as blocklisted.
+    ///
+    /// A blocklist entry can come and go between two probes; then only the emulator's errors show it.
     private static let failingLimit = TimeSpan.seconds(20)
 
     package init() {}
@@ -89,7 +91,7 @@ package struct RBDState: Sendable {
         let check = checks[disk] ?? Check()
         guard !check.isStale else { return .milliseconds(250) }
         let pauses = vms.filter { $1.disks.contains(disk) }.map { uuid, vm -> Double in
-            // The end of an outage must be seen before any host acts on it.
+            // Probe often during an outage, so that its end is seen before any host acts on it.
             let isUrgent = check.error?.isLoss == true || runs[uuid]?.run.hasDiskError == true
             let isFlawed = check.error != nil || check.missingRight != nil
             return vm.isWantedOn ? (isUrgent ? 2 : 10) : (isFlawed ? 30 : 300)
@@ -102,7 +104,7 @@ package struct RBDState: Sendable {
         Look(
             account: disks[0].account,
             disks: disks,
-            // Each of these checks is a line in Ceph's audit log.
+            // Check the rights seldom, because each check is a line in Ceph's audit log.
             checksCapabilities: disks.map { checks[$0] ?? Check() }.contains {
                 $0.missingRight != nil || now - $0.provedAt > .seconds(60)
             },
@@ -136,7 +138,8 @@ package struct RBDState: Sendable {
                     check.isStale = true
                     continue
                 }
-                // Ceph does not name a client's process. Of two on this host, either could be the emulator.
+                // Take a client for the emulator only if it is the sole candidate: Ceph does not name its
+                // process.
                 let local = answer.local.intersection(finding.watchers).subtracting(predecessors[uuid] ?? [])
                 if state.clients[disk] == nil, local.count == 1 { state.clients[disk] = local.first }
                 if check.error != nil || check.missingRight != nil {

@@ -9,7 +9,7 @@ package final class DRBDDriver: MirrorDriver, Sendable {
     private let libvirtURI: String
     private let ends: @Sendable (DiskMirror) throws -> DRBDResource.Ends
     private let changed: @Sendable () -> Void
-    /// A host without mirrors needs no threads.
+    /// Made at the first action, because a host without mirrors needs no threads.
     private let queue = Mutex<CallQueue?>(nil)
     private let outcomes = Mutex<[String: MirrorAction.Outcome]>([:])
 

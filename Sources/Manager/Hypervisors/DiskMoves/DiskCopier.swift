@@ -40,7 +40,7 @@ struct DiskCopier {
         isLive ? nil : try image(of: disk).flatMap { DiskImages.freshStatus(of: $0.path)?.modified }
     }
 
-    /// Snapshots, checkpoints and saved memory name the old disks, and would bring them back.
+    /// Throws if there are snapshots, checkpoints or saved memory, which would bring the old disks back.
     private func requireNoHistory() throws {
         guard try connection.history(of: move.uuid) == DomainHistory() else {
             throw DiskMoveError(
@@ -80,7 +80,7 @@ struct DiskCopier {
         }
     }
 
-    /// Makes the checks of a start, because the copy of a wrong disk would pass them all.
+    /// Checks the disks as a start would; once copied, a wrong disk would pass all those checks.
     private func requireCurrentDisks(of domain: DomainXML, _ knowledge: DiskKnowledge) throws {
         let checks = StartChecks(domain: domain, connection: connection)
         try checks.activateDisks(of: domain.name)
@@ -90,7 +90,9 @@ struct DiskCopier {
         }
     }
 
-    /// libvirt stores the switch of a disk only if the next boot has the same source under the same target.
+    /// Throws unless the stored definition has these disks with the same source and target.
+    ///
+    /// libvirt stores the switch of a disk only then.
     private func requireStored(_ disks: [DomainDisk]) throws {
         let stored = try DomainXML(connection.text(of: move.uuid, .stored)).disks
         for disk in disks
@@ -107,7 +109,7 @@ struct DiskCopier {
             return try (isWhole ? nil : try? image?.bytesOfCopy())
                 ?? connection.capacity(of: disk.target, in: move.uuid)
         }
-        // qemu-img follows the images' headers, and has none of libvirt's secrets.
+        // Copy only plain image chains: qemu-img follows the headers, and has none of libvirt's secrets.
         guard let image, disk.hasChain(image.chain()) else {
             throw DiskMoveError("the disk \(disk.target) can be moved only while the VM runs; start it first")
         }
@@ -128,7 +130,7 @@ struct DiskCopier {
                     goesOn((index * 100 + $0) / move.copies.count)
                 }
             } else if !isLive {
-                // The master may already act on the word of a former manager that this copy is complete.
+                // Never rewrite a finished copy: a former manager may have told the master it is complete.
                 guard !SmallFile.exists(copy.to) else { continue }
                 try image(of: disk)?.copy(to: copy.draft, bandwidthMiB: limit) {
                     goesOn((index * 100 + $0) / move.copies.count)
@@ -147,7 +149,7 @@ struct DiskCopier {
             }
             BootClock().sleep(until: BootClock().now() + .milliseconds(500))
         }
-        // This also keeps the pause short.
+        // Sync the copies now, which also keeps the pause at the switch short.
         try sync()
     }
 

@@ -7,7 +7,7 @@ import Synchronization
 final class DiskMoveRunner: Sendable {
     private let queue: CallQueue
     private let monitor: LibvirtMonitor
-    /// Of the stage that is wanted; nil if none is.
+    /// The progress of the wanted stage; nil if no stage is wanted.
     private let step = Mutex<DiskMoveStep?>(nil)
     /// When the last stage was over.
     let overAt = Mutex(MonotonicInstant.distantPast)
@@ -79,14 +79,14 @@ final class DiskMoveRunner: Sendable {
             case .ended: break
             }
         } catch {
-            // The kind of an error does not tell a broken connection from a refusal of QEMU.
+            // Test the connection: the error does not tell a broken connection from a refusal by QEMU.
             guard (try? connection.allUUIDs()) != nil else { return nil }
-            // Otherwise the guest would stay paused, or a useless copy would stay.
+            // Repeat a failed finish, or the guest would stay paused, or a useless copy would remain.
             if move.stage == .finishing, error is LibvirtError { return nil }
             result.failure = String("\(error)".prefix(600))
         }
         guard move.stage == .switching else { return result }
-        // Only a disk without a job stays what it is.
+        // End the jobs before reporting, because a disk with a job could still switch.
         guard let copies = try? copier.endJobs() else { return nil }
         result.copies = copies
         return result
@@ -105,7 +105,7 @@ extension LibvirtDriver {
             }
             guard let runner = diskMoves[id] else { return nil }
             var step = runner.advance(move)
-            // The report that ends a move must not list its guest as paused.
+            // Wait for a newer list, so that the report that ends the move does not show the guest paused.
             if step.stage == .finishing, step.isOver {
                 step.isOver = listedAt >= runner.overAt.withLock { $0 }
             }

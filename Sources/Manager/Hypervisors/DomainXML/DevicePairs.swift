@@ -3,13 +3,13 @@ struct DevicePairs {
     /// A running device that the stored definition has under another key, or has no longer.
     struct Edit: Equatable {
         var live: String
-        /// Nil if the edit removes it.
+        /// The device's key in the stored definition; nil if the edit removes the device.
         var stored: String?
         /// The name of a disk that the edit removes.
         var disk: String?
     }
 
-    /// The running device for each index of the stored ones.
+    /// The running device for each stored device, by the stored device's index.
     private(set) var running: [Int: XMLTree] = [:]
     private(set) var plugged: [XMLTree]
     private(set) var edits: [Edit] = []
@@ -20,7 +20,7 @@ struct DevicePairs {
         func formerEdit(_ device: XMLTree) -> Edit? { former?.edits.first { $0.live == device.deviceKey } }
         pair(stored) { $0.deviceKey == $1.deviceKey && $0.diskName == $1.diskName }
         pair(stored) { $0.diskName != nil && $0.diskName == $1.diskName }
-        // libvirt does not store the move of a disk whose target was edited.
+        // Pair by the former edit: libvirt does not store the move of a disk whose target was edited.
         pair(stored) { $0.deviceKey == formerEdit($1)?.stored }
         pair(stored) { $0.deviceKey == $1.deviceKey }
         if former == nil {
@@ -79,7 +79,7 @@ extension XMLTree {
     var place: [String: String]? {
         var place = self["address"]?.attributes
         place?["multifunction"] = nil
-        // Each bus has its own drive addresses.
+        // Include the bus, because each bus has its own drive addresses.
         if place?["type"] == "drive" { place?["kind"] = self["target"]?.attributes["bus"] }
         return place
     }

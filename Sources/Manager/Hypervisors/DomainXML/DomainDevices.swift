@@ -68,7 +68,7 @@ extension DomainXML {
 
     package var disks: [DomainDisk] { devices.all("disk").map(DomainDisk.init) }
 
-    /// The host's files and devices without which it cannot start.
+    /// The host's files and devices without which the domain cannot start.
     package var storages: [String] {
         let boot = ["loader", "kernel", "initrd", "dtb"].compactMap { tree["os"]?[$0]?.text.trimmed }
         return neededLayers.compactMap(\.path) + boot.filter { $0.hasPrefix("/") }
@@ -77,7 +77,7 @@ extension DomainXML {
     /// The volumes of storage pools without which the domain cannot start.
     package var volumes: [DomainDisk] { neededLayers.filter { $0.volume != nil } }
 
-    /// The servers of each network disk without which it cannot start.
+    /// The servers of each network disk without which the domain cannot start.
     package var diskServers: [String] { neededLayers.compactMap(\.servers) }
 
     /// Whether the domain writes to a network disk, or to a volume, which may be one.
@@ -87,16 +87,16 @@ extension DomainXML {
 
     var neededLayers: [DomainDisk] { disks.filter { !$0.isOptional }.flatMap(\.layers) }
 
-    /// The bridges, networks and interfaces of the host that it is on.
+    /// The bridges, networks and interfaces of the host that the domain is on.
     package var networks: [String] {
-        // A card that is passed through can have another name on each host.
+        // Leave out passed-through cards, which can have another name on each host.
         let shared = devices.all("interface").filter { HostDevice($0) == nil }
         return shared.compactMap { $0["source"]?.attributes }.compactMap {
             $0["network"] ?? $0["bridge"] ?? $0["dev"]
         }
     }
 
-    /// libvirt derives the default from the domain's name.
+    /// The file of the UEFI variables; libvirt derives the default from the domain's name.
     var nvram: String? {
         guard let os = tree["os"], os["varstore"] == nil else { return nil }
         if let source = os["nvram"]?["source"] { return source.attributes["file"] }
@@ -136,7 +136,7 @@ extension DomainXML {
         return found
     }
 
-    /// `StartChecks.virtiofsObstacle` judges a shared folder, because that depends on the host.
+    /// Whether the device may migrate; `StartChecks.virtiofsObstacle` judges shared folders for each host.
     private static func mayMigrate(_ device: XMLTree) -> Bool {
         migratable.contains(device.name) || device["driver"]?.attributes["type"] == "virtiofs"
             || device.name == "hostdev" && device["source"]?.attributes["missing"] == "yes"

@@ -1,7 +1,8 @@
 /// The note in a running domain's metadata about the drives that the pool may have emptied.
 ///
-/// It tells them from those that a person has emptied. It migrates with the domain and ends with it. Each
-/// attribute is a drive. Its value is empty for the recorded medium, and else the path of another one.
+/// The note tells these drives from drives that a person has emptied. It migrates with the domain and ends
+/// with it. Each attribute is a drive. Its value is empty for the recorded medium, and else the path of
+/// another medium.
 extension XMLTree {
     static let mediaNote = (prefix: "holdfast", name: "media", uri: "urn:holdfast:media:1")
     private static var mediaElement: String { "\(mediaNote.prefix):\(mediaNote.name)" }

@@ -141,7 +141,7 @@ package enum DomainSchema {
             ([device] + ends + ends.flatMap { $0.all("source") }).map { $0.attributes["type"] }
             + device.all("backend").map { $0.attributes["model"] }
             + [["smartcard": "mode", "memory": "model"][device.name].flatMap { device.attributes[$0] }]
-        // The source of an NVMe disk says 'pci'.
+        // Ignore 'pci' on a disk; it is only the source type of an NVMe disk.
         let named = kinds.compactMap(\.self).filter { device.name != "disk" || $0 != "pci" }.map { kind in
             let coverage = table["\(device.name)=\(kind)"] ?? table["=" + kind]
             return Part(text: "<\(device.name)> of type \(kind)", coverage: coverage, path: own.path)
@@ -162,7 +162,7 @@ extension DomainXML {
         var texts = DomainSchema.parts(of: tree).filter { $0.coverage ?? .notChecked == .notChecked }.map(
             \.text
         )
-        // A probe would take the place of the guest at such a server.
+        // Servers of character devices are not checked: a probe would take the guest's place there.
         for end in characterEnds where ["tcp", "unix"].contains(end.attributes["type"]) {
             guard let source = end["source"]?.attributes, source["mode"] == "connect" else { continue }
             texts.append(

@@ -6,7 +6,7 @@ package enum HostNeed: Hashable, Sendable {
     case disk(String, isWritten: Bool, isRelabeled: Bool)
     /// Overlays of this disk can hold the start.
     case overlays(of: String)
-    /// The emulator makes a file or socket in it.
+    /// A folder in which the emulator makes a file or socket.
     case folder(String)
     /// One file, or two with the endings `.in` and `.out`.
     case pipe(String)
@@ -50,7 +50,7 @@ package enum HostNeed: Hashable, Sendable {
 /// A fixed port on which the emulator listens.
 package struct ListeningPort: Hashable, Sendable, CustomStringConvertible {
     package let number: Int
-    /// Nil if the definition does not name one.
+    /// Nil if the definition does not name an address.
     package let address: String?
     package let isUDP: Bool
 
@@ -76,7 +76,7 @@ extension DomainXML {
         return allDevices.compactMap { $0.name == "rng" ? $0["backend"] : names.contains($0.name) ? $0 : nil }
     }
 
-    /// All but the access to its disks, whose paths depend on the host.
+    /// All needs except access to the disks, whose paths depend on the host.
     package var hostNeeds: [HostNeed] {
         var needs = volumes.compactMap(\.volume).map { HostNeed.storagePool($0.pool) }
         needs += ties.map(HostNeed.device) + pathNeeds + networkNeeds + helpers
@@ -102,7 +102,7 @@ extension DomainXML {
             .max()
     }
 
-    /// Files and folders that must exist at its start, apart from `storages`.
+    /// Files and folders that must exist at the domain's start, apart from `storages`.
     private var pathNeeds: [HostNeed] {
         var files: [String?] = tree.all("sysinfo").flatMap(\.children).map { $0.attributes["file"] }
         files += ((tree["os"]?["acpi"]?.children ?? []) + (tree["os"]?.all("shim") ?? [])).map(\.text.trimmed)
@@ -148,7 +148,7 @@ extension DomainXML {
             }
         }
         let folders = made.compactMap(\.self).map { String($0[..<($0.lastIndex(of: "/") ?? $0.startIndex)]) }
-        // libvirt makes its own folders.
+        // Leave out the folders that libvirt makes itself.
         let own = [
             "/run/libvirt/", "/var/run/libvirt/", "/var/lib/libvirt/qemu/channel",
             "/var/lib/libvirt/qemu/domain-",
@@ -162,7 +162,7 @@ extension DomainXML {
         (varstore ?? nvram).map { !isMissing($0) } ?? true
     }
 
-    /// The file from which libvirt makes its UEFI variables, if the definition names one.
+    /// The file from which libvirt makes the domain's UEFI variables, if the definition names one.
     package var variablesTemplate: [String] {
         ["nvram", "varstore"].compactMap { tree["os"]?[$0]?.attributes["template"] }
     }
@@ -174,7 +174,7 @@ extension DomainXML {
             switch interface.attributes["type"] {
             case "network":
                 needs.append(source["network"].map { .network($0, portGroup: source["portgroup"]) })
-            // A bridge of Open vSwitch looks like any other interface.
+            // For Open vSwitch, need only a link: its bridge looks like any other interface.
             case "bridge":
                 needs.append(
                     source["bridge"].map { interface["virtualport"] == nil ? .bridge($0) : .link($0) }
@@ -249,7 +249,7 @@ extension DomainXML {
 
 /// An `<interface>` or `<graphics>` element.
 extension XMLTree {
-    /// libvirt replaces the names that it could have made itself.
+    /// The tap's fixed name; nil for a name of the kind that libvirt generates, and so replaces.
     fileprivate var tapName: String? {
         self["target"]?.attributes["dev"].flatMap {
             ["vnet", "macvtap", "macvlan"].contains(where: $0.hasPrefix) ? nil : $0

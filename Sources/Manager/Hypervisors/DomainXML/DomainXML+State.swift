@@ -2,7 +2,7 @@ import ManagerAPI
 
 /// What a domain keeps on its host besides disks, and what else it takes from there.
 extension DomainXML {
-    /// The files in which libvirt keeps its UEFI variables and TPM state.
+    /// The files in which libvirt keeps the domain's UEFI variables and TPM state.
     package var firmware: [String] { [varstore ?? nvram].compactMap(\.self) + tpmStates }
 
     var tpmStates: [String] {
@@ -20,7 +20,7 @@ extension DomainXML {
         tree["os"]?["varstore"].map { $0.attributes["path"] ?? "/var/lib/libvirt/qemu/varstore/\(name).json" }
     }
 
-    /// The folders and files besides its disks that hold its data, and so must be the same on all hosts.
+    /// The folders and files besides disks that hold the domain's data, and so must be the same on all hosts.
     var sharedData: [String] {
         allDevices.compactMap { device in
             switch device.name {
@@ -87,7 +87,7 @@ extension DomainXML {
         return found
     }
 
-    /// What the domain takes of things that a host has only so many of, apart from `GuestNeeds.networks`.
+    /// What the domain takes of a host's limited resources, apart from `GuestNeeds.networks`.
     var countedNeeds: [String: Int]? { hugePageMiB.map { [GuestNeeds.hugePages(sizeMiB: $0): memoryMiB] } }
 }
 

@@ -10,7 +10,7 @@ extension XMLTree {
         return tree
     }
 
-    /// Passed-through cards are checked as devices of the host.
+    /// The domain without its passed-through cards, which are checked as devices of the host.
     package var withoutPassedCards: XMLTree {
         var tree = self
         tree["devices"]?.children.removeAll { $0.name == "interface" && $0.attributes["type"] == "hostdev" }

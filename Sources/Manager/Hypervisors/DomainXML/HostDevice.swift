@@ -113,7 +113,7 @@ package enum HostDevice: Hashable, Sendable, CustomStringConvertible {
         return HostDevice(element) == self ? element : nil
     }
 
-    /// libvirt reads numbers as C does.
+    /// Reads a number with C's prefixes, as libvirt does.
     private static func number(_ text: String?) -> Int {
         guard let text else { return 0 }
         if text.hasPrefix("0x") { return Int(text.dropFirst(2), radix: 16) ?? 0 }
@@ -122,14 +122,14 @@ package enum HostDevice: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension XMLTree {
-    /// The domain with this host's devices; `map` has their addresses by those in the definition.
+    /// The domain with this host's devices; `map` gives the new address for each address in the definition.
     package func replacingDevices(_ map: [String: String]) throws(DomainXMLError) -> XMLTree {
         var tree = self
         for (index, element) in (self["devices"]?.children ?? []).enumerated() {
             guard let own = HostDevice(element)?.description, let address = map[own], address != own else {
                 continue
             }
-            // The old address may be a vital device of this host, so it must not stay.
+            // Throw rather than keep the old address, which may be a vital device of this host.
             guard let replaced = HostDevice(address: address)?.put(into: element) else {
                 throw .unfitDevice(own, replacement: address)
             }
@@ -142,7 +142,7 @@ extension XMLTree {
 extension DomainXML {
     /// The devices that bind the domain to a host.
     package var ties: [HostDevice] {
-        // A console repeats the first serial port.
+        // Drop duplicates, because a console repeats the first serial port.
         allDevices.compactMap(HostDevice.init).reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
     }
 

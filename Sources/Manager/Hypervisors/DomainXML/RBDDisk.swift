@@ -41,7 +41,7 @@ package struct RBDDisk: Hashable, Sendable {
 }
 
 extension DomainXML {
-    /// The RBD images without which it cannot start; `pool` describes a storage pool of this host.
+    /// The RBD images without which the domain cannot start; `pool` describes a storage pool of this host.
     package func rbdDisks(pool: (String) -> XMLTree?) -> [RBDDisk] {
         disks.filter { !$0.isOptional }.flatMap { disk in
             disk.layers.enumerated().compactMap {

@@ -80,7 +80,7 @@ package struct RecordedDomain: Equatable {
     package mutating func replaceDevices(_ map: [String: String]) throws(DomainXMLError) {
         next = try next.replacingDevices(map)
         stored = try stored.replacingDevices(map)
-        // A revert brings back the definition in a snapshot.
+        // Change the snapshots too, because a revert brings back their definitions.
         for index in snapshots.indices {
             for name in ["domain", "inactiveDomain"] {
                 snapshots[index][name] = try snapshots[index][name]?.replacingDevices(map)
@@ -107,7 +107,7 @@ package struct RecordedDomain: Equatable {
             disk["backingStore"] = RecordedDomain.withoutIndex(full.tree["backingStore"])
         }
         let plugged = live["devices"]?.children.filter { $0.deviceKey != nil } ?? []
-        // libvirt has chosen an address for an interface without one. That is no second interface.
+        // A stored interface without a MAC address runs with one that libvirt chose; do not count it twice.
         let named = Set(stored["devices"]?.all("interface").map(\.macAddress) ?? [])
         var chosen = plugged.filter { $0.name == "interface" && !named.contains($0.macAddress) }[...]
         stored["devices"]?.changeAll("interface") {
@@ -125,7 +125,7 @@ package struct RecordedDomain: Equatable {
             }
             stored["devices"]?.children = devices
         }
-        // Whatever was edited, the guest's data is where the guest writes it.
+        // Point each disk at the source that the guest writes, whatever was edited: the data is there.
         for (index, now) in disks { RecordedDomain.point(&devices[index], at: now) }
         let places = Set(devices.compactMap(\.place))
         for var device in pairs.plugged {

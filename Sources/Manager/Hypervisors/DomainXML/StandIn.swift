@@ -9,7 +9,7 @@ package struct StandIn {
     package private(set) var tree: XMLTree
     /// The parts of the definition that the stand-in lacks, although a start could fail on them.
     package private(set) var untried: [String] = []
-    /// The names of the empty raw files that it needs in its folder.
+    /// The names of the empty raw files that the stand-in needs in its folder.
     package private(set) var disks: [String] = []
     private let folder: String
 
@@ -47,7 +47,7 @@ package struct StandIn {
         }
     }
 
-    /// The host's programs and firmware that it names.
+    /// The host's programs and firmware that the stand-in names.
     var software: [String] {
         let (os, devices) = (tree["os"], tree["devices"])
         let tpm = devices?["tpm"].map { _ in "/usr/bin/swtpm" }
@@ -143,19 +143,19 @@ package struct StandIn {
             own["driver"]?.attributes.filter { options.contains($0.key) } ?? [:]
         )
         disk["driver"]?.attributes.merge(["name": "qemu", "type": "raw"]) { $1 }
-        // AppArmor lets libvirt's helper read only files with a usual suffix.
+        // End the name in `.img`: AppArmor lets libvirt's helper read only files with a usual suffix.
         disks.append("disk\(disks.count).img")
         disk["source"] = XMLTree("source", ["file": "\(folder)/disk\(disks.count - 1).img"])
         return disk
     }
 
-    /// A tap device on no bridge: a port on a real one could take the VM's place in a virtual switch.
+    /// A tap device on no bridge: a port on a real bridge could take the VM's place in a virtual switch.
     private func interface(_ own: XMLTree) -> XMLTree {
         let hasTap = ["network", "bridge", "direct", "ethernet"].contains(own.attributes["type"])
         var interface = XMLTree("interface", ["type": hasTap ? "ethernet" : "user"])
         let kept = ["model", "address", "rom"] + (hasTap ? ["driver"] : [])
         interface.children = own.children.filter { kept.contains($0.name) }
-        // The vfio driver belongs to a network of passed-through cards.
+        // Drop the vfio driver, which belongs to a network of passed-through cards.
         if interface["driver"]?.attributes["name"] == "vfio" { interface["driver"] = nil }
         interface["link"] = XMLTree("link", ["state": "down"])
         return interface

@@ -40,7 +40,7 @@ final class CallQueue: Sendable {
                 (jobs.waiting.isEmpty ? nil : jobs.waiting.removeFirst(), jobs.isClosed)
             }
             if let job {
-                // One wake-up may stand for several jobs.
+                // Wake another thread, because one wake-up may stand for several jobs.
                 waker.wake()
                 job()
             } else if isClosed {

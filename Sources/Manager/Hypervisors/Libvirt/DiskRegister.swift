@@ -33,7 +33,7 @@ struct DiskRegister: Sendable {
     )] {
         list.flatMap { own in
             (users[own.key] ?? []).subtracting([uuid]).sorted().compactMap { user in
-                // A new file can have the inode of one that was deleted.
+                // Check the path again, because a new file can have the inode of a deleted file.
                 let other = files[user]?.first {
                     $0.key == own.key && $0.use.conflicts(with: own.use)
                         && ($0.localPath == nil || DiskFile($0.path, use: $0.use)?.key == own.key)
@@ -43,7 +43,8 @@ struct DiskRegister: Sendable {
         }
     }
 
-    /// Says which of the `rivals` is such a VM; `rivals` gives the name of a VM that counts.
+    /// Says which of the `rivals` shares a written file with this VM; `rivals` gives the name of a VM that
+    /// counts.
     ///
     /// The disk of a VM that `isOff` may be read.
     func clash(
@@ -73,12 +74,12 @@ extension DomainDisk {
         }
     }
 
-    /// The disk's images on this host, where the top one is at `path`; it may block.
+    /// The disk's images on this host, where the top image is at `path`; it may block.
     func images(at path: String) -> [ImageLayer] {
         ImageLayer(path: path, isQCOW2: format == "qcow2").chain(formats: formats)
     }
 
-    /// The files that the emulator opens for it, where the top image is at `path`; it may block.
+    /// The files that the emulator opens for the disk, where the top image is at `path`; it may block.
     func files(at path: String) -> [DiskFile] {
         DiskFile.all(of: images(at: path), name: name ?? path, use: use)
     }

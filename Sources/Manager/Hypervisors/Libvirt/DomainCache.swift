@@ -6,9 +6,9 @@ import Synchronization
 
 /// Lists libvirt's domains, and reads only those again whose files have changed or that an event has named.
 ///
-/// libvirt replaces a file of a domain at each change, also where it sends no event. An emulator's open
-/// files show what libvirt has missed. A slow sweep is behind all three. One thread owns the cache, which
-/// lasts as long as its connection.
+/// libvirt replaces a file of a domain at each change, also where it sends no event. An emulator's open files
+/// show what libvirt has missed. A slow sweep catches whatever these signs miss. One thread owns the cache,
+/// which lasts as long as its connection.
 struct DomainCache {
     /// What libvirt has said about one domain.
     private struct Reading: Sendable {
@@ -33,9 +33,9 @@ struct DomainCache {
     private var readings: [String: Reading] = [:]
     private var running: [String: (stamp: LibvirtFolders.Stamp?, domain: LibvirtDomain)] = [:]
 
-    /// A guest whose emulator hangs holds the list up for so long, once.
+    /// How long a guest whose emulator hangs can delay the list; it does so only once.
     private static let readingLimit = TimeSpan.seconds(2)
-    /// Each list also reads so many of the domains that have not been read for `sweepAge`.
+    /// Each list also reads this many of the domains that have not been read for `sweepAge`.
     private static let sweepCount = 3
     private static let sweepAge = TimeSpan.seconds(300)
 
@@ -153,8 +153,8 @@ struct DomainCache {
                 )
             }
             if isRunning, texts != former.texts || reading.stored != former.stored {
-                // A domain that has just ended answers with its stored definition, which may be stale. And a
-                // snapshot between the readings would pair the old disk in use with the new stored one.
+                // Read the state again: a domain that has just ended answers with its stored definition, and
+                // a snapshot between the readings would pair the old live disk with the new stored disk.
                 let state = try connection.text(of: uuid, .state)
                 guard state.prefix(while: { $0 != ">" }).contains(" id='"),
                     state == texts.state || reading.stored == former.stored && !isAtOdds
@@ -163,7 +163,7 @@ struct DomainCache {
                     return Reading(at: reading.at, stored: former.stored)
                 }
             }
-            // An emulator can switch to an overlay that it has open without a further sign.
+            // Read again next time if at odds: an emulator can switch to an open overlay without a sign.
             (reading.stamp, reading.texts) = (isAtOdds ? nil : stamp, isRunning ? texts : nil)
         } catch {}
         return reading
@@ -178,7 +178,7 @@ extension StoredDomain {
             self.domain.digest = ContentHash.of(text)
             return
         }
-        // Texts that share their storage are compared at once.
+        // Reuse the former string, because strings that share their storage compare at once.
         self.text = former.text
         (self.domain.memoryMiB, self.domain.digest) = (former.domain.memoryMiB, former.domain.digest)
     }

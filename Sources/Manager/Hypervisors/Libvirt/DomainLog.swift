@@ -41,7 +41,7 @@ enum DomainLog: Equatable {
                 beforeStart = exchange(&self, with: .silent)
                 isNamesake = false
             }
-            // A start that the hook refuses adds an end without a beginning.
+            // Keep the first end: a start that the hook refuses adds an end without a beginning.
             guard !isNamesake, self == .silent || self == .migrating else { continue }
             if rest == "+0000: initiating migration" { self = .migrating }
             if rest.hasPrefix("+0000: shutting down, reason=") {
@@ -66,7 +66,7 @@ enum DomainLog: Equatable {
         guard let file = try? Descriptor.open(path, .read), let size = try? file.status().byteCount else {
             return ""
         }
-        // The log may grow meanwhile.
+        // Read more than the tail, because the log may grow meanwhile.
         let bytes = try? file.read(2 * tailBytes, at: max(size - tailBytes, 0), path: path)
         return String(decoding: bytes ?? [], as: UTF8.self)
     }

@@ -37,7 +37,7 @@ struct DomainRecord: Hashable, Sendable {
     /// The longest that a live migration may take.
     private static let longestMove = TimeSpan.seconds(3600)
 
-    /// Whether the pool ordered its migration, possibly through an earlier run of the manager.
+    /// Whether the pool ordered the domain's migration, possibly through an earlier run of the manager.
     func isSent(_ now: MonotonicInstant) -> Bool {
         sentAt.map { now - $0 < DomainRecord.longestMove } ?? false
     }

@@ -25,11 +25,11 @@ final class DomainRun {
     }
     var record: DomainRecord
     var step: Step
-    /// Domain lists requested before this instant are out of date for it.
+    /// Domain lists requested before this instant are out of date for this domain.
     var changedAt: MonotonicInstant
     /// When the domain's start was asked for last.
     var askedAt: MonotonicInstant
-    /// The newest list after which its emulator was seen alive.
+    /// The newest list after which the domain's emulator was seen alive.
     var livedAtList: MonotonicInstant?
     var wasStopped = false
     var killAt: MonotonicInstant?
@@ -68,7 +68,8 @@ final class DomainRun {
         notePause(of: domain)
     }
 
-    /// Somebody else's emulator may only be starting or ending, so it runs only if libvirt says so.
+    /// Notes the pause; an unmanaged emulator may only be starting or ending, so it runs only if libvirt says
+    /// so.
     func notePause(of domain: LibvirtDomain?) {
         isPaused = isUnmanaged ? domain?.state != .running : domain?.state == .paused
         pause = domain?.pause
@@ -109,7 +110,7 @@ final class DomainRun {
     var progress: StartProgress
     /// Since when the domain's start is being broken off by force, and the libvirtd that has it.
     var stuck: (since: MonotonicInstant, daemon: ProcessIdentity?)?
-    /// Nothing is left that could carry its start on.
+    /// No process is left that could continue the domain's start.
     var isCutOff = false
     /// Until when the domain's disks are known not to have changed; nil before the first list that has it.
     var watchedAt: MonotonicInstant?
@@ -136,9 +137,9 @@ final class DomainRun {
     var migrationBlocker: String?
     /// Why libvirt would refuse to migrate the domain now, although another host could restart it.
     var migrationObstacle: String?
-    /// Of the newest state in which the domain was seen running.
+    /// The needs of the newest state in which the domain was seen running.
     var liveNeeds: GuestNeeds?
-    /// What the domain's definition says was taken over at least once.
+    /// The domain's definition has been read into this run at least once.
     var isDescribed = false
 
     var state: Guest.State {

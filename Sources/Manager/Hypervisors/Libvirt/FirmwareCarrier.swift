@@ -12,13 +12,14 @@ final class FirmwareCarrier: Sendable {
     private struct Progress {
         var serial: Int
         var modified: Int64?
-        /// The last pass has found a new file time, which a write in the same tick of the clock keeps.
+        /// The last pass has found a new file time, which a further write in the same clock tick would not
+        /// change.
         var isFresh = false
         var hasFailed = false
     }
 
     private struct SharedState {
-        /// Each with the serial that the pool record has.
+        /// The jobs, each with the serial that the pool record has.
         var jobs: [Job: Int] = [:]
         /// When the last complete pass began.
         var passedAt = MonotonicInstant.distantPast

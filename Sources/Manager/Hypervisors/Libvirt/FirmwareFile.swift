@@ -50,12 +50,12 @@ struct FirmwareFile: Hashable, Sendable {
 
     /// Puts the newest copy in place, unless the file is as new.
     ///
-    /// A file that it replaces is kept beside it.
+    /// The replaced file is kept in the same folder.
     func restore() throws(SystemError) {
         guard let copy = newestCopy, copy.serial > ownSerial else { return }
         let content = Array(try FirmwareFile.read(copy.path).drop { $0 != 10 }.dropFirst())
         let folder = DiskImages.folder(of: path)
-        // The user of swtpm must pass through these, whatever this process's umask is.
+        // Make missing folders that swtpm's user can enter, whatever this process's umask is.
         for level in sequence(first: folder, next: DiskImages.folder).prefix(while: {
             !$0.isEmpty && DiskImages.isMissing($0)
         }).reversed() {

@@ -39,7 +39,7 @@ enum HostPorts {
 }
 
 extension DomainXML {
-    /// The domain with automatic ports for the consoles whose own are taken, and those ports.
+    /// The domain with automatic ports in place of console ports that are taken, and the taken ports.
     func yieldingConsolePorts() -> (domain: DomainXML, taken: [ListeningPort]) {
         var (tree, taken) = (tree, [ListeningPort]())
         tree["devices"]?.changeAll("graphics") { console in

@@ -54,13 +54,13 @@ struct HostProbe: Sendable {
         switch need {
         case .path(let path):
             let isMissing = DiskImages.isMissing(path) && !StartChecks.isVolume(path)
-            // A mount can put another folder at the path.
+            // Note the inode, because a mount can put another folder at the path.
             let stamp = (try? FileStatus.of(path)).map { "\(DiskFile.Key($0))" }
             return Outcome(obstacle: isMissing ? "does not reach \(path)" : nil, stamp: stamp)
         case .disk(let path, let isWritten, let isRelabeled):
             return disk(path, isWritten: isWritten, isRelabeled: isRelabeled)
         case .overlays(let path):
-            // The inspection judges them.
+            // Only note which overlays exist; the inspection judges them.
             return Outcome(
                 stamp: DiskImages.overlays(of: path, among: overlays.candidates).map(\.path).joined()
             )
@@ -116,7 +116,9 @@ struct HostProbe: Sendable {
         }
     }
 
-    /// QEMU does not start with one, and a trial would find that out only on the next day.
+    /// Finds an expired console certificate, with which QEMU does not start.
+    ///
+    /// A trial would find it only on the next day.
     private func expiredCertificate(of console: String) -> String? {
         guard settings["\(console)_tls"] == "1" else { return nil }
         let folder =
@@ -130,7 +132,7 @@ struct HostProbe: Sendable {
     }
 
     private func disk(_ path: String, isWritten: Bool, isRelabeled: Bool) -> Outcome {
-        // Another check reports a missing disk, and a start activates a logical volume.
+        // Skip missing disks, which another check reports, and logical volumes, which a start activates.
         guard let status = try? FileStatus.of(path), !DiskPlace.path(path).isExclusive else {
             return Outcome()
         }
@@ -139,11 +141,11 @@ struct HostProbe: Sendable {
             isWritten && status.kind == .block && SmallFile.firstLine(of: flag) == "1"
             ? "has \(path) as a read-only device"
             : refusal(of: path, isWritten: isWritten, isRelabeled: isRelabeled)
-        // A mount can put another file at the path.
+        // Note the inode, because a mount can put another file at the path.
         return Outcome(obstacle: obstacle, stamp: "\(DiskFile.Key(status))")
     }
 
-    /// Leaves out what only this process meets: its unit's `ProtectSystem` makes some folders read-only.
+    /// Why access is denied, ignoring folders that `ProtectSystem` makes read-only for this process alone.
     private static func denial(of path: String, _ use: Account.Use, to account: Account? = nil)
         -> SystemError?
     {
@@ -158,7 +160,7 @@ struct HostProbe: Sendable {
         guard let error = HostProbe.denial(of: path, isWritten ? .write : .read, to: account) else {
             return nil
         }
-        // libvirt gives the file to the emulator's user, if root may change it, but not the folders.
+        // Allow for libvirt's change of the file's owner, which needs root's access and skips the folders.
         if changesOwners, isRelabeled, account.refusal(toUse: path, .reach) == nil,
             HostProbe.denial(of: path, .write) == nil
         {
@@ -219,7 +221,7 @@ struct HostProbe: Sendable {
         return "has no IOMMU for the device \(device); switch it on in the firmware and the kernel"
     }
 
-    /// How much of a counted thing no guest has, and how much there is; nil if this host does not count it.
+    /// The free and total amount of a limited resource; nil if this host does not count it.
     func stock(of need: HostNeed) -> (name: String, free: Int, total: Int)? {
         if case .hugePages(let size, _) = need {
             let free = HostProbe.hugeMiB(size, "free") - HostProbe.hugeMiB(size, "resv")
@@ -252,7 +254,7 @@ struct HostProbe: Sendable {
         .first { $0.type == type && SmallFile.exists($0.binary) }?.binary
     }
 
-    /// `counter` is one of the kernel's, such as `free`.
+    /// The memory in huge pages of this size, by one of the kernel's counters, such as `free`.
     private static func hugeMiB(_ size: Int, _ counter: String) -> Int {
         let line = lines("/proc/meminfo").first { $0.hasPrefix("Hugepagesize:") }
         let kibibytes = size == 0 ? line.flatMap { Int($0.filter(\.isNumber)) } ?? 0 : size << 10

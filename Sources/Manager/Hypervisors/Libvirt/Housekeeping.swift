@@ -38,7 +38,7 @@ struct Housekeeping {
         var recorded = recorded
         try save()
         if connection.name(of: uuid) != nil {
-            // An old copy can have saved memory and snapshots, which a new definition would inherit.
+            // Remove an old copy first, or the new definition would inherit its saved memory and snapshots.
             try connection.undefine(uuid)
             try connection.removeManagedSave(uuid)
         }
@@ -101,7 +101,7 @@ struct Housekeeping {
 }
 
 extension LibvirtConnection {
-    /// libvirt refuses a name that another domain has, and another name for a UUID that it knows.
+    /// A name that libvirt accepts: it refuses another domain's name, and a new name for a known UUID.
     func freeName(_ wanted: String, for uuid: String) -> String {
         name(of: uuid) ?? (hasDomain(named: wanted) ? "\(wanted.prefix(50))-\(uuid)" : wanted)
     }

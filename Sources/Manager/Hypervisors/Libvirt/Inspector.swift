@@ -60,9 +60,9 @@ final class Inspector: Sendable {
     private let runDirectory: String?
 
     private static let interval = TimeSpan.seconds(300)
-    /// For a VM that this host cannot start, so that a repair is noticed soon.
+    /// How soon a VM that this host cannot start is inspected again, so that a repair is noticed.
     private static let retryInterval = TimeSpan.seconds(5)
-    /// One VM's dead file server must not keep the others from starting.
+    /// The time limit for looking at files, so that one VM's dead file server does not block other starts.
     private static let registerTimeout = TimeSpan.seconds(3)
 
     init(monitor: LibvirtMonitor, rbd: RBDMonitor, _ settings: DriverSettings, runDirectory: String?) {
@@ -164,7 +164,7 @@ final class Inspector: Sendable {
 
     private func findLocalDisks(of uuid: String, _ connection: LibvirtConnection) {
         let texts = shared.withLock { $0.ownDomains[uuid] ?? [] }
-        // The dead file server of a domain outside the pool must not end the inspections.
+        // Limit the time, so that the dead file server of a domain outside the pool stops no inspections.
         let found = BoundedCall.within(Inspector.registerTimeout) {
             texts.compactMap { try? DomainXML($0) }.reduce(into: [String: DiskHomes.File]()) {
                 found,
@@ -197,7 +197,7 @@ final class Inspector: Sendable {
         shared.withLock { $0.aliases[uuid] ?? [:] }
     }
 
-    /// Only this host can tell where the paths of its guests lead.
+    /// Resolves the disk paths of unmanaged guests; only this host can tell where they lead.
     private func resolveUnmanaged(_ connection: LibvirtConnection) {
         let (domains, changes) = shared.withLock { ($0.unmanaged, $0.changes) }
         guard changes.resolved != changes.count, !domains.isEmpty else { return }
@@ -308,7 +308,7 @@ final class Inspector: Sendable {
         return checks.obstacle(runsHere: runsHere, unmet: unmet, knowledge)
     }
 
-    /// Returns when the VM is due again; one that is off and fit is inspected only when it changes.
+    /// Returns when the VM is due again; a VM that is off and fit is inspected only when it changes.
     private func inspect(_ vm: TrackedVM, _ connection: LibvirtConnection) -> TimeSpan? {
         let domain = try? DomainXML(vm.definition)
         let runsHere = monitor.snapshot?.domain(vm.uuid) != nil

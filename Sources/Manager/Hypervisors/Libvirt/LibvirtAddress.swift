@@ -4,10 +4,10 @@ package struct LibvirtAddress: Sendable {
     package var uri: String
     /// Where libvirt keeps the emulators' pid files; nil for a driver without emulators (`test:///default`).
     package var runDirectory: String?
-    /// Where other hosts' libvirtd reach it for live migration: `qemu+tls://host1/system`.
+    /// Where other hosts' libvirtd reach this libvirtd for live migration: `qemu+tls://host1/system`.
     package var migrationURI: String
 
-    /// Nil where this process does not see libvirt's files; no hook asks it then.
+    /// Nil where this process does not see libvirt's files; no hook asks the manager then.
     package var folders: LibvirtFolders?
 
     package init(uri: String, runDirectory: String? = "/run/libvirt/qemu", migrationURI: String) {

@@ -8,7 +8,7 @@ import Synchronization
 final class HookChecks<Verdict: Sendable>: Sendable {
     /// By request.
     private let verdicts = Mutex<[String: (verdict: Verdict, askedAt: MonotonicInstant)]>([:])
-    /// The driver's other queues can be full of calls that wait for the hook.
+    /// A separate queue, because the driver's other queues can be full of calls that wait for the hook.
     private let queue: CallQueue
     private let changed: @Sendable () -> Void
     private let pending: Verdict
@@ -33,7 +33,7 @@ final class HookChecks<Verdict: Sendable>: Sendable {
         if let known = verdicts.withLock({ $0[request] }) { return known.verdict }
         let now = BootClock().now()
         verdicts.withLock { all in
-            // The hook has given up long before.
+            // Forget requests after a minute; the hook has given up long before.
             all = all.filter { now - $0.value.askedAt < .seconds(60) }
             all[request] = (pending, now)
         }
@@ -79,7 +79,7 @@ extension LibvirtDriver {
             let placed = checks?.placed ?? PlacedDisks(domain, volumes: [:])
             return placed.verdict(inspector.knowledge(nil), isIncoming: isIncoming)
         }
-        // The source of a migration is a client of the same images.
+        // Skip the check of RBD clients for a migration, whose source has the same images open.
         guard case .checked = verdict, !isIncoming, inspector.definition(of: domain.uuid) != nil else {
             return verdict
         }
@@ -97,7 +97,7 @@ extension LibvirtDriver {
 extension PlacedDisks {
     func verdict(_ knowledge: DiskKnowledge, isIncoming: Bool) -> DiskVerdict {
         if let mismatch = mismatch(knowledge) { return .refused("this host \(mismatch)") }
-        // A migration opens the disks that its source's libvirt names, and those can be old too.
+        // Check migrations too: they open the disks that the source's libvirt names, which can be old.
         if knowledge.vms[uuid] != nil, let hold = leftDisk(knowledge) ?? overlay(knowledge) {
             return .refused("\(hold); \(hold.remedy(home: isIncoming ? "its home" : "this host"))")
         }

@@ -13,7 +13,7 @@ extension LibvirtDriver {
         }
         if run.proof == nil {
             var routes = run.record.routes
-            // An emulator that exits by itself waits for its requests.
+            // Ignore io_uring here: an emulator that exits by itself waits for its requests.
             if how == .shutDown || how == .saved { routes.usesIOUring = false }
             run.proof = WriteProof(routes)
         }
@@ -37,7 +37,7 @@ extension LibvirtDriver {
 
     /// Records where a running domain writes.
     func followRoutes(of run: DomainRun, _ domain: DomainXML, isNew: Bool) {
-        // The path of a volume becomes known later than the definition.
+        // Look again while paths may be missing: a volume's path becomes known later than the definition.
         guard isNew || run.record.routes.usesSockets || run.record.routes.paths.isEmpty else { return }
         let former = run.record.routes
         run.record.routes.follow(domain, volumes: volumes)

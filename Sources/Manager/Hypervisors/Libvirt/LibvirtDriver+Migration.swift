@@ -74,8 +74,8 @@ extension LibvirtDriver {
         let now = clock.now()
         var record = run.record
         record.sentAt = now
-        // Persist this, so that a restarted manager knows that the pool ordered the migration. Without
-        // it, that manager would hold the VM. A host whose system disk has died must still be emptied.
+        // Persist this, so that a restarted manager knows that the pool ordered the migration. Otherwise it
+        // would hold the VM. Ignore errors: a host with a dead system disk must be emptied too.
         try? files.write(record)
         run.record = record
         run.step = .migratingOut
@@ -87,7 +87,7 @@ extension LibvirtDriver {
         let (recorded, media, emulator) = (snapshot?.stored[uuid]?.history, media, emulator)
         queue.add {
             var failure: LibvirtError?
-            // The destination may lack a medium.
+            // Make the media optional, because the destination may lack one.
             let lenient = (try? XMLTree(parsing: connection.text(of: uuid, .live))).flatMap { live in
                 live.optionalMedia.isEmpty
                     ? nil : live.withOptionalMedia(recorded: media.recorded(uuid) ?? live).document
@@ -95,7 +95,8 @@ extension LibvirtDriver {
             do throws(LibvirtError) {
                 let open = emulator.openDisks(state: try connection.text(of: uuid, .state), connection)
                 if let reason = open?.migrationObstacle { throw LibvirtError(.refused, reason) }
-                // libvirt migrates no domain with snapshots. The next home gets them from the pool record.
+                // Remove the snapshots' metadata, or libvirt does not migrate. The next home gets it from the
+                // record.
                 let history = try connection.history(of: uuid)
                 if let recorded, !history.snapshots.isEmpty {
                     guard history == recorded else {
@@ -154,7 +155,7 @@ extension LibvirtDriver {
         }
     }
 
-    /// Frees an emulator that a migration keeps, although that has failed or was aborted.
+    /// Frees an emulator that is still held by a failed or aborted migration.
     ///
     /// QEMU 10.0 was seen to stay paused with a silent monitor, until its sockets were closed.
     func freeFromMigration(_ run: DomainRun, _ now: MonotonicInstant) {
@@ -174,7 +175,7 @@ extension LibvirtDriver {
             diskServers: lives[run.record.uuid]?.state?.diskServers ?? [],
             hasNetworkDisk: run.record.routes.usesSockets
         )
-        // The other queues can be full of calls that wait for this emulator.
+        // Use a new thread: the queues can be full of calls that wait for this emulator.
         _ = try? PlatformThread.start(name: "hf-sockets") {
             for peer in sockets.close() {
                 chores.report(

@@ -30,7 +30,7 @@ extension LibvirtDriver {
             )
         case .parked:
             try release(run, permit)
-            // Switches still send its frames to the former host, until it sends one itself.
+            // Announce the guest's MAC addresses, or switches keep sending its frames to the former host.
             if order.hasChangedHost, !definition.networks.isEmpty, let connection = monitor.connection {
                 sideQueue.add { try? connection.announceAddresses(of: definition.uuid) }
             }
@@ -114,7 +114,7 @@ extension LibvirtDriver {
                     throw .failed(name: order.name, reason: reason)
                 }
                 do throws(LibvirtError) {
-                    // A later 'virsh start' would put that old memory over newer disks.
+                    // Remove saved memory, or a later 'virsh start' would run it against newer disks.
                     try connection.removeManagedSave(record.uuid)
                     guard let folders else { return try connection.createPaused(xml) }
                     return try folders.withPass(for: record.uuid) { () throws(LibvirtError) in
@@ -175,7 +175,7 @@ extension LibvirtDriver {
         let name = run.record.name
         guard let connection = monitor.connection else { throw silence(name, clock.now()) }
         try LeaseCheck.require(for: name, permit, now: clock.now)
-        // From here on it may run, whatever libvirt answers.
+        // From here on the guest may run, whatever libvirt answers.
         run.step = .released
         run.isAwaited = true
         run.changedAt = clock.now()
@@ -220,7 +220,7 @@ extension LibvirtDriver {
             } catch {
                 if run.stuck == nil { run.step = .failing(error) }
             }
-            // The list that counts is one that was begun after this.
+            // Ask for a new list; only a list that begins after this call counts.
             monitor.refresh()
         }
     }
@@ -263,7 +263,7 @@ extension LibvirtDriver {
     func confirm(_ run: DomainRun) throws(HypervisorError) {
         run.step = .running
         run.record.phase = .running
-        // The last list may still show it parked.
+        // Clear the pause here, because the last list may still show the domain paused.
         run.isPaused = false
         run.pause = nil
         // A failed write is harmless: the next run of the manager checks whether the domain runs.
@@ -276,7 +276,7 @@ extension LibvirtError {
         if kind == .definition { return .badDefinition(name: name, reason: description) }
         let reason =
             "libvirt could not create it: \(description.split(separator: "\n").joined(separator: " ").prefix(600))"
-        // QEMU's words, then those of virtlockd. libvirt has no error code for the first.
+        // Match the messages of QEMU and of virtlockd; libvirt has no error code for QEMU's.
         let isLock =
             description.contains("Is another process using the image")
             || description.contains("Lockspace resource")

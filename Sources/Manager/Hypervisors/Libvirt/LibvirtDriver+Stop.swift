@@ -31,7 +31,7 @@ extension LibvirtDriver {
         guard let connection = monitor.connection else { return }
         let (monitor, uuid, killed) = (monitor, run.record.uuid, isAsked ? nil : run.record.process)
         queue.add {
-            // While libvirt waits for an emulator that cannot die, it lists and migrates no other domain.
+            // Call libvirt only once the emulator is dead: while it waits, it lists and migrates no domain.
             let deadline = BootClock().now() + .seconds(1)
             while killed?.isRunning == true {
                 guard BootClock().now() < deadline else { return }
@@ -83,7 +83,7 @@ extension LibvirtDriver {
 
     private func noteSeen(_ run: DomainRun, _ snapshot: LibvirtSnapshot) {
         if snapshot.domain(run.record.uuid) != nil {
-            // A domain that could not be read may have changed its disks.
+            // Count it as watched only if it was read; an unread domain may have changed its disks.
             if snapshot.texts[run.record.uuid] != nil { run.watchedAt = snapshot.confirmed }
             run.hasEndedUnwatched = nil
         } else if run.hasEndedUnwatched == nil, run.record.phase == .running {
@@ -94,7 +94,7 @@ extension LibvirtDriver {
     private func take(_ domain: LibvirtDomain?, for run: DomainRun, _ now: MonotonicInstant) {
         run.notePause(of: domain)
         if domain?.pause == .diskError { run.diskErrorAt = now }
-        // A guest that was resumed too early pauses again at once. That is still the same trouble.
+        // Keep the disk error for a moment, because a guest that was resumed too early pauses again at once.
         if !run.isPaused, now - run.diskErrorAt < .seconds(3) { run.pause = run.pause ?? .diskError }
         guard let domain else { return }
         run.record.name = domain.name
@@ -142,7 +142,7 @@ extension LibvirtDriver {
         let since = run.goneSince ?? now
         run.goneSince = since
         guard now - since <= LibvirtDriver.endLimit else { return true }
-        // The next host needs the last firmware state.
+        // Wait until the last firmware state is copied; the next host needs it.
         guard carrier.hasPassed(since) else { return false }
         guard let how = monitor.ending(of: run.record.uuid) else {
             return now - since > LibvirtDriver.wordLimit
@@ -153,7 +153,7 @@ extension LibvirtDriver {
     /// The end to report for a domain that is gone; nil if none is reported.
     func ending(of run: DomainRun, _ now: MonotonicInstant) -> GuestEnd? {
         let record = run.record
-        // A manager that was down has missed the event.
+        // Without an event, which a stopped manager misses, look for a managed save.
         let how =
             monitor.takeEnding(record.uuid)
             ?? (snapshot?.stored[record.uuid]?.hasManagedSave == true ? .saved : .unknown)
@@ -163,7 +163,7 @@ extension LibvirtDriver {
         }
         guard !run.isUnmanaged else { return nil }
         if case .failing(let error) = run.step, !run.wasStopped {
-            // The agent asks for the start again, and is given the reason.
+            // Keep the error for the caller's next call of `start`.
             failures[record.uuid] = (record.orderID, error)
             return nil
         }
@@ -194,7 +194,7 @@ extension LibvirtDriver {
             return run.record.isSent(now) && run.migrationFailure == nil ? .migratedOut : .saved
         }
         if run.wasStopped { return .stopped }
-        // libvirt-guests shuts down or saves every guest, and none of them is meant to stay off.
+        // Report a crash so that the VM restarts: in a host shutdown, libvirt-guests stops every guest.
         if [.switchedOff, .shutDown, .saved, .destroyed].contains(how), isShuttingDown(now) {
             return .crashed
         }

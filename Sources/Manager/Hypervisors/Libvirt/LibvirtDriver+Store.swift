@@ -15,7 +15,7 @@ final class Chores: Sendable {
         var error: LibvirtError?
     }
 
-    /// The newest one of each domain, by UUID.
+    /// The newest chore of each domain, by UUID.
     let all = Mutex<[String: Chore]>([:])
     let news = Mutex<[StoreNews]>([])
 
@@ -24,14 +24,14 @@ final class Chores: Sendable {
 
 /// Stored definitions (decision 0185).
 extension LibvirtDriver {
-    /// A manager that has not seen libvirt for longer may have missed a change that another host reported.
+    /// How long a list stays fresh; an older list may miss a change that another host has reported.
     private static let gap = TimeSpan.seconds(4)
     private static let retryInterval = TimeSpan.seconds(10)
 
     package var domains: [String: KnownDomain]? { error == nil ? known : nil }
 
     package var revision: Int64? {
-        // Whether a paused source has left depends on more than the list.
+        // Give no revision during a migration: the list alone does not say if a paused source has left.
         guard error == nil, freshSnapshot?.domains.allSatisfy({ $0.migration == nil }) == true else {
             return nil
         }

@@ -18,7 +18,7 @@ extension LibvirtDriver {
     func breakStuckStart(_ run: DomainRun, _ now: MonotonicInstant) {
         guard run.record.phase == .starting, !run.isCutOff else { return }
         if run.step == .creating { run.progress.look(now: now) { emulator.process(of: run.record.name) } }
-        // Huge pages and pinned memory are not counted as the emulator's while it gets them.
+        // Allow more time for a large guest: getting huge pages or pinned memory shows no progress.
         let limit = run.progress.limit + .milliseconds(min(run.record.memoryMiB / 512, 220) * 1000)
         let isLate = now - run.progress.at > limit
         if run.step == .creating, isLate {
@@ -27,7 +27,7 @@ extension LibvirtDriver {
                 + " see 'journalctl -u libvirtd' on this host"
             run.step = .failing(.failed(name: run.record.name, reason: reason))
         }
-        // The start may wait for a new socket, which has no keepalive yet.
+        // Fail on a broken connection: the start may hang on a new socket, which has no keepalive yet.
         if run.step == .creating, monitor.connection?.isAlive != true, run.race.close() {
             run.step = .failing(LibvirtDriver.brokenConnection(before: run.record.name))
         }
@@ -36,13 +36,13 @@ extension LibvirtDriver {
             if run.isNeverResumed { Emulator.kill(run.record.process) }
             return
         }
-        // Somebody else may have started a domain with this UUID.
+        // Spare a running domain: somebody else may have started it with this UUID.
         guard isLate, !(run.isNeverResumed && run.race.close()), address.runDirectory != nil,
             monitor.snapshot?.domain(run.record.uuid)?.state != .running
         else { return }
         let stuck = run.stuck ?? (since: now, daemon: emulator.daemon)
         run.stuck = stuck
-        // The daemon is looked at first. Once it is dead, no further emulator can appear.
+        // Check libvirtd before the emulators: once it is dead, no further emulator can appear.
         let isDaemonGone = stuck.daemon.map { !$0.isRunning } ?? (monitor.connection == nil)
         let processes = Emulator.processes(uuid: run.record.uuid)
         processes.forEach(Emulator.kill)
@@ -65,7 +65,7 @@ extension LibvirtDriver {
             run.wasStopped || run.isCondemned || run.hasMigratedOut
                 || run.step == .running && silence > LibvirtDriver.silenceLimit
         else { return false }
-        // libvirt will clean up later, and must then leave the files of the next run alone.
+        // Mark it abandoned, so that libvirt's late cleanup leaves the files of the next run alone.
         return run.record.process?.isRunning == false && Emulator.processes(uuid: run.record.uuid).isEmpty
             && address.folders?.abandon(run.record.uuid) != false
     }

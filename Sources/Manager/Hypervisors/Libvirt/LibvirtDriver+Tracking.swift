@@ -63,7 +63,7 @@ extension LibvirtDriver {
 
     package var inspection: Inspection {
         var inspection = inspector.inspection
-        // What hangs the carrier may hang the inspector too.
+        // Add the carrier's serials here, because storage that hangs it may hang the inspector too.
         inspection.firmware.merge(carrier.outdated, uniquingKeysWith: max)
         let guests = unmanaged.values.map(\.guest).sorted { $0.uuid < $1.uuid }.compactMap { guest in
             var guest = guest
@@ -118,7 +118,7 @@ extension LibvirtDriver {
         run.pressedAt = now
         run.destination = run.destination ?? address
         run.abortedAt = run.abortedAt ?? now
-        // An abort waits for the emulator's monitor, so more of them would only take the queue's threads.
+        // Do not keep aborting: each abort waits for the emulator's monitor, and takes a thread.
         guard now - (run.abortedAt ?? now) < .seconds(2) else { return }
         sideQueue.add { try? connection.abortJob(uuid) }
     }
@@ -139,7 +139,7 @@ extension LibvirtDriver {
                 )
             }
         }
-        // A question that waits behind other guests' silent agents must not count against this one.
+        // Report silence only after a failed question, not while it waits behind other guests' questions.
         return run.guestAgent.isSilent ? run.guestAgent.answeredAt : now
     }
 
@@ -177,7 +177,7 @@ extension LibvirtDriver {
             }
         }
         carrier.set(jobs)
-        // A migration must find the drives as it has described them.
+        // Refill no drive during a migration, which must find the drives as it has described them.
         media.follow(owed: Set(runs.filter { $1.step == .running && lives[$0]?.owesMedia == true }.keys))
         if carrier.beginsToHang(now: now) { sideQueue.add { [carrier] in carrier.outdateCopies() } }
 

@@ -6,7 +6,7 @@ import Synchronization
 extension LibvirtDriver {
     /// After this time the stand-in is killed.
     ///
-    /// After 5 s more, a trial that has asked for none is over.
+    /// After 5 s more, a trial that has asked for no stand-in is over.
     private static let trialLimit = TimeSpan.seconds(30)
     /// What the kernel must have available; a guest that never runs does not touch its own memory.
     private static let standInMiB = 512
@@ -60,7 +60,7 @@ extension LibvirtDriver {
 
     package func abortTrial() {
         trials.shared.withLock { $0.isAborted = true }
-        // An old pid file can name any process.
+        // Check the UUID before the kill, because an old pid file can name any process.
         guard let pid = emulator.process(of: StandIn.name)?.pid else { return }
         Emulator.kill(Emulator.process(pid, uuid: trials.uuid))
     }

@@ -214,7 +214,7 @@ package final class LibvirtDriver: HypervisorDriver {
         if record.phase == .incoming { run.address = address.migrationURI }
         runs[record.uuid] = run
         if record.phase == .running, record.process?.isRunning == false {
-            // The domain ended while no manager copied its firmware state.
+            // Mark the copies stale: the domain ended while no manager copied its firmware state.
             for path in record.firmware {
                 FirmwareFile(path: path, uuid: record.uuid, stores: []).outdateCopies()
             }
@@ -233,7 +233,7 @@ package final class LibvirtDriver: HypervisorDriver {
         return guests
     }
 
-    /// A start that was given up before libvirt got it opens no disk, so its order need not wait for libvirt.
+    /// Whether the start was given up before libvirt got it, so that its order need not wait for libvirt.
     private func isAbandoned(_ run: DomainRun) -> Bool {
         run.isNeverResumed && (run.isCondemned || run.wasStopped) && (run.isAwaited || error != nil)
             && run.race.close()
@@ -273,7 +273,7 @@ package final class LibvirtDriver: HypervisorDriver {
             _ = lives[id]?.take(nil)
             if !run.isUnmanaged { files.remove(id) }
             inspector.checkAgain(id)
-            // libvirt has deleted the TPM of an adopted transient domain.
+            // Restore the state: libvirt has deleted the TPM of an adopted transient domain.
             for file in lives[id]?.state?.firmwareFiles(
                 FirmwarePlan(),
                 ownStore: settings.directory

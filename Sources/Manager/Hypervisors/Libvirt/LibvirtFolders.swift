@@ -2,7 +2,7 @@ import FoundationEssentials
 import LinuxPlatform
 import ManagerAPI
 
-/// libvirt's own folders, and the one beside them that the manager shares with the hook.
+/// libvirt's own folders, and the folder beside them that the manager shares with the hook.
 ///
 /// integrations/libvirt/holdfast is the hook.
 package struct LibvirtFolders: Sendable {
@@ -41,7 +41,7 @@ package struct LibvirtFolders: Sendable {
         /// Time and inode of a domain's status, its definition, and the folders of its snapshots and
         /// checkpoints.
         let files: [SIMD2<Int64>?]
-        /// The numbers of its emulator's descriptors.
+        /// The numbers of the emulator's file descriptors.
         var descriptors: [String] = []
 
         var hasHistory: Bool { files.suffix(2).contains { $0 != nil } }
@@ -64,7 +64,7 @@ package struct LibvirtFolders: Sendable {
     /// Tells the hook whom to ask, and what to refuse without an answer.
     func list(_ uuids: Set<String>, disks: GuardedDisks) throws(SystemError) {
         let lines = [program, runDirectory, StartHook.probeUUID] + uuids.sorted()
-        // The hook proves nothing by a list that it cannot read.
+        // An empty file is safe if encoding fails: the hook proves nothing by a list it cannot read.
         let json = String(decoding: (try? JSONEncoder().encode(disks)) ?? Data(), as: UTF8.self)
         for folder in [StartHook.folder, own] {
             try write(json, as: "disks", in: folder)
@@ -90,7 +90,7 @@ package struct LibvirtFolders: Sendable {
     {
         let path = "\(StartHook.folder)/\(uuid).admitted"
         try? SmallFile.remove("\(StartHook.folder)/\(uuid).migrate")
-        // Without the file, the hook asks the manager.
+        // A failure is harmless: without the file, the hook asks the manager.
         _ = FileManager.default.createFile(atPath: path, contents: nil)
         defer { try? FileManager.default.removeItem(atPath: path) }
         return try body()

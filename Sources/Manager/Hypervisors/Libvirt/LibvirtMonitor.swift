@@ -28,7 +28,7 @@ struct LibvirtSnapshot: Sendable {
         places = Dictionary(zip(domains.map(\.uuid), 0...)) { first, _ in first }
     }
 
-    /// The running and the defined ones together, by UUID.
+    /// The running and the defined domains together, by UUID.
     var known: [String: KnownDomain] {
         var known = stored.mapValues(\.domain)
         for domain in domains {
@@ -84,7 +84,7 @@ final class LibvirtMonitor: Sendable {
 
     private static let resyncInterval = TimeSpan.seconds(10)
     private static let retryInterval = TimeSpan.seconds(1)
-    /// A libvirtd that takes longer for an answer counts as one that does not answer.
+    /// libvirtd counts as not answering if an answer takes longer than this.
     private static let silenceLimit = TimeSpan.seconds(10)
     private static let endingLimit = 1000
     /// How long after the power button a guest's shutdown counts as caused by it.

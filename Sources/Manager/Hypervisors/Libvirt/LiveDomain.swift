@@ -26,7 +26,7 @@ final class LiveDomain {
 
     /// The newest state in which the domain was seen running.
     private(set) var state: DomainXML?
-    /// Of `state`.
+    /// Whether `state` has `XMLTree.owedMedia`.
     private(set) var owesMedia = false
     private(set) var hasHTFlag: Bool?
     /// The media that the pool has left out, as of the last `definition`.
@@ -62,7 +62,7 @@ final class LiveDomain {
         var result = former ?? live.flatMap { RecordedDomain(text: $0.document) }
         if let stored = inputs.stored {
             result = RecordedDomain(text: stored.text)
-            // A namesake on this host has made the pool choose that name.
+            // Restore the recorded name if the pool added the UUID only because the name was taken here.
             if stored.domain.name.hasSuffix(stored.domain.uuid), let name = former?.stored["name"]?.text {
                 result?.rename(to: name)
             }
@@ -90,7 +90,7 @@ final class LiveDomain {
                 guard let mirror = disk.tree["mirror"] else { continue }
                 holds.add(.blockJob(from: disk.name ?? disk.target, to: DomainDisk(mirror).name ?? "a copy"))
             }
-            // A start finds the overlays of a file or device by itself.
+            // Hold only for network disks; a start finds the overlays of a file or device by itself.
             for (disk, overlay) in (texts?.open?.overlays ?? [:]).sorted(by: <) where disk.contains("://") {
                 holds.add(.blockJob(from: disk, to: overlay))
             }
@@ -141,7 +141,7 @@ extension DomainXML {
             for base in disk.chain.dropFirst() { uses[base] = .read }
             if let name = disk.name { uses[name] = disk.use }
         }
-        // No other VM may write them yet.
+        // Keep the disks that the guest still has, so that no other VM may write them yet.
         needs.disks?.merge(leavingDisks.map { ($0, .read) }) { own, _ in own }
         return needs
     }

@@ -7,7 +7,7 @@ import Synchronization
 /// Finds the media that this host cannot read, and puts back those that a start or a migration has left out.
 final class MediaMonitor: Sendable {
     private enum Subject: Hashable {
-        /// Reading the definitions takes too long for the manager's loop.
+        /// Reads the definitions, which takes too long for the manager's loop.
         case definitions
         case medium(identity: String)
         case refill(uuid: String)
@@ -97,7 +97,7 @@ final class MediaMonitor: Sendable {
         trackSubjects()
     }
 
-    /// One lane serves all, because each read has its own time limit.
+    /// Tracks all subjects in one lane, which is enough because each read has its own time limit.
     private func trackSubjects() {
         shared.withLock { shared in
             let media = shared.media.values.joined().compactMap(\.identity).map {
@@ -120,7 +120,7 @@ final class MediaMonitor: Sendable {
             !isReadable(medium, connection)
                 || (try? connection.updateDevice(medium.tree.document, of: uuid)) == nil
         }
-        // From now on, only a person empties the other drives.
+        // Drop the refilled drives from the note; if one is empty later, a person has emptied it.
         let owed = live.owedMedia.filter { missing.map(\.target).contains($0.key) }
         if owed != live.owedMedia, (try? connection.setOwedMedia(owed, of: uuid)) != nil { monitor.refresh() }
     }
@@ -130,7 +130,7 @@ final class MediaMonitor: Sendable {
         guard let identity = medium.identity else { return true }
         let (clock, tree, probe) = (BootClock(), medium.tree, needs.probe(connection))
         let deadline = clock.now() + MediaMonitor.readTimeout
-        // Many VMs may start with one medium at once.
+        // Wait for another read of this medium; many VMs may start with it at once.
         while !shared.withLock({ $0.reading.insert(identity).inserted }) {
             guard clock.now() < deadline else { return false }
             clock.sleep(until: clock.now() + .milliseconds(20))
@@ -158,7 +158,7 @@ final class MediaMonitor: Sendable {
             _ = try Descriptor.open(path, .read).read(512, at: 0, path: path)
             return true
         } catch {
-            // Root may be denied what the emulator's user can open.
+            // Count a denial as readable: root may be denied what the emulator's user can open.
             return error.name == "EACCES" || error.name == "EPERM"
         }
     }

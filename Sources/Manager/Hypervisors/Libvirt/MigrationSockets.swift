@@ -23,7 +23,7 @@ struct MigrationSockets: Sendable {
     func close() -> [String] {
         let host = destination.flatMap { URL(string: $0)?.host() }
         var found = host.map { connections(["dst", $0.contains(":") ? "[\($0)]" : $0]) } ?? []
-        // The memory can travel to another address of the destination.
+        // Fall back on stalled connections: the memory can travel to another address of the destination.
         if found.isEmpty, !hasNetworkDisk { found = connections([]).filter(\.hasUnsentData) }
         return found.filter { !ss(["-K", "src", $0.own, "dst", $0.peer]).isEmpty }.map(\.peer)
     }
@@ -39,7 +39,7 @@ struct MigrationSockets: Sendable {
             guard words.count > 5, let inode = words.first(where: { $0.hasPrefix("ino:") })?.dropFirst(4),
                 own.contains("socket:[\(inode)]"), !ports.contains(where: { words[4].hasSuffix(":\($0)") })
             else { return nil }
-            // A host of a hyperconverged pool also runs Ceph's OSDs, which no definition names.
+            // Spare the ports of Ceph's OSDs, which a host of the pool may run and no definition names.
             let port = words[4].split(separator: ":").last.flatMap { Int($0) } ?? 0
             guard !hasNetworkDisk || !(6800...7568).contains(port) else { return nil }
             return Connection(own: String(words[3]), peer: String(words[4]), hasUnsentData: words[2] != "0")

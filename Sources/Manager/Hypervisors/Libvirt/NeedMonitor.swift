@@ -174,7 +174,7 @@ final class NeedMonitor: Sendable {
             else { return probe.outcome(of: need) }
             let rivalry = HostProbe.Outcome(obstacle: "runs '\(holder.name)', which has \(claim)")
             if case .device = need { return rivalry }
-            // The pool plans with the claims of its own VMs.
+            // A VM of the pool is no obstacle here, because the planner handles its claims.
             return pool.contains(uuid) ? HostProbe.Outcome() : rivalry
         }
     }
@@ -196,7 +196,8 @@ final class NeedMonitor: Sendable {
         }
     }
 
-    /// Finds how much this host has of each counted thing: what is free, and what the pool's VMs have here.
+    /// Finds how much this host has of each limited resource: what is free, and what the pool's VMs have
+    /// here.
     private func count() {
         guard let connection = monitor.connection else { return }
         let (entries, running, pool) = shared.withLock { ($0.entries, $0.running, $0.pool) }
@@ -220,7 +221,7 @@ final class NeedMonitor: Sendable {
 
     /// Starts the storage pools and networks that libvirt could not start at the boot, for VMs that wait.
     ///
-    /// `owed` keeps a VM that has found another host meanwhile, so that this one can be its next.
+    /// `owed` keeps a VM that has found another host meanwhile, so that this host can take it next time.
     private func startAwaited(_ owed: inout Set<String>, _ changed: (String) -> Void) {
         let (entries, waiting) = shared.withLock { ($0.entries, $0.waiting) }
         func lacks(_ uuid: String) -> [HostNeed] {
@@ -259,7 +260,7 @@ final class NeedMonitor: Sendable {
 }
 
 extension HostNeed {
-    /// Whether a look at it can hang with a file server.
+    /// Whether a probe of this need can hang with a file server.
     fileprivate var isFile: Bool {
         switch self {
         case .path, .disk, .overlays, .folder, .pipe, .emulator: true

@@ -9,11 +9,11 @@ import StorageAccess
 struct OpenDisks: Equatable, Sendable {
     /// The emulator writes each of the domain's files and devices, or is known to have replaced it.
     private(set) var isComplete = true
-    /// By the name of a disk that it no longer writes: the images that it writes instead, sorted.
+    /// By the name of a disk that the emulator no longer writes: the images that it writes instead, sorted.
     private(set) var replaced: [String: [String]] = [:]
     /// By the name of a disk: an open overlay of it that libvirt does not name, and that may take its place.
     private(set) var overlays: [String: String] = [:]
-    /// By path: the other files and devices that it has open.
+    /// By path: the other files and devices that the emulator has open.
     private(set) var unlisted: [String: GuestNeeds.DiskUse] = [:]
 
     /// Logs, pid files and deleted files are no disks.
@@ -44,13 +44,13 @@ struct OpenDisks: Equatable, Sendable {
                 return DiskImages.backing(of: stray).map(DiskImages.resolved) == DiskImages.resolved(path)
             }
             guard let path, !written.contains(path) else {
-                // The scratch file of a backup is an overlay too.
+                // Skip overlays that libvirt's status file names, such as the scratch file of a backup.
                 overlays[name] = above.first { !status().contains("'\($0)'") }
                 continue
             }
             var next =
                 disk.images.filter { place($0).map(written.contains) == true }.compactMap(\.name) + above
-            // An overlay that somebody has made beforehand need not name its base.
+            // Fall back on any possible qcow2 file: an overlay made beforehand need not name its base.
             if next.isEmpty, open[path] != nil { next = strays.filter { !DiskImages.isSurelyNotQCOW2($0) } }
             if next.isEmpty { isComplete = false } else { replaced[name] = next.sorted() }
         }

@@ -58,7 +58,7 @@ final class PeerMonitor: Sendable {
     private func run() {
         var pause = PeerMonitor.pollInterval
         while !shared.withLock({ $0.isClosed }) {
-            // `holdfast pool check` reports a libvirt that cannot be reached.
+            // Ignore a failure here; `holdfast pool check` reports a libvirt that cannot be reached.
             if let connection = try? LibvirtConnection(uri: uri, changed: { [weak self] in self?.heard($0) }),
                 (try? list(connection)) != nil
             {
@@ -82,7 +82,7 @@ final class PeerMonitor: Sendable {
     }
 
     private func heard(_ event: DomainEvent) {
-        // A failing disk sends events without end, and changes no definition.
+        // Ignore disk errors: a failing disk sends events without end, and changes no definition.
         if case .diskError = event { return }
         if case .diskPause = event { return }
         let now = clock.now()
@@ -102,7 +102,7 @@ final class PeerMonitor: Sendable {
             let live = former?.state == state ? former?.live : try? connection.text(of: uuid, .live)
             found[uuid] = live.map { Seen(texts: DomainTexts(state: state, live: $0), listedAt: begun) }
         }
-        // A persistent domain that has just ended answers with its stored definition, which may be stale.
+        // List again: a domain that has just ended answers with its stored definition, which may be stale.
         let active = Set(try connection.domains().map(\.uuid))
         shared.withLock { shared in
             let departures = shared.departures.filter { $0.value > begun || !active.contains($0.key) }

@@ -9,7 +9,7 @@ struct PlacedDisks {
     let uuid: String
     let all: [(disk: DomainDisk, name: String, path: String)]
     private let place: (DomainDisk) -> String?
-    /// With the network disks.
+    /// The names of all written disks, including network disks.
     private let writtenNames: Set<String>
     private let sharedData: [String]
 
@@ -67,7 +67,8 @@ struct PlacedDisks {
 
     /// Says, as a sentence about the host, which path does not lead to the disk of the VM's last run.
     ///
-    /// `--force` confirms a file, but no device: it may be meant for a hold, and the device may be anybody's.
+    /// `--force` confirms a file, but no device: the operator may only mean to end a hold, and the device may
+    /// belong to anybody.
     func mismatch(_ knowledge: DiskKnowledge, isForced: Bool = false) -> String? {
         guard let vm = knowledge.vms[uuid], let homes = vm.homes else { return nil }
         for (disk, name, path) in all where disk.use != .read && !vm.isHome && !isForced {
@@ -139,7 +140,7 @@ struct PlacedDisks {
                 let isOthers = knowledge.vms.values.contains {
                     $0.uuid != uuid && $0.trail?.left.contains { $0.disk == other } == true
                 }
-                // A guest decides what the header of a raw disk says.
+                // Ignore raw disks, because a guest can write any header into them.
                 return !isOld && !isOthers && !knowledge.isLeft(other, status)
                     && !knowledge.register.isRaw(other)
                     && !knowledge.pool.foreign.contains(other)

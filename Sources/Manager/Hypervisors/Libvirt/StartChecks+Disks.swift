@@ -39,7 +39,7 @@ extension StartChecks {
     func hold(_ knowledge: DiskKnowledge) -> Hold? {
         let placed = placed
         if let overlay = placed.overlay(knowledge) { return overlay }
-        // The search is slow, so it is not predicted for a VM whose start is about to make it.
+        // Skip the slow search in a forecast if the VM is wanted on; its start searches anyway.
         guard let unwatched = knowledge.pool.unwatched[domain.uuid],
             knowledge.overlays == nil || knowledge.vms[domain.uuid]?.isWantedOn != true
         else { return nil }

@@ -25,13 +25,13 @@ extension StartChecks {
         return needs + templates.map(HostNeed.path)
     }
 
-    /// The images themselves say what they build on, so these may be out of date.
+    /// The backing images that the definition lists; the list may be out of date, unlike the images' headers.
     var listedBases: [String] { domain.disks.flatMap { $0.chain.dropFirst() } }
 
     /// Why this host's emulator refuses the definition; nil if it does not.
     func emulatorRefusal(of definition: XMLTree) -> String? {
         do throws(LibvirtError) { try connection.validate(definition.withPartialCPUCheck) } catch {
-            // Other errors also occur for good definitions, because nothing is really set up.
+            // Trust only these errors; others occur for good definitions too, as nothing is really set up.
             let isSure =
                 error.kind == .definition || error.kind == .unsupported
                 || ["Unknown CPU model", "Cannot check QEMU binary"].contains {

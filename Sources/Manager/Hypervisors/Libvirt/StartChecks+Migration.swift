@@ -22,7 +22,7 @@ extension StartChecks {
     /// Why this host cannot migrate the domain's shared folders; nil if it can, or if there is none.
     var virtiofsObstacle: String? {
         let folders = domain.allDevices.filter { $0["driver"]?.attributes["type"] == "virtiofs" }
-        // libvirt judges a daemon that somebody else has started only during the migration.
+        // Skip a virtiofsd that somebody else has started; libvirt judges it only during the migration.
         guard let folder = folders.first(where: { $0["source"]?.attributes["socket"] == nil }) else {
             return nil
         }
@@ -44,7 +44,7 @@ extension StartChecks {
             var cpu = state.flatMap({ try? XMLTree(parsing: $0) })?["cpu"]
         else { return nil }
         if cpu.attributes["mode"] != "custom" {
-            // libvirt lists no features for host-passthrough and maximum. They are those of this host.
+            // Use this host's features, because libvirt lists none for host-passthrough and maximum.
             let modes = (try? XMLTree(parsing: connection.domainCapabilities()))?["cpu"]?.all("mode")
             guard let host = modes?.first(where: { $0.attributes["name"] == "host-model" }),
                 host["model"] != nil
@@ -59,7 +59,7 @@ extension StartChecks {
         }
         var chosen = XMLTree("cpu", cpu.attributes)
         chosen.children = ["model", "vendor", "feature"].flatMap(cpu.all)
-        // The check is wrong if it fails on the host that runs this processor.
+        // Report nothing if the check fails even on this host, which runs the processor.
         return refusal(ofProcessor: chosen.document) == nil ? chosen.document : nil
     }
 

@@ -10,7 +10,7 @@ extension StartChecks {
 
     /// Activates every layer of the domain's disks, or with `ifAbsent` only of those that are not there.
     func activateDisks(of name: String, ifAbsent: Bool = false) throws(HypervisorError) {
-        // A look at an ISO hangs with its server.
+        // Skip removable media unless they are devices: a look at an ISO hangs with its server.
         for disk in domain.disks where !disk.isRemovable || disk.path?.hasPrefix("/dev/") == true {
             guard let top = try? path(of: disk), !ifAbsent || DiskImages.isMissing(top) else { continue }
             do throws(DiskError) {
@@ -48,7 +48,7 @@ package enum DiskChain {
     {
         var chain = [ImageLayer(path: top, isQCOW2: isQCOW2)]
         while let layer = chain.last, chain.count < 200 {
-            // A header can be read only when its volume is current.
+            // Activate first, because a header can be read only when its volume is current.
             try DiskPlace.path(layer.path).backend(listAge: .zero).activate()
             guard let below = layer.below(formats: formats) else { break }
             chain.append(below)

@@ -16,7 +16,7 @@ struct StartChecks {
         var paths = domain.storages.filter { !listedBases.contains($0) }
         for disk in domain.disks where !disk.isOptional {
             do throws(LibvirtError) {
-                // Until a start, this host's device of a logical volume may show other data.
+                // Read a logical volume only if the VM runs here; before that, it may show other data.
                 if let path = try path(of: disk), disk.format == "qcow2",
                     runsHere || !StartChecks.isVolume(path)
                 {
@@ -92,10 +92,9 @@ struct StartChecks {
                 return element.attributes["type"] = "file"
             }
             guard let path = disk.path else { return }
-            // libvirt does not start while the overlay of a run that has crashed is there.
+            // Remove the overlay of a crashed run, or libvirt does not start the domain.
             if disk.tree["transient"] != nil { try? SmallFile.remove(path + DomainDisk.transientMark + name) }
-            // The chain may have changed since it was recorded. libvirt then reads it from the
-            // images.
+            // Drop a recorded chain that is out of date, so that libvirt reads it from the images.
             if disk.format == "qcow2", disk.images(at: path).map(\.path) != disk.chain {
                 element["backingStore"] = nil
             }
@@ -103,7 +102,7 @@ struct StartChecks {
         return tree.document
     }
 
-    /// libvirt names the file of UEFI variables after the domain, so a namesake can have the same one.
+    /// Finds another domain with the same firmware file, which happens as libvirt names it after the domain.
     private var firmwareRival: String? {
         guard !domain.firmware.isEmpty else { return nil }
         for uuid in (try? connection.allUUIDs()) ?? [] where uuid != domain.uuid {
@@ -119,7 +118,7 @@ struct StartChecks {
         guard let volume = disk.volume else { return disk.path }
         let path: String
         do throws(LibvirtError) { path = try connection.path(ofVolume: volume.name, in: volume.pool) } catch {
-            // libvirt lists only the active volumes of a group.
+            // Look in LVM itself, because libvirt lists only the active volumes of a group.
             guard let pool = connection.text(ofPool: volume.pool).flatMap({ try? XMLTree(parsing: $0) }),
                 pool.attributes["type"] == "logical", let group = pool["source"]?["name"]?.text,
                 StartChecks.isVolume("/dev/\(group)/\(volume.name)")

@@ -4,7 +4,7 @@ import PoolModel
 
 /// Tells a start that works from one that hangs.
 struct StartProgress {
-    /// What a start that takes long does.
+    /// What a slow start is doing.
     enum Work: String {
         case disks = "QEMU is reading or writing its files"
         case memory = "QEMU is getting its memory"
@@ -18,7 +18,7 @@ struct StartProgress {
     private let isOnNFS: Bool
     private var last: (at: MonotonicInstant, bytes: Int, pages: Int)
 
-    /// A healthy start is over by then.
+    /// A healthy start is over within this time.
     private static let usualTime = TimeSpan.seconds(5)
 
     /// Looks only at the mount table, so it does not block.
@@ -35,7 +35,7 @@ struct StartProgress {
 
     /// `process` finds the emulator.
     ///
-    /// Processor time does not count, because a hung one can spin.
+    /// Processor time does not count, because a hung emulator can spin.
     mutating func look(now: MonotonicInstant, process: () -> ProcessIdentity?) {
         guard now - begunAt > Self.usualTime, now - last.at >= .seconds(2) else { return }
         let folder = process().map { "/proc/\($0.pid)" }
@@ -50,7 +50,7 @@ struct StartProgress {
 
     /// Takes what the emulator has read and written, and how many pages it has.
     mutating func note(bytes: Int, pages: Int, now: MonotonicInstant) {
-        // Timers and the monitor move a few bytes in an emulator that does nothing.
+        // Ignore a few bytes, which timers and the monitor move even in an idle emulator.
         let (hasMoved, hasGrown) = (bytes - last.bytes >= 4096, pages > last.pages)
         if hasMoved || hasGrown {
             if last.pages > 0 { work = hasMoved ? .disks : .memory }

@@ -62,7 +62,7 @@ struct SuccessorSearch: Sendable {
                     finds.all.withLock { $0.overlays.append(other) }
                 } else if disk.kind == .regular, bases.isSubset(of: below),
                     DiskImages.virtualSize(of: other) == size,
-                    // A new disk for another VM has no data that a restart could lose.
+                    // Skip a blank file, such as another VM's new disk; it has no data to lose.
                     !DiskImages.isBlank(other, byteCount: status.byteCount)
                 {
                     finds.all.withLock { $0.copies.append(other) }
@@ -77,12 +77,12 @@ struct SuccessorSearch: Sendable {
             ? nil : .newerImage(disk: name, candidates: Array(copies.prefix(3)), sign: .copy)
     }
 
-    /// What was found counts even if the search then hangs.
+    /// The findings so far, which count even if the search then hangs.
     private final class Finds: Sendable {
         let all = Mutex<(overlays: [String], copies: [String])>(([], []))
     }
 
-    /// What the headers say, down to a raw disk.
+    /// The backing files that the headers name, down to a raw disk.
     ///
     /// No program gets to read a file whose format nobody has stated.
     private func bases(of path: String) -> Set<DiskFile.Key> {
@@ -98,7 +98,7 @@ struct SuccessorSearch: Sendable {
 
     private func isKnown(_ path: String, _ status: FileStatus) -> Bool {
         if foreign.contains(path) || isLeft(path, status) { return true }
-        // Two mounts of one share have different device numbers.
+        // Also match by inode and name, because two mounts of one share have different device numbers.
         let name = path.dropFirst(DiskImages.folder(of: path).count)
         return known.contains {
             $0.key == DiskFile.Key(status) || $0.key.inode == status.inode && $0.path.hasSuffix(name)

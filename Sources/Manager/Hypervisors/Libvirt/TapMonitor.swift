@@ -4,18 +4,18 @@ import PoolModel
 
 /// Finds the tap devices of guests that have lost their bridge, and attaches them again.
 ///
-/// `ifreload -a`, `nmcli con up` and a restart of networking do that to them, and libvirt does not notice.
+/// `ifreload -a`, `nmcli con up` and a restart of networking detach the taps, and libvirt does not notice.
 struct TapMonitor: Sendable {
     struct Tap: Sendable {
         let name: String
         let bridge: String
-        /// A port with a VLAN or another setting would be on the wrong network without it.
+        /// The tap has no VLAN or other port setting, without which it would end up on the wrong network.
         let isPlain: Bool
     }
 
     /// By UUID.
     private var taps: [String: (state: String, all: [Tap])] = [:]
-    /// A tap counts as lost at the second look, because libvirt may be moving it.
+    /// Taps seen once without a bridge; only a second look counts, because libvirt may be moving them.
     private var suspects: Set<String> = []
 
     /// Returns, by UUID, a tap that stays without its bridge.

@@ -56,10 +56,10 @@ final class TrialRunner: Sendable {
     private static let identityWait = TimeSpan.seconds(8)
     private static let fileName = "trials.json"
     private static let softwareInterval = TimeSpan.seconds(60)
-    /// Each change of a report wakes every manager of the pool.
+    /// How long results are batched, because each change of a report wakes every manager of the pool.
     private static let batchInterval = TimeSpan.seconds(600)
 
-    /// QEMU's user reaches this place, and libvirt's security drivers permit it.
+    /// The stand-in's folder, in a place that QEMU's user reaches and libvirt's security drivers permit.
     private var folder: String { "/var/lib/libvirt/qemu/\(StandIn.name)-\(uuid.suffix(12))" }
 
     init(_ address: LibvirtAddress, monitor: LibvirtMonitor, inspector: Inspector, directory: String)
@@ -125,7 +125,7 @@ final class TrialRunner: Sendable {
                 memoryMiB: domain.memoryMiB + domain.overheadMiB
             )
         }
-        // A distribution's update often keeps the version.
+        // Also use the files' times, because a distribution's update often keeps the version.
         let times = Set(shapes.values.flatMap(\.software)).reduce(into: [String: Int64]()) {
             $0[$1] = try? FileStatus.of($1).modified
         }
@@ -138,7 +138,7 @@ final class TrialRunner: Sendable {
         shared.withLock { shared in
             let before = shared.schedule.current
             shared.schedule.follow(fingerprints, now: now)
-            // A VM that runs here refutes its trial.
+            // Forget the failed trial of a VM that runs here.
             for uuid in running where before[uuid]?.error != nil { shared.schedule.entries[uuid] = nil }
             shared.sizes = sizes
             if shared.schedule.current != before || now - shared.publishedAt >= TrialRunner.batchInterval {
@@ -185,7 +185,7 @@ final class TrialRunner: Sendable {
         try? WholeFile.write([Array(data)], as: TrialRunner.fileName, in: directory)
     }
 
-    /// A stand-in has scratch disks, so it cannot show that a path leads to another LUN.
+    /// Checks the VM's real disks, because a stand-in's scratch disks cannot show a path to the wrong LUN.
     private func compareDisks(of domain: DomainXML) -> TrialOutcome {
         let deadline = clock.now() + TrialRunner.identityWait
         while true {
@@ -212,14 +212,14 @@ final class TrialRunner: Sendable {
         }
         let first = start(standIn.tree, of: standIn, connection)
         guard first.result == .failed else { return first }
-        // A failure rules this host out. So it counts only if a bare domain starts, and it then repeats.
+        // A failure rules this host out, so it counts only if a bare domain starts and the failure repeats.
         let control = start(standIn.control, of: standIn, connection)
         guard control.result == .proved else { return TrialOutcome(.notTried, control.text) }
         connection.removeStandIn()
         return start(standIn.tree, of: standIn, connection)
     }
 
-    /// The emulator can use them whatever this process's umask is, also if libvirt changes no owners.
+    /// Makes scratch disks that the emulator can use, whatever the umask, even if libvirt changes no owners.
     private func makeDisks(_ names: [String], for account: Account) throws {
         try Folder.make(folder)
         try FileManager.default.setAttributes([.posixPermissions: 0o711], ofItemAtPath: folder)

@@ -57,7 +57,9 @@ struct TrialSchedule {
     /// The results that still count.
     var current: [String: Entry] { entries.filter { subjects[$0.key]?.fingerprint == $0.value.fingerprint } }
 
-    /// Failed ones come first, because they keep VMs off this host; a proof is renewed after a day.
+    /// The VMs to try; failed trials come first, as they keep VMs off this host.
+    ///
+    /// A successful trial is repeated after a day.
     func due(after delay: TimeSpan, now: MonotonicInstant, wallSeconds: Int64) -> [String] {
         let current = current
         return subjects.filter { uuid, subject in

@@ -2,7 +2,7 @@ import LinuxPlatform
 
 /// Finds the guests' networks that had a cable on this host, and have lost it.
 struct Uplinks: Sendable {
-    /// The kernel does not count the carrier of every kind of port, and forgets a port that has vanished.
+    /// Networks seen with a cable; the kernel keeps no carrier count for some ports, or for vanished ports.
     private var seenWithCable: Set<String> = []
 
     /// `networks` has the interfaces below each network; one port with a carrier is enough.

@@ -67,7 +67,7 @@ extension LibvirtConnection {
             : virSecretLookupByUUIDString(connection, name)
         guard let secret = unsafe found else { throw LibvirtError.last("look up a secret") }
         defer { unsafe virSecretFree(secret) }
-        // libvirt would log each refusal to read it.
+        // Do not try to read a private secret, because libvirt would log each refusal.
         let text = unsafe LibvirtConnection.take(virSecretGetXMLDesc(secret, 0))
         guard text?.contains("private='yes'") != true else { return nil }
         var count = 0

@@ -29,7 +29,7 @@ extension LibvirtConnection {
         unsafe uuid(of: domain)?.hasPrefix(StandIn.uuidPrefix) == true
     }
 
-    /// Without the machine types; nil if libvirt does not say.
+    /// The versions, without the machine types; nil if libvirt does not say.
     ///
     /// The corresponding C functions are `virConnectGetLibVersion` and `virConnectGetVersion`.
     func versions() -> HypervisorVersions? {

@@ -14,8 +14,8 @@ import Synchronization
     private let main: OpaquePointer
     /// The addresses of the sockets that no call uses.
     ///
-    /// Calls do not share one: libvirt 9.0's client library has crashed on that, and libvirtd serves only
-    /// five calls of a socket at a time.
+    /// Calls do not share a socket: libvirt 9.0's client library has crashed on that, and libvirtd serves
+    /// only five calls of a socket at a time.
     private let idle: Mutex<[UInt]>
     private static let idleLimit = 3
 
@@ -38,12 +38,12 @@ import Synchronization
         guard let connection = unsafe virConnectOpen(uri) else {
             throw LibvirtError.last("connect to \(uri)")
         }
-        // Not every driver has keepalive: the test driver is not a daemon, and cannot hang.
+        // Ignore a failure: the test driver has no keepalive, but it is no daemon and cannot hang.
         _ = unsafe virConnectSetKeepAlive(connection, keepaliveInterval, keepaliveCount)
         return unsafe connection
     }
 
-    /// A socket for one call; once the first has broken, it is that one, so that the call fails.
+    /// A socket for one call; if the main socket has broken, that is returned, so that the call fails.
     func borrow() -> OpaquePointer {
         while isAlive {
             let address = idle.withLock { $0.popLast() }
@@ -306,7 +306,7 @@ import Synchronization
             throw LibvirtError.last("look up \(uuid)")
         }
         let outcome = unsafe body(domain)
-        // The error is the thread's last: it is read before the next call.
+        // Read the error now, because the thread's next call replaces it.
         let error = outcome < 0 ? LibvirtError.last(attempt) : nil
         unsafe virDomainFree(domain)
         if let error { throw error }

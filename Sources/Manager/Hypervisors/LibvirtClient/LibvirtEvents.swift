@@ -65,7 +65,7 @@ final class DomainListener: Sendable {
             listener.changed(.hint(uuid: uuid, .failed))
         case Int(HF_LIBVIRT_POWER_BUTTON): listener.changed(.hint(uuid: uuid, .switchedOff))
         case Int(HF_LIBVIRT_WATCHDOG): listener.changed(.hint(uuid: uuid, .watchdog))
-        // 'virsh reboot' presses the power button too.
+        // Withdraw the hint at a reset, because 'virsh reboot' presses the power button too.
         case Int(HF_LIBVIRT_RESET): listener.changed(.hint(uuid: uuid, nil))
         default: listener.changed(.changed(uuid: uuid))
         }
