@@ -47,7 +47,7 @@ package struct FailoverPlanner {
         return plan
     }
 
-    /// Bars the places that other VMs are only about to leave, because their migrations can fail.
+    /// Bars hosts where a rule conflicts with a VM that is only about to leave; its migration can fail.
     private func barringSources(_ vm: PlannerVM, among vms: [PlannerVM]) -> PlannerVM {
         guard rules.names(vm.name) else { return vm }
         var vm = vm
