@@ -31,7 +31,7 @@ package struct VMEntry: Hashable, Sendable {
     /// Nil unless the VM's last run has ended with a death of its host that nothing explains.
     package var suspicion: Suspicion?
     // What later versions added is optional, so that a record without it can be read.
-    /// What it needs of a host besides memory; nil only in the item of its state, which is stored apart.
+    /// What the VM needs of a host besides memory; nil only in its state item, as needs are stored apart.
     @Boxed package var needs: GuestNeeds?
     /// A pending migration request.
     package var moveTo: MoveRequest?

@@ -31,7 +31,7 @@ package struct IncidentLog: Sendable {
     static let closedLimit = 16
     /// How long the last message of an incident is retried.
     static let closedMemory = TimeSpan.seconds(86_400)
-    /// How long an inherited incident stays open; a new manager needs 30 s to see that a VM is still down.
+    /// How long an inherited incident stays open at least; a new manager needs 30 s to see a VM still down.
     static let takeoverTimeout = TimeSpan.seconds(45)
 
     /// `inherited` is the mark that the previous manager of this host left.
