@@ -42,7 +42,7 @@ package struct LinuxHost: HostPort {
     package func showLife() { watchdog.feed(now: now()) }
 
     package func shutDown(reboots: Bool) -> String? {
-        // In a namespace without its own systemd, systemctl could reach that of the machine around it.
+        // Check PID 1: in a namespace without its own systemd, systemctl could reach the outer machine.
         guard SmallFile.firstLine(of: "/proc/1/comm") == "systemd" else {
             return "systemd does not run it; do that yourself"
         }

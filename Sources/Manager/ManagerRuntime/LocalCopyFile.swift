@@ -62,7 +62,7 @@ package final class LocalCopyFile: LocalCopyPort, Sendable {
         for (index, line) in lines.enumerated().dropFirst() {
             var next: Content
             do { next = try Content(jsonBytes: Array(line)) } catch  where index == lines.count - 1 {
-                // The power failed while it was written.
+                // Stop at a torn line: the power failed while it was written.
                 break
             }
             let changes = ItemChanges(next.changes ?? [:], coding: LibraryCoding())
@@ -85,7 +85,7 @@ package final class LocalCopyFile: LocalCopyPort, Sendable {
         let line = try [0x0A] + content.jsonBytes()
         let file = try Descriptor.open(path, [.write, .append, .synced])
         try SmallFile.writeAll(line, to: file.number, path: path)
-        // Each line also takes time at the next start.
+        // Charge a minimum for each line, because even a short line takes time at the next start.
         return (copy.record, former.roomBytes - max(line.count, copy.record.vms.count * 4))
     }
 

@@ -37,7 +37,7 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
     private static let answerLimit = 256
     /// The maximum number of requests that wait for the loop to take them.
     static let inboxLimit = 256
-    /// Callers share an audit that is younger and still runs, so the read-only group cannot pile them up.
+    /// Callers share a running audit up to this age, so that the read-only group cannot pile audits up.
     private static let sharing = TimeSpan.seconds(10)
 
     /// Creates the state for `host`; `waker` wakes the manager's loop.

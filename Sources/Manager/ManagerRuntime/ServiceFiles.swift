@@ -8,7 +8,7 @@ package final class ServiceFiles: Sendable {
     private let trust: OwnFile
     /// The file is in the run directory, where a hanging disk cannot block it.
     private let incident: OwnFile
-    /// A worker and the control socket both write it.
+    /// Locked, because a worker and the control socket both write this file.
     private let rearming: Mutex<OwnFile>
 
     package init(stateDirectory: String, runDirectory: String) {

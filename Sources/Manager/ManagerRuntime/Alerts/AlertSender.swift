@@ -9,8 +9,8 @@ import Synchronization
 
 /// Brings incidents to the receivers.
 ///
-/// Each receiver has its own thread, so a hanging one delays neither another nor the caller. No lock is held
-/// during a transfer.
+/// Each receiver has its own thread, so a hanging receiver delays neither the others nor the caller. No lock
+/// is held during a transfer.
 package final class AlertSender: Sendable {
     private struct Route {
         var receiver: ReceiverSettings
@@ -26,7 +26,8 @@ package final class AlertSender: Sendable {
         var incidents: [Incident] = []
         var isSender = false
 
-        /// Only the master knows whether an open incident is still open.
+        /// The incidents that this host may send; only the master knows whether an open incident is still
+        /// open.
         var sendable: [Incident] { incidents.filter { isSender || $0.state != .open } }
     }
     private enum Job {

@@ -58,7 +58,7 @@ struct CurlTransfer {
             let said = lines.first { $0.hasPrefix("curl: ") }.map { String($0.prefix(300)) }
             throw DeliveryError(said ?? "curl did not finish within \(CurlTransfer.limitSeconds) s")
         }
-        // For curl, a redirection or a refusal is a complete HTTP transfer.
+        // Check the status, because curl counts a redirection or a refusal as a success.
         guard let status = lines.last, status.hasPrefix("2") else {
             throw DeliveryError("the server answered with status \(lines.last ?? "none")")
         }

@@ -50,7 +50,7 @@ struct IncidentText {
                 end ?? "\(problem.level.rawValue), since \(IncidentText.time(problem.sinceWallSeconds))"
             lines += ["", "* \(problem.title) (\(state))", "  \(problem.sentence)"]
             if end == nil, !problem.remedy.isEmpty { lines.append("  What to do: \(problem.remedy)") }
-            // A phone cannot open a file of this host.
+            // Leave out a `file:` link, which a reader on a phone cannot open.
             if end == nil, !settings.runbookURL.hasPrefix("file:") {
                 lines.append("  More: \(runbook(problem))")
             }

@@ -11,7 +11,7 @@ extension IncidentText {
         let root = "<\(IncidentText.atom(incident.id))@holdfast.invalid>"
         let own =
             "<\(IncidentText.atom("\(incident.id)-\(host)-\(incident.revision)-\(wallSeconds)"))@holdfast.invalid>"
-        // A mailbox may drop a second mail with the same id, and the last one must arrive.
+        // Never give the closing mail the root id: a mailbox may drop a second mail with the same id.
         let isRoot = isFirst && incident.state == .open
         var headers = [
             "From: Holdfast <\(receiver.from)>", "To: \(receiver.to.joined(separator: ",\r\n "))",

@@ -48,7 +48,7 @@ package enum ManagerRouter {
             try reports(shared).ledger(command)
         }
         router.on(SequenceCommand.self) { _, _ throws(AdminFailure) in
-            // The local copy of a host that has just booted is from before its reboot.
+            // Wait for a reading: the local copy of a host that has just booted is from before its reboot.
             guard shared.view.readAt != nil else { throw notOpen(shared.view) }
             return .init(try reports(shared).sequence)
         }
@@ -115,7 +115,7 @@ package enum ManagerRouter {
     ) throws(AdminFailure) -> RequestStatus {
         let view = shared.view
         guard view.core != nil else { throw notOpen(view) }
-        // The loop must hear of a shutdown, although no master answers.
+        // Let a shutdown through: the loop must hear of it, although no master answers.
         let isShutdown = (kind as? MaintenanceRequest)?.endingBoot != nil
         guard kind.addressee != .master || view.liveset?.poolState != .disabled || isShutdown else {
             throw AdminFailure(.wrongPhase, RequestRules.whileDisabled)

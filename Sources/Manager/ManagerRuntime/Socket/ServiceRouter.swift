@@ -22,7 +22,7 @@ extension ManagerRouter {
                 wallSeconds: WallClock.secondsSince1970 + Int64(seconds),
                 by: command.by ?? "user \(peer.userID)"
             )
-            // The caller disables the pool next, so the plan must survive a reboot by then.
+            // Save the plan before answering: the caller disables the pool next, and a reboot may follow.
             do throws(OwnFileError) { try files.write(.rearming(plan)) } catch {
                 throw AdminFailure(.failed, "the plan cannot be saved: \(error)")
             }

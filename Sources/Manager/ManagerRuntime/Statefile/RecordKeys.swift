@@ -14,7 +14,7 @@ package struct RecordKeys: Sendable {
         self.refresh = refresh
     }
 
-    /// A `KeyedDigest`; it is too short to pass for the code of a message.
+    /// A `KeyedDigest`; it is too short to pass for a message's authentication code.
     package func digest(of bytes: [UInt8]) -> String {
         var authenticator = HMACAuthenticator(current: live.value.current)
         return [([], 4), (bytes, 8)].map { (bytes: [UInt8], count: Int) in

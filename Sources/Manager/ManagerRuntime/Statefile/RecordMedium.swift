@@ -58,7 +58,7 @@ package final class RecordMedium {
         let sequence = try areas.write(payload)
         _ = keys.refresh()
         guard keys.live.news(since: &seenKeys) != nil else { return sequence }
-        // The write may have been too late for its key ([CONF-4]).
+        // Write again, because the key changed meanwhile and the write may have used the old key ([CONF-4]).
         return try write(payload)
     }
 }

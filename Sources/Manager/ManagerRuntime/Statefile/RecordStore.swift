@@ -131,7 +131,7 @@ package final class RecordStore: RecordPort, Sendable {
         return nil
     }
 
-    /// Carries out what waits: a write first, so that a reading after it shows it.
+    /// Carries out the waiting jobs, the write first, so that the reading shows what was written.
     private func work(_ medium: RecordMedium) {
         while true {
             let (write, reading) = jobs.withLock { jobs in
