@@ -4,8 +4,8 @@ import StatefileLayout
 /// Items as a series of batches, in which the newest text of each key counts.
 ///
 /// Changes gather in the tail, which stands in the head. A full tail becomes a segment. Small segments, and
-/// those with many outdated items, are merged into it then. So the old, large segments are the snapshot, and
-/// it is renewed a part at a time.
+/// those with many outdated items, are then merged into the new segment. So the old, large segments are the
+/// snapshot, and it is renewed a part at a time.
 struct ItemLog {
     struct Segment {
         let place: RecordHead.Segment
@@ -24,7 +24,7 @@ struct ItemLog {
         _ coding: any RecordCoding,
         read: (RecordHead.Segment) throws(RecordError) -> [UInt8]
     ) throws(RecordError) {
-        // All are read before any is decoded, because their owner may soon use the pages again.
+        // Read all segments before decoding any, because their owner may soon reuse the pages.
         var fresh: [UInt128: [UInt8]] = [:]
         for place in listed.segments where known.batch(place.digest) == nil {
             fresh[place.digest] = try read(place)

@@ -39,11 +39,11 @@ extension RecordAreas where Authenticator: ~Copyable {
 
     /// Writes the present content again in fewer pages; false if that is impossible.
     private func makeRoom() throws(RecordError) -> Bool {
-        // Rewriting would take back a head that may still land.
+        // Do not rewrite while a head may still land; that would take the head back.
         guard pinnedPages.isEmpty, var present = areas[own].payload, areas[own].head != nil
         else { return false }
         present.master = ownRecord.record
-        // A host that was away for long may share little with the newest record. Nobody needs its own then.
+        // If another area has a newer record, this host's old record can be dropped to make room.
         let isOutdated = areas.contains { $0.loggedVersion ?? .zero > present.master?.version ?? .zero }
         repeat {
             do throws(RecordError) {
@@ -60,7 +60,7 @@ extension RecordAreas where Authenticator: ~Copyable {
 
     private func attempt(_ payload: RecordPayload, cleansAll: Bool = false) throws(RecordError) {
         var taken = mutation.unsettledPagesReused ? [] : device.unsettledPlaces()
-        // A failed write may have landed, and the storage may have gone back to a snapshot.
+        // Read first: a failed write may have landed, or the storage may have gone back to a snapshot.
         try readArea(own)
         if taken.isEmpty { pinnedPages = [] }
         var area = areas[own]

@@ -28,7 +28,8 @@ package final class RecordAreas<Authenticator: MessageAuthenticator & ~Copyable>
     /// How often an area that changes while it is read is read again before that counts as a failure.
     private static var readingLimit: Int { 16 }
 
-    /// Sequences begin at one that `wallSeconds` gives, so that they also grow if the area has lost writes.
+    /// The first sequence is derived from `wallSeconds`, so that sequences also grow if the area has lost
+    /// writes.
     package init(
         codec: StatefileCodec,
         own: Int,
@@ -74,7 +75,7 @@ package final class RecordAreas<Authenticator: MessageAuthenticator & ~Copyable>
             guard let newest = versions.compactMap(\.self).max(), record(newest) == nil,
                 let row = versions.firstIndex(of: newest)
             else { return }
-            // The area that gave the last record is the master's, and shares most segments with it.
+            // Prefer the area that gave the last record: it is the master's, and most segments are known.
             if let source = adopted?.row, versions[source] == newest || !hasAskedSource {
                 hasAskedSource = true
                 try readArea(source, recordFrom: newest)
@@ -101,8 +102,8 @@ package final class RecordAreas<Authenticator: MessageAuthenticator & ~Copyable>
     /// Reads one area until it is whole or two readings agree; and its record, from `version` on.
     ///
     /// The owner may be writing a torn copy right now. The other copies may then have been read too early to
-    /// include the newest one. It may also have used the pages of a head again, after a newer one. Two equal
-    /// readings show that neither is the case.
+    /// include the newest. The owner may also have reused an old head's pages after writing a newer head. Two
+    /// equal readings show that neither is the case.
     func readArea(_ row: Int, recordFrom version: RecordVersion? = nil) throws(RecordError) {
         var former: [AreaState.Copy]?
         for _ in 0..<Self.readingLimit {

@@ -1,6 +1,6 @@
 import ManagerCore
 
-/// A pool record together with the logs that hold it, so that the next one can be had from what differs.
+/// A pool record together with the logs that hold it, so that the next record can be built from the changes.
 struct StoredRecord {
     private(set) var record: PoolRecord?
     /// The VMs' state, and their definitions.
