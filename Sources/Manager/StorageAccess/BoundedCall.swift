@@ -2,7 +2,7 @@ import LinuxPlatform
 package import PoolModel
 import Synchronization
 
-/// Calls something that a dead file server can hang for ever, and waits for it only so long.
+/// Calls something that a dead file server can hang for ever, and waits for it only for a limited time.
 package enum BoundedCall {
     private final class Box<Value: Sendable>: Sendable {
         let value = Mutex<Value?>(nil)

@@ -21,7 +21,7 @@ package protocol DiskBackend: Sendable {
     /// Whether the disk can be opened only on the host that is about to run its VM.
     var isExclusive: Bool { get }
 
-    /// What makes a failover unsafe there; nil if nothing is known.
+    /// What makes a failover unsafe on this storage; nil if nothing is known.
     var condition: Condition.Code? { get }
     /// When a write fails while the storage is away; nil if it waits for ever, or nothing limits it here.
     var writeLimit: WriteLimit? { get }
@@ -164,7 +164,7 @@ package final class StorageProbe: Sendable {
         return all
     }
 
-    /// Behind a loopback address, each host has a server of its own.
+    /// Marks the names that lead to this host, except loopback addresses, which differ on each host.
     private static func resolve(_ names: [String]) -> [StorageServerName] {
         names.map { name in
             let isLoopback = name.hasPrefix("127.") || ["::1", "localhost"].contains(name)
@@ -172,7 +172,7 @@ package final class StorageProbe: Sendable {
         }
     }
 
-    /// The files of one mount hang together.
+    /// Gives the files of one mount the same lane, because they hang together.
     ///
     /// Each device and each list of servers has its own lane.
     private static func lanes(of places: Set<String>) -> [String: String] {

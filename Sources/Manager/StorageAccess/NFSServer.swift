@@ -53,7 +53,7 @@ package struct NFSServer: Sendable {
             name: name,
             nonce: UInt32(truncatingIfNeeded: KernelRandom.bits64())
         )
-        // A datagram can be lost, and statd ignores repeats.
+        // Send three times: a datagram can be lost, and statd ignores repeats.
         for _ in 0..<3 {
             do throws(SystemError) { try statd.send(notice, as: from) } catch {
                 throw FencingError("\(error)")

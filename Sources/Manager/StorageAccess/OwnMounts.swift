@@ -69,7 +69,7 @@ package enum OwnMounts {
         return leases
     }
 
-    /// The kernel writes a space, a tab, a newline and a backslash as three octal digits.
+    /// Decodes the three octal digits that the kernel writes for a space, tab, newline or backslash.
     private static func unescaped(_ word: Substring) -> String {
         let parts = word.split(separator: "\\", omittingEmptySubsequences: false)
         return parts.dropFirst().reduce(String(parts[0])) { text, part in

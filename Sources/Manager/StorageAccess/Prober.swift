@@ -29,9 +29,9 @@ package final class Prober<Subject: Hashable & Sendable, Finding: Sendable>: Sen
     private let linger: TimeSpan
     private let clock = BootClock()
 
-    /// `name` is that of the threads.
+    /// `name` names the threads.
     ///
-    /// One waits for its next batch if that is due within `linger`.
+    /// A thread waits for its next batch if that is due within `linger`.
     package init(
         name: String,
         batchLimit: Int = .max,

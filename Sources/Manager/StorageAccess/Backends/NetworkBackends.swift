@@ -19,7 +19,7 @@ struct NetworkBackend: DiskBackend {
 struct RBDBackend: DiskBackend {
     let monitors: [DiskPlace.Server]
 
-    /// An OSD on this host orders a write before any later access to its object, or discards it.
+    /// Passes the gate: even an OSD on this host orders a write before later accesses, or discards it.
     var passage: GatePassage { .passes }
 
     var servers: [String] { [] }

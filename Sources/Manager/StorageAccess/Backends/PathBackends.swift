@@ -33,7 +33,8 @@ extension PathBackend {
         if case .network(let servers) = BlockStack().writePath(of: path) { servers } else { [] }
     }
 
-    /// Errors that say nothing about the storage, such as a missing permission, do not count.
+    /// Reads the first block, ignoring errors that say nothing about the storage, such as a missing
+    /// permission.
     fileprivate func readFirstBlock() -> DiskFault? {
         guard DiskImages.untriedType(of: path) == nil else { return nil }
         do throws(SystemError) {
@@ -59,7 +60,7 @@ struct LVMBackend: PathBackend {
     /// Nil unless `path` is a logical volume.
     init?(path: String, listAge: TimeSpan) throws(DiskError) {
         (self.path, self.listAge) = (path, listAge)
-        // The probe of an active volume must not depend on `lvs`, which any disk of the host can hang.
+        // Do not run `lvs` for an active volume, because any disk of the host can hang it.
         if !LogicalVolume.isActive(at: path), try volume() == nil { return nil }
     }
 

@@ -29,7 +29,7 @@ struct DeviceIdentity {
     private func whole(_ folder: String) -> String? {
         if let uuid = line(folder + "/dm/uuid") { return mapped(uuid[...]) }
         if let path = SmallFile.firstLine(of: folder + "/loop/backing_file") {
-            // The path leads nowhere if the file was deleted, or lies in another mount namespace.
+            // Ask the loop device if the file was deleted, or lies in another mount namespace.
             let inode = (try? FileStatus.of(path))?.inode ?? loopInode(folder)
             return inode.map { "inode \($0) at \(line(folder + "/loop/offset") ?? "0")" }
         }
@@ -40,7 +40,7 @@ struct DeviceIdentity {
         return ["wwid", "device/wwid", "md/uuid", "serial"].lazy.compactMap { line(folder + "/" + $0) }.first
     }
 
-    /// A multipath device is the LUN of its paths, whose kind of WWID it writes as one digit.
+    /// The id of a mapped device; for multipath it is the LUN's WWID, whose kind the UUID has as one digit.
     private func mapped(_ uuid: Substring) -> String {
         let parts = uuid.split(separator: "-", maxSplits: 1)
         guard parts.count == 2 else { return String(uuid) }
@@ -50,7 +50,7 @@ struct DeviceIdentity {
         return kind.map { $0 + parts[1].dropFirst() } ?? String(parts[1])
     }
 
-    /// With `_` for blanks, as multipath writes them; nil if the file is empty.
+    /// The file's first line, with `_` for blanks, as multipath writes them; nil if the file is empty.
     private func line(_ path: String) -> String? {
         let words = SmallFile.firstLine(of: path)?.split(whereSeparator: \.isWhitespace) ?? []
         return words.isEmpty ? nil : words.joined(separator: "_")

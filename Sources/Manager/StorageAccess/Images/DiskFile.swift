@@ -42,7 +42,7 @@ package struct DiskFile: Hashable, Sendable {
     package var localPath: String?
     package let key: Key
     package let use: GuestNeeds.DiskUse
-    /// A guest decides what its header says.
+    /// The image is raw, so its header is whatever the guest has written.
     package var isRaw = false
 
     package var path: String { localPath ?? name }
@@ -87,7 +87,7 @@ package struct DiskFile: Hashable, Sendable {
         guard status.kind == .regular || status.kind == .directory,
             let mount = DiskImages.mount(of: path, status)
         else { return nil }
-        // Servers that were set up alike can have equal device and inode numbers.
+        // Add the birth time: hosts that were set up alike can have equal device and inode numbers.
         let device = "\(status.filesystem.major):\(status.filesystem.minor) \(FileStatus.birthTime(of: path))"
         return DiskHomes.File(inode: status.inode, localDevice: mount.isLocal ? device : nil)
     }

@@ -71,7 +71,7 @@ package enum DiskImages {
 
     private static func number(_ bytes: ArraySlice<UInt8>) -> Int { bytes.reduce(0) { $0 << 8 | Int($1) } }
 
-    /// An NFS client asks the server again when a file is opened.
+    /// The file's current status, got by opening it, which makes an NFS client ask the server again.
     package static func freshStatus(of path: String) -> FileStatus? {
         guard untriedType(of: path) == nil,
             let status = try? Descriptor.open(path, [.read, .nonblocking]).status()
@@ -102,7 +102,7 @@ package enum DiskImages {
         }
         guard let table = try? MountTable() else { return nil }
         lastTable.withLock { $0 = (table, now) }
-        // A subvolume of btrfs has device numbers that no mount has.
+        // Fall back on the path, because a subvolume of btrfs has device numbers that no mount has.
         return table.mounts.last { $0.device == status.filesystem } ?? table.mount(holding: resolved(path))
     }
 
@@ -127,7 +127,7 @@ package enum DiskImages {
     /// The files in the folder of `path`, or the volumes of its group.
     package static func neighbours(of path: String) -> [String] {
         let folder = folder(of: path)
-        // These folders hold all devices of the host, and reading one of them may hang.
+        // Skip the folders that hold all devices of the host, because reading a device may hang.
         guard folder != "/dev", !folder.hasPrefix("/dev/disk/") else { return [] }
         let group = folder == "/dev/mapper" ? path.dropFirst(folder.count + 1).prefix { $0 != "-" } : ""
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []

@@ -102,13 +102,13 @@ extension ImageLayer {
         throws
     {
         if !isDevice { _ = try Descriptor.open(target, [.write, .create]) }
-        // Cached writes could pile up in front of those to a statefile on the same server.
+        // Write through, or cached writes could delay the writes to a statefile on the same server.
         let options =
             ["-p", "-t", "writethrough"] + (bandwidthMiB.map { ["-r", "\($0)M"] } ?? [])
             + formats(toRaw: isDevice) + (isDevice ? ["-n"] : [])
         var percent = 0
         let run = try ProgramRun(
-            // A copy that outlived the manager would keep the disk locked.
+            // Kill the copy when the manager dies, or it would keep the disk locked.
             "/usr/bin/setpriv",
             ["--pdeathsig=KILL", ImageLayer.program, "convert"] + options + ["--", path, target],
             deadline: .distantFuture,

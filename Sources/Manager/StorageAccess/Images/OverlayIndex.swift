@@ -21,7 +21,7 @@ package final class OverlayIndex: Sendable {
 
     /// The files beside `path` that were overlays of it a short while ago.
     package func candidates(beside path: String) -> [String] {
-        // The volumes of all groups lie in this one folder.
+        // Do not cache /dev/mapper, because the volumes of all groups share that folder.
         guard !path.hasPrefix("/dev/mapper/") else { return DiskImages.neighbours(of: path) }
         let (folder, begun) = (DiskImages.folder(of: path), BootClock().now())
         guard let time = try? FileStatus.of(folder).modified, let base = try? FileStatus.of(path) else {

@@ -9,7 +9,7 @@ package enum DRBD {
     private static let prefix = "/dev/drbd"
     private static let status = "/proc/drbd"
 
-    /// The device for a random number; it is far from those that people choose.
+    /// The device path for a random number, far above the numbers that people choose.
     package static func path(drawn number: Int) -> String { "\(prefix)\(100_000 + number % 900_000)" }
 
     static func minor(of path: String) -> Int? {
@@ -53,7 +53,8 @@ package enum DRBD {
     static func require() throws(ToolFailure) {
         guard SmallFile.exists(setup) else { throw ToolFailure("drbd-utils is not installed") }
         guard SmallFile.exists("/sbin/lvm") else { throw ToolFailure("lvm2 is not installed") }
-        // The manager's unit may not load modules. Elsewhere, systemctl could reach the machine around us.
+        // Have systemd load the module, as the manager's unit must not. Check PID 1 first, or systemctl could
+        // reach the machine outside this namespace.
         if !SmallFile.exists(status), SmallFile.firstLine(of: "/proc/1/comm") == "systemd" {
             _ = try? ProgramRun.tool("/bin/systemctl", ["start", "modprobe@drbd.service"])
         }
@@ -90,7 +91,7 @@ extension MirrorDevice {
         (isPrimary, isPeerPrimary) = (words[2].hasPrefix("ro:Primary"), words[2].hasSuffix("/Primary"))
         link = words[1] == "cs:StandAlone" ? .off : words[2].hasSuffix("/Unknown") ? .connecting : .connected
         isFrozen = isPrimary && words.last?.first == "s"
-        // Any other protocol acknowledges a write before the peer has it.
+        // Count the peer as outdated unless the protocol is C; others acknowledge before the peer writes.
         if link == .connected, words[4] != "C" { peerDisk = .outdated }
     }
 }

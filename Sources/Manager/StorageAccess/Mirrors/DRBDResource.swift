@@ -3,7 +3,8 @@ package import ManagerAPI
 
 /// This host's side of one mirror: a volume for the data, one for DRBD's metadata, and the device over them.
 ///
-/// With metadata inside the data's volume, a crash while that grows would lose it. Actions may block.
+/// With metadata inside the data's volume, a crash while the volume grows would lose the metadata. Actions
+/// may block.
 package struct DRBDResource: Sendable {
     /// How the two sides find and recognise each other.
     package struct Ends: Sendable {
@@ -22,7 +23,7 @@ package struct DRBDResource: Sendable {
     private var volume: String { "/dev/\(mirror.layout.volumeGroup)/\(name)" }
 
     private static let fencing = "--fencing=resource-and-stonith"
-    /// DRBD's defaults slow a resync to 250 KiB a second while the guest works.
+    /// The disk options; they raise the resync rate, which DRBD's defaults cut to 250 KiB/s under load.
     private static let diskOptions = [
         fencing, "--on-io-error=detach", "--c-fill-target=1M", "--c-min-rate=20M", "--c-max-rate=1G",
     ]
@@ -91,7 +92,8 @@ package struct DRBDResource: Sendable {
         return group
     }
 
-    /// Makes both volumes large enough; new metadata comes first, so no crash leaves old over blank data.
+    /// Makes both volumes large enough, the metadata first, so that no crash leaves old metadata on blank
+    /// data.
     private func provide(_ bytes: Int, in group: VolumeGroup, isBlank: Bool) throws {
         // DRBD's bitmap has one bit for 4 KiB.
         let metaBytes = (bytes >> 35 + 2) << 20
@@ -116,7 +118,7 @@ package struct DRBDResource: Sendable {
     }
 
     package func attach(mayCreate: Bool, discards: Bool = false) throws {
-        // DRBD takes no disk into a device that was abandoned.
+        // Take an abandoned device down first, because DRBD attaches no disk to it.
         if try discards || device()?.link == .off { try down() }
         if discards || !SmallFile.exists(volume) || !SmallFile.exists(volume + "-meta") {
             let group = try group()
@@ -144,8 +146,8 @@ package struct DRBDResource: Sendable {
                 with: Self.diskOptions
             )
         }
-        // DRBD would cut a disk down to the size in an old export.
-        // It refuses one that its bitmap does not cover yet.
+        // Never go below the agreed size: DRBD would cut the disk down to the size in an old export. Fall
+        // back on the agreed size if DRBD refuses a size that its bitmap does not cover yet.
         do { try attach(sectors: max(agreed, mirror.bytes / 512)) } catch  where agreed > 0 {
             try attach(sectors: agreed)
         }
@@ -185,7 +187,7 @@ package struct DRBDResource: Sendable {
 
     package func skipFirstSync() throws {
         try setup("new-current-uuid", minor, "--clear-bitmap")
-        // A resync on this connection would end in a false split brain
+        // Disconnect, because a resync on this connection would end in a false split brain
         // (findings/drbd-skipped-sync-splits.sh).
         try setup("disconnect", with: link)
     }
@@ -193,7 +195,7 @@ package struct DRBDResource: Sendable {
     // MARK: Roles
 
     package func promote(besidePeer: Bool) throws {
-        // Somebody may have changed either option by hand.
+        // Set both options again, because somebody may have changed them by hand.
         try setup("disk-options", minor, Self.fencing)
         try allowTwoPrimaries(besidePeer)
         try setup("primary", minor)
@@ -212,7 +214,7 @@ package struct DRBDResource: Sendable {
     package func abandon() throws {
         try disconnect()
         if try device()?.disk ?? .diskless != .diskless { try setup("detach", minor, "--force") }
-        // With a disk, the waiting writes would land on it ([MIRROR-4]).
+        // Resume I/O only without a disk, or the waiting writes would land on it ([MIRROR-4]).
         if let device = try device(), device.isFrozen, device.disk == .diskless {
             try setup("resume-io", minor)
         }
@@ -220,8 +222,8 @@ package struct DRBDResource: Sendable {
     }
 
     package func force() throws {
-        // `primary --force` would also take half a copy, and begins two generations,
-        // which ends in a split brain.
+        // Edit the metadata instead of using `primary --force`. That command would also accept a half-synced
+        // copy, and begins two generations, which ends in a split brain.
         try down()
         try metadata("apply-al")
         // This sets only the flags "was up to date" and "peer is outdated".

@@ -16,7 +16,7 @@ struct MirrorBackend: DiskBackend {
 
     func probe() -> DiskFault? { DRBD.devices()?[path]?.isFrozen == true ? .failing : nil }
 
-    /// A write waits for the peer, or goes to a copy from which no other host starts.
+    /// Passes the gate: a write waits for the peer, or goes to a copy from which no other host starts.
     var passage: GatePassage { .passes }
 
     var isExclusive: Bool { true }
