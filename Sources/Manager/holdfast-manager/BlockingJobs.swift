@@ -57,7 +57,7 @@ final class BlockingJobs: Sendable {
             return .survey(findings)
         case .trySystemDisk:
             do throws(SystemError) { try trySystemDisk() } catch {
-                // Other writes report a full disk, and VMs can still start with one.
+                // Ignore a full disk: other writes report it, and VMs can still start.
                 if error.name != "ENOSPC" { return job.failure(error.description) }
             }
             return .systemDisk(error: nil)

@@ -90,7 +90,7 @@ final class HostProbes: Sendable {
         switch address {
         case .iscsi, .nfs: storage.pathCount = address?.servers.count
         case .path(let path):
-            // A look at a file on a dead server would hang.
+            // Skip a statefile that is not live, because a look at a file on a dead server would hang.
             guard report.isLive else { break }
             let stack = BlockStack()
             storage.pathCount = stack.pathCount(path)
@@ -123,7 +123,7 @@ final class HostProbes: Sendable {
         copies.runsOSD = survey.osdAddresses.compactMap { SocketAddress($0, defaultPort: 1) }
             .contains { own == nil || own?.port(having: $0.bytes) != nil }
         audit.ceph = copies
-        // If an OSD elsewhere is lost, all members live on, and [LEASE-A] has no limit.
+        // Judge only a host with an OSD: if an OSD elsewhere is lost, all members live on under [LEASE-A].
         guard copies.runsOSD else { return }
         let cover = StallCover(
             .rados,
@@ -186,7 +186,8 @@ final class HostProbes: Sendable {
             let thread = try? PlatformThread.start(name: "hf-visit") { [self] in
                 var visit = LibvirtVisit(uri: uri, probesHook: uri == settings.manager.libvirtURI)
                 if case .failed = visit, uri.hasPrefix(SSHKeys.uriPrefix) {
-                    // The keys of a host that has just joined may not have arrived.
+                    // Try again shortly, because the keys of a host that has just joined may not have
+                    // arrived.
                     BootClock().sleep(until: BootClock().now() + .seconds(3))
                     visit = LibvirtVisit(uri: uri, probesHook: false)
                 }

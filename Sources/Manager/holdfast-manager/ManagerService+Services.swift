@@ -52,7 +52,7 @@ extension ManagerService {
         for host in settings.pool?.hosts ?? [] { own.machines[host.name] = host.publicKey }
         own.sshKeys = sshKeys
         own.files = jobs.files.read { log.logger.warning("\($0)") }
-        // The control socket lists the agents before the loop's first turn.
+        // Publish now, so that the control socket can list the agents before the loop's first turn.
         var first = ServiceView()
         first.agents = own.makeAgents()
         shared.publish(first)
@@ -89,7 +89,7 @@ extension ManagerService {
                 duty.ran(from: begin, to: BootClock().now())
                 if isIdle { Heap.trim() }
                 _ = waker.wait(until: BootClock().now() + .seconds(isIdle ? 600 : 0.5))
-                // Most changes are complete by then, and need only one plan.
+                // Wait a little, so that most changes are complete and need only one plan.
                 BootClock().sleep(until: max(duty.next, BootClock().now() + .milliseconds(500)))
             }
         }
@@ -112,7 +112,7 @@ extension ManagerService {
 }
 
 extension DaemonSettings {
-    /// Where other hosts' libvirtd reach this one's.
+    /// The address at which other hosts reach this host's libvirtd.
     var migrationURI: String {
         guard manager.migratesOverSSH else { return manager.migrationURI ?? "qemu+tls://\(host.name)/system" }
         guard let address = heartbeat.networks.first?.bind.address, !address.isLinkLocal,

@@ -118,7 +118,7 @@ final class ManagerService {
                 ?? (monitor.needsRestart(loop.liveset) ? "the pool's settings changed" : nil)
             {
                 let count = loop.guestCount
-                // In a shutdown nobody changes a guest any more.
+                // Do not mark guests as unwatched in a host shutdown, when nobody changes them any more.
                 if count > 0, !SystemState.isStopping {
                     loop.stopWatching()
                 }
@@ -159,7 +159,7 @@ final class ManagerService {
             { log.logger.warning("\($0)") }
             let loop = makeLoop(store, shared, try makeDriver(waker), makeDRBD(waker))
             try loop.begin()
-            // The socket must not answer from a view that lacks the local copy.
+            // Publish first, so that the socket never answers from a view that lacks the local copy.
             loop.publish()
             var router = ManagerRouter.make(shared)
             monitoring = try startServices(shared, jobs, &router)

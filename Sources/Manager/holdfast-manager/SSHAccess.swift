@@ -58,7 +58,7 @@ struct SSHAccess {
         guard view.readAt != nil, let core = view.core else { return }
         var keys: [String: SSHKeys] = [:]
         for (row, name) in view.hosts.enumerated() where !name.isEmpty {
-            // A manager that has just started reports no facts yet.
+            // Keep the former keys of a manager that has just started and reports no facts yet.
             let facts = core.payloads[row]?.report.facts
             keys[name] = facts == nil ? written?[name] : facts?.sshKeys
         }
@@ -78,7 +78,7 @@ struct SSHAccess {
         try Folder.make(folder)
         try WholeFile.write([Array(SSHKeys.knownHosts(keys).utf8)], as: "known_hosts", in: folder)
         try WholeFile.write([Array(SSHKeys.authorizedKeys(keys).utf8)], as: "authorized_keys", in: folder)
-        // sshd reads as the account, which the manager's umask would shut out.
+        // Open the permissions: sshd reads as the SSH account, which the manager's umask shuts out.
         for (path, mode) in [(folder + "/authorized_keys", 0o644), (folder, 0o755), (home, 0o755)] {
             try FileManager.default.setAttributes([.posixPermissions: mode], ofItemAtPath: path)
         }
