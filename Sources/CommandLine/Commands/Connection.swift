@@ -40,7 +40,7 @@ struct Connection: ParsableArguments {
     /// `StatusReport.blindness`; nil also if the daemon does not answer, which the manager's warnings say.
     var blindness: String? { (try? client(of: .daemon).call(StatusCommand()))?.blindness }
 
-    /// Says so before a text that may be wrong about the other hosts.
+    /// Prints `blindness` before a text that may be wrong about the other hosts.
     func noteBlindness(_ output: Output) {
         if !output.json, let blindness { print(output.ink.warning("! ") + blindness) }
     }
@@ -53,7 +53,7 @@ struct Connection: ParsableArguments {
         do throws(AdminClientError) {
             return try client(of: server).call(command)
         } catch {
-            // Only a master makes the record and the plan, so waiting would not help.
+            // Explain that high availability is off: only a master makes the record, so waiting is useless.
             if server == .manager, case .refused(let failure) = error, failure.code == .notReady,
                 (try? client(of: .daemon).call(StatusCommand()))?.isHAOff == true
             {

@@ -68,10 +68,10 @@ extension RequestStatus {
 }
 
 extension Connection {
-    /// A request that stalls for so long is no longer followed.
+    /// A request that stalls for this long is no longer followed.
     private static let stallLimit = TimeSpan.seconds(30)
 
-    /// The name and the row of a host, or else of this one.
+    /// The name and the row of a host, or else of this host.
     func host(_ name: String?) throws(CommandFailure) -> HostRowCommand.Reply {
         try ask(.manager, HostRowCommand(host: name))
     }

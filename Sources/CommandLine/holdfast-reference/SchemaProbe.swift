@@ -66,7 +66,7 @@ final class SchemaProbe {
 
         init(reader: Reader) { self.reader = reader }
 
-        /// Only a field that may be missing is asked for in this way.
+        /// Marks the key as optional, because a decoder asks this only about a field that may be missing.
         func contains(_ key: Key) -> Bool {
             optionalKeys.insert(key.stringValue)
             return true
@@ -110,7 +110,7 @@ extension Array: SchemaWrapper where Element: Decodable {
 extension Dictionary: SchemaWrapper where Value: Decodable {
     fileprivate static var nothing: Self { [:] }
     fileprivate static func schema(_ probe: SchemaProbe) throws -> JSONSchema {
-        // With other keys, a dictionary is written as a list.
+        // Refuse other key types, with which a dictionary is written as a list.
         guard Key.self == String.self || Key.self == Int.self else {
             throw SchemaProbe.Unsupported(what: "\(self)")
         }

@@ -19,7 +19,7 @@ struct AuditReport: Codable {
 
     /// Takes the conditions as findings, and leaves out those with these codes.
     mutating func take(_ conditions: [Condition], ignoring codes: [Condition.Code]) {
-        // One cable for everything includes one heartbeat network, and has the same remedy.
+        // Drop `oneNetwork` for a host with `oneCable`, which implies it and has the same remedy.
         let cabled = conditions.filter { $0.code == .oneCable }.map(\.subject)
         let all = ConditionReport.all(
             of: conditions.filter { $0.code != .oneNetwork || !cabled.contains($0.subject) }
@@ -28,7 +28,7 @@ struct AuditReport: Codable {
         ignoredCount = all.count - findings.count
     }
 
-    /// Findings of one kind share their consequence and remedy.
+    /// The report as text, in which findings of one kind share their consequence and remedy.
     func text(_ ink: Ink) -> String {
         var lines: [String] = []
         for (index, finding) in findings.enumerated() {

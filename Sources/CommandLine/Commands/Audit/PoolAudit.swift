@@ -141,7 +141,7 @@ struct PoolAudit {
         if Set(result.storage.ports) == ports { add(.oneCable, host, ["port": port]) }
     }
 
-    /// `status` has the peers that a host hears on no network.
+    /// Reports peers that are unheard on only some networks; `holdfast status` shows those unheard on all.
     private mutating func judgeHearing(_ host: String, _ networks: [HostAudit.Network]) {
         for network in networks {
             let unheard = network.unheard.filter { peer in networks.contains { !$0.unheard.contains(peer) } }
@@ -156,7 +156,7 @@ struct PoolAudit {
         if let mtu = network.mtu, mtu < needed {
             return add(.smallMTU, host, ["network": name, "mtu": "\(mtu)", "needed": "\(needed)"])
         }
-        // A peer with a small MTU has its own condition.
+        // Skip a peer with a small MTU, which has its own condition.
         let narrow = network.narrow.filter { peer in
             (results[peer]?.networks.first { $0.name == name }?.mtu ?? needed) >= needed
         }
@@ -168,7 +168,7 @@ struct PoolAudit {
         }
     }
 
-    /// The worst delay is still to come, so one may take only half of its timeout.
+    /// Reports a delay above half of its timeout, because the worst delay may be still to come.
     private mutating func judge(
         _ host: String,
         _ delay: HostAudit.Delay?,
@@ -201,7 +201,7 @@ extension PoolCheckReport {
         mixedVersions + findings
     }
 
-    /// Patch releases do not count.
+    /// Reports hosts with different versions of libvirt or QEMU; patch releases do not count.
     private var mixedVersions: [Condition] {
         let versions = versions ?? [:]
         guard Set(versions.values.map { [$0.libvirt.prefix(2), $0.qemu.prefix(2)] }).count > 1 else {

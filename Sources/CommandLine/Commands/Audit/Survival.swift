@@ -37,7 +37,7 @@ struct Survival: Equatable {
 }
 
 extension Survival {
-    /// This host's, before its daemon runs.
+    /// Describes this host from its settings, before its daemon runs.
     init(_ settings: DaemonSettings, own: OwnPorts?) {
         let towards = own?.interfaces(towards: settings.statefile.source.address.servers) ?? []
         let hostCount = 1 + (settings.heartbeat.networks.first?.peers.count ?? 0)

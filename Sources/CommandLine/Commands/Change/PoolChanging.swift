@@ -88,7 +88,7 @@ struct PoolChanging: ParsableArguments {
         let deadline = clock.now() + PoolChanging.timeout
         var progress = ProgressBar(output)
         var lastSign = clock.now()
-        // The daemon may restart meanwhile.
+        // Tolerate 30 s without an answer, because the daemon may restart meanwhile.
         while clock.now() < deadline, clock.now() - lastSign < .seconds(30) {
             clock.sleep(until: clock.now() + .milliseconds(100))
             guard let report = try? report() else { continue }
@@ -165,7 +165,7 @@ struct SettingDifference: Codable, Equatable {
 extension [SettingDifference] {
     var text: String { map(\.line).joined(separator: "\n") }
 
-    /// For the history of the pool; the address of a receiver may be a secret.
+    /// A line for the pool's history, without alert values, because a receiver's address may be a secret.
     var summary: String {
         "set " + prefix(3).map { $0.key.hasPrefix("alerts.") ? $0.key : $0.line }.joined(separator: ", ")
             + (count > 3 ? " and more" : "")

@@ -31,7 +31,7 @@ struct PoolRemove: ParsableCommand {
             throw CommandFailure(.usage, "a host cannot remove itself; run this on another host of the pool")
         }
         let isMember = status.poolState == .active && status.members.contains(host)
-        // No master empties a host that is no member, and its guests would run on outside the pool.
+        // Refuse a non-member that runs a VM: no master empties it, so the VM would run outside the pool.
         if !isMember,
             let list = try? changing.connection.ask(.manager, VMListCommand()),
             let vm = list.vms.first(where: { $0.host == host && $0.state == .running })

@@ -38,7 +38,8 @@ struct PoolPicture {
     /// The newest loss of each host that this run of the daemon saw.
     var losses: [LossReport] = []
 
-    /// All conditions, with those of the daemon's `report`; what the manager has not said is one too.
+    /// All conditions, with those of the daemon's `report`; a missing answer from the manager is a condition
+    /// too.
     func conditions(with report: StatusReport) -> [Condition] {
         guard report.isUnderXAPI != true else { return report.conditions(with: []) }
         if managerAnswers, let managers { return report.conditions(with: managers.conditions) }
@@ -87,13 +88,13 @@ struct PoolPoller {
     /// `changed` is called after each list, so that the first can be shown at once.
     mutating func refreshLists(changed: (PoolPicture) -> Void = { _ in }) {
         guard lastStatus != nil, isTimeForLists() else { return }
-        // Each is refused for a moment after the manager's start, and is unknown then.
+        // A refused question leaves its part nil, as happens for a moment after the manager's start.
         picture.managers = try? lists.call(ConditionsCommand())
         picture.vms = try? lists.call(VMListCommand())
         changed(picture)
         picture.promise = try? lists.call(PromiseCommand())
         picture.hosts = try? lists.call(HostListCommand())
-        // The ages change with each call, and nobody here shows them.
+        // Drop the ages, which change with each call and are not shown.
         for row in picture.hosts?.hosts.indices ?? 0..<0 {
             picture.hosts?.hosts[row].reportAgeMilliseconds = nil
         }
@@ -112,6 +113,8 @@ struct PoolPoller {
         picture.events = Array(all.suffix(Self.eventLimit))
     }
 
+    /// Whether to fetch the lists: for 3 s after a change, and otherwise every 5 s.
+    ///
     /// The plan and the hosts' reports follow a new record a little later, and some changes make no record.
     private mutating func isTimeForLists() -> Bool {
         let now = BootClock().now()

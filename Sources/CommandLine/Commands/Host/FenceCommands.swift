@@ -82,7 +82,7 @@ extension Connection {
         )
     }
 
-    /// The host that runs the agents of `host`; none runs its own.
+    /// The host that runs the agents of `host`; no host runs its own agents.
     func tester(of host: String) throws(CommandFailure) -> String {
         let own = try ask(.manager, ManagerStatusCommand()).host
         guard own == host else { return own }

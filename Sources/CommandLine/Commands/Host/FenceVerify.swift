@@ -63,7 +63,7 @@ struct FenceVerify: RequestCommand {
             token: String(KernelRandom.bits64(), radix: 36)
         )
         try run(sequence, advice: "'holdfast fence list' shows the outcome")
-        // The tester's word reaches this host a moment later.
+        // Wait for the tester's report, which reaches this host a moment later.
         for _ in Polling(for: .seconds(3))
         where try connection.levels(of: host).allSatisfy({ $0.isVerified || !numbers.contains($0.level) }) {
             break

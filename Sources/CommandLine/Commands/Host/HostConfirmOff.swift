@@ -36,11 +36,11 @@ struct HostConfirmOff: OrderCommand, RequestCommand {
         let word = ConfirmOffRequest(name: host)
         if (try? connection.ask(.manager, VMListCommand()))?.awaitedHosts?.contains(host) == true {
             try request(word)
-            // Only a host of this pool has more to confirm.
+            // Go on to tell the daemon only if the host is in this pool's liveset.
             guard try connection.ask(.daemon, StatusCommand()).liveset.contains(host) else { return }
         }
         let outcome = Result { try order(ConfirmOffCommand(host: host, by: asker.name)) }
-        // First starts of VMs wait for a host in maintenance, even if the liveset has forgotten it.
+        // Tell the master too: first starts of VMs wait for a host in maintenance, even outside the liveset.
         let report = try? connection.ask(.manager, HostEvacuationCommand(host: host))
         guard report?.isInMaintenance == true, report?.isMember == false else { return try outcome.get() }
         let status = try submit(word)

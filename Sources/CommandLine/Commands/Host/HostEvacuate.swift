@@ -25,7 +25,7 @@ struct HostEvacuate: ParsableCommand {
     @OptionGroup var output: Output
 
     func run() throws {
-        // systemd forces a reboot after 30 minutes, and the host must still leave the pool.
+        // Stop after 24 minutes: systemd forces a reboot after 30, and the host must still leave the pool.
         let latest = BootClock().now() + .seconds(24 * 60)
         let status = try connection.ask(.daemon, StatusCommand())
         let name = status.host
@@ -40,17 +40,17 @@ struct HostEvacuate: ParsableCommand {
             }
             try output.say("\(name) is not a member of an active pool: nothing is moved")
         }
-        // Without a master nobody can announce that all hosts shut down, so each would wait for the others.
+        // Wait only in an active pool: without a master, hosts that all shut down would wait for each other.
         if status.poolState == .active { try awaitCeph(name, latest: latest) }
     }
 
-    /// A shutdown cannot be called off, but systemd stops Ceph's daemons only after this command.
+    /// Delays the shutdown while Ceph needs this host; systemd stops Ceph's daemons only after this command.
     private func awaitCeph(_ host: String, latest: MonotonicInstant) throws(CommandFailure) {
         let limit = min(latest - BootClock().now(), .seconds(Double(cephWait)))
         var obstacle: String?
         var progress = ProgressBar(output)
         for _ in Polling(for: limit, every: .seconds(1)) {
-            // The manager may be restarting.
+            // Ignore a failed call; the manager may be restarting.
             if let report = try? connection.ask(.manager, HostEvacuationCommand(host: host)) {
                 obstacle = report.dutyObstacle
             }
@@ -89,7 +89,7 @@ struct ShutdownEvacuation {
         _ = try connection.submit(shutdown, by: by, wait: 0)
         var shown: Set<String> = []
         for elapsed in Polling(for: .seconds(86_400), every: .milliseconds(300)) {
-            // The manager may be restarting.
+            // Keep the last report if the call fails; the manager may be restarting.
             report = (try? look()) ?? report
             for (vm, outcome) in (report.outcomes ?? [:]).sorted(by: { $0.key < $1.key })
             where shown.insert(vm).inserted {

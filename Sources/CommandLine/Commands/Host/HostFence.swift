@@ -33,13 +33,13 @@ struct HostFence: OrderCommand {
     @OptionGroup var output: Output
 
     func run() throws {
-        // With --yes the fence may be urgent, and the manager may hang.
+        // Skip the forecast with --yes: the fence may be urgent, and the manager may hang.
         let fall =
             confirmation.yes ? nil : connection.forecast(without: host).map { " Until it is back, \($0)." }
         try confirmation.ask("\(host) will be reset. Every guest on it will be killed.\(fall ?? "")")
         let command = FenceCommand(host: host, by: asker.name)
         let lives = try connection.ask(.daemon, LivesCommand())
-        // The daemon refuses what this host cannot do, and a host does not see its own certificate.
+        // Just send the order if this host cannot follow it; a host never sees its own death certificate.
         guard lives.isActive, lives.own != host, let life = lives.hosts.first(where: { $0.name == host }),
             !noWait || !life.isMember
         else { return try order(command) }

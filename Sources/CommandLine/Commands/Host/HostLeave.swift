@@ -63,7 +63,7 @@ struct HostLeave: OrderCommand {
         guard phase == .member || phase == .leaving else {
             return try output.say("\(name) is not a member (\(phase.rawValue)): there is nothing to leave")
         }
-        // After `host evacuate`, the VMs have had their time.
+        // Evacuate only if `host evacuate` has not run; otherwise the VMs have had their time.
         if shutdown, status.poolState == .active,
             (try? connection.ask(.manager, HostEvacuationCommand(host: name)))?.isShuttingDown != true
         {
@@ -77,7 +77,7 @@ struct HostLeave: OrderCommand {
         while true {
             do {
                 awaitStandIn()
-                // After an evacuation the manager asks to leave too.
+                // Check the phase first, because after an evacuation the manager asks to leave too.
                 if try daemon().phase == .member { try order(LeaveCommand(by: asker.name)) }
                 if wait > 0 { try waitUntilLeft(name, deadline) }
                 return

@@ -76,7 +76,7 @@ struct AlertsTest: ParsableCommand {
 
     func run() throws {
         let (manager, clock) = (connection.client(of: .manager), BootClock())
-        // A transfer takes at most half a minute, and another one may be under way.
+        // Allow for two transfers of half a minute each, because another may be under way.
         let deadline = clock.now() + .seconds(70)
         func tested(_ report: AlertsReport) -> [ReceiverReport] {
             report.receivers.filter { receiver == nil || $0.name == receiver }

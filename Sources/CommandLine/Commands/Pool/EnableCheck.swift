@@ -96,7 +96,7 @@ extension EnableCheck.Host {
         }
     }
 
-    /// Nil unless the host's clock is far from this one's.
+    /// Nil unless the host's clock is far from this host's.
     static func clock(of host: HostSummary) -> Condition? {
         guard let ahead = host.clockAheadSeconds, abs(ahead) > clockSeconds else { return nil }
         let details = ["seconds": "\(abs(ahead))", "direction": ahead > 0 ? "ahead of" : "behind"]

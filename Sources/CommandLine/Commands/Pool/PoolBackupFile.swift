@@ -28,7 +28,7 @@ struct PoolExport: ParsableCommand {
 
     func run() throws {
         var backup = try connection.ask(.manager, PoolExportCommand())
-        // The VMs' definitions are needed most when the daemon or its statefile is away.
+        // Export even if the daemon or its statefile is away; the definitions are needed most then.
         do throws(CommandFailure) {
             let pool = try connection.ask(.daemon, ConfigurationCommand()).configuration
             backup.configuration = AllSettings(configuration: pool.settings).tree.toml

@@ -81,8 +81,8 @@ struct PoolEnable: ParsableCommand {
             }
             return try report(.active, "high availability is on", found)
         }
-        // The pool is already enabled. Enabling it from here would disable it again if this host joined
-        // slowly.
+        // The pool is already enabled elsewhere, so do not enable it from here: if this host joined slowly,
+        // that attempt would disable the pool.
         if !check, !status.membersElsewhere.isEmpty {
             let names = status.membersElsewhere.joined(separator: ", ")
             let reason = status.joinObstacle?.sentence ?? "'holdfast status' shows the progress"

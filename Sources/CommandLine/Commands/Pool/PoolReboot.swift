@@ -132,7 +132,7 @@ struct PoolReboot: RequestCommand {
             var question = HostEvacuationCommand(host: name)
             (question.restarts, question.reboots) = (restart, true)
             let answer = try connection.ask(.manager, question)
-            // A disabled pool is not the fault of one host or VM.
+            // Report the refusal by itself: a disabled pool is not the fault of one host or VM.
             if status.poolState == .disabled, let refusal = answer.refusal {
                 throw CommandFailure(.refused, refusal)
             }

@@ -97,7 +97,7 @@ struct PoolStatusText {
     }
 
     private var possible: String {
-        // Without a protected VM, the plan even holds when no host is left.
+        // Cap the number: without a protected VM, the plan holds even when no host is left.
         let most = min(report.answer.maxFailures, hostCount.map { max(0, $0 - 1) } ?? .max)
         return report.answer.holdsNow
             ? "the most that it can tolerate: \(most)"

@@ -61,7 +61,7 @@ struct AllSettings {
         var tree = tree
         let known = Array(texts.keys) + AllSettings.keys
         for one in assignments {
-            // The readers below never see a key that is taken out.
+            // Check a key that is being removed here, because the readers below never see it.
             let isKnown = known.contains { $0 == one.key || $0.hasPrefix(one.key + ".") }
             guard isKnown || !one.value.isEmpty else { throw SettingPlace.unknown(one.key) }
             tree.set(one.key, to: one.value)

@@ -103,7 +103,7 @@ struct PoolGet: ParsableCommand {
         } else if shown.unknown.isEmpty {
             shown.toml = all.tree.toml
         }
-        // A file with a part of the settings would return the others to their defaults.
+        // Print TOML only if it is complete: applying a partial file would reset the other settings.
         if !toml || shown.toml != nil {
             try output.show(shown) { ink in
                 if toml, let text = shown.toml { return String(text.dropLast()) }

@@ -179,7 +179,7 @@ struct HostSetup {
                 )
                 try SmallFile.remove(options.config)
             }
-            // A key that was left over must not bring what the host knew of another pool.
+            // Forget any former pool, so that a leftover key does not bring its state back.
             try settings.configurations.forgetFormerPool()
         } catch {
             throw CommandFailure(.notWritten, "\(error)")

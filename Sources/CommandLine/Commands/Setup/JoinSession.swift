@@ -38,7 +38,7 @@ final class JoinSession {
         try catchUp()
     }
 
-    /// Takes a newer configuration that a host of the present one has signed.
+    /// Takes a newer configuration that a host of the present configuration has signed.
     private func catchUp() throws(ChangeRefusal) {
         let trusted = pool.hosts.map(\.publicKey)
         pool =
@@ -92,7 +92,7 @@ final class JoinSession {
         isArmed = look.newest.state != .disabled
         var signs = HostSigns()
         signs.featureLevel = look.newest.featureLevel
-        // In a disabled pool only its hosts know who is dead. All but a replaced one must answer.
+        // In a disabled pool this host cannot tell who is dead, so all hosts but a replaced one must answer.
         let all = HostSet(first: pool.room).subtracting(pool.vacant)
         (members, signs.liveset) = isArmed ? (look.newest.members, look.newest.members) : (all, HostSet())
         for member in members { signs.boots[member.row] = look.slots[member.row]?.incarnation.boot.uuid }

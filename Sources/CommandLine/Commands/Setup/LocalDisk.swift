@@ -13,7 +13,7 @@ enum LocalDisk {
         }
     }
 
-    /// A warning for a file on such a file system, or for such a device; nil for any other.
+    /// A warning if `path` is on a local file system or a locally attached device; nil otherwise.
     ///
     /// It is no refusal, because containers on one machine do share such a file.
     static func warning(for path: String) -> String? {

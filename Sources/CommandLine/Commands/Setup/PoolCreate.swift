@@ -177,7 +177,7 @@ struct PoolCreate: ParsableCommand {
         _ authenticator: inout HMACAuthenticator
     ) throws -> Bool {
         var target = target
-        // Do not ask whether to destroy what is then refused.
+        // Skip the question without --force or --wipe, because an occupied statefile is then refused anyway.
         if !host.force, !wipe { target.confirmation.yes = true }
         let isOccupied = try target.mayDestroyContent(source, authenticator: &authenticator)
         guard !isOccupied || host.force || wipe else {

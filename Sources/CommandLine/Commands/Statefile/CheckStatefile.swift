@@ -105,7 +105,7 @@ struct CheckStatefile: ParsableCommand {
         }
         var findings = report.problems.map { Finding(isFatal: $0.isFatal, sentence: "\($0)") }
         if let cover, !cover.isEnough { findings.append(Finding(isFatal: false, sentence: "\(cover)")) }
-        // XAPI chooses its statefile itself, and has no rados://.
+        // Skip the Ceph check under XAPI, which chooses its statefile itself and has no rados://.
         if settings?.xapi == nil, let obstacle = source.cephObstacle {
             findings.append(Finding(isFatal: true, sentence: obstacle))
         }

@@ -57,7 +57,7 @@ struct FormatTarget {
                     (try? device.readHeader(authenticator: &authenticator, until: ToolTimeouts.deadline))
                         == nil
                 else { return true }
-                // Unlike the pool's own, the statefile of another pool may hold the only record of its VMs.
+                // Refuse another pool's statefile without --wipe: it may hold the only record of its VMs.
                 if !wipes { try refuse("the statefile of another pool") }
             }
             let name =

@@ -8,7 +8,7 @@ import StatefileLayout
 
 /// Performs the steps of `pool recover` and `statefile move` ([RECOVER-1]).
 struct Recovering: ~Copyable {
-    /// An answer with the address must fit one datagram.
+    /// The longest statefile address, so that an answer with it fits one datagram.
     private static let addressLimit = 396
 
     private let isMove: Bool
@@ -24,7 +24,7 @@ struct Recovering: ~Copyable {
     private var plan: StatefilePlan
     private let clock = BootClock()
 
-    /// The `PoolRecovery.count` that it leads to.
+    /// The `PoolRecovery.count` that this recovery leads to.
     var count: Int { order.count }
 
     /// Checks the names of the hosts that are `off`; nothing is sent.
@@ -197,7 +197,7 @@ struct Recovering: ~Copyable {
         var authenticator = HMACAuthenticator(following: keys)
         let failure = "; the pool cannot fail over until this command has succeeded"
         do throws(StatefileError) {
-            // The hosts may have written to their former statefile since it was inspected.
+            // Allow overwriting the hosts' own statefile, which they may have written since the inspection.
             let isOwn = answers.values.contains { $0.statefile == "\(target)" }
             plan.firstView = view
             plan.mayDestroyContent = plan.mayDestroyContent || isOwn

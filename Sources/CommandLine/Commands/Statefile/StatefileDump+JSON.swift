@@ -36,7 +36,7 @@ extension StatefileDump {
 
     /// What `statefile dump` prints.
     var document: some Encodable {
-        // A row that no host has ever had says nothing.
+        // Leave out the rows that no host has ever had.
         let unused = Set(slots.filter { $0.slot?.phase == .empty }.map(\.name)).subtracting(hosts)
         let slots = slots.filter { !unused.contains($0.name) }.map {
             entry($0.name, $0.rejection, $0.slot.map(fields(ofSlot:)))

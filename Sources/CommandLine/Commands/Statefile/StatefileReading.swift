@@ -28,7 +28,7 @@ enum StatefileReading {
         authenticator: inout some MessageAuthenticator & ~Copyable
     ) throws(CommandFailure) -> StatefileCheckReport {
         do throws(StatefileError) {
-            // A read-only check would pass a statefile that no daemon can write.
+            // Prove write access too, or the check would pass a statefile that no daemon can write.
             var writer = try source.device(for: StatefileUse(.readWrite, .tool))
             _ = try writer.open(until: ToolTimeouts.deadline)
             try writer.proveWriting(until: ToolTimeouts.deadline)

@@ -55,7 +55,7 @@ struct StatefileReplacement: ParsableArguments {
         let result = isMove ? "moved" : "recovered"
         guard !dryRun else { return try show("the pool can be \(result); nothing was changed", target, nil) }
         try confirmation.ask(consequence(target, off: off))
-        // The question may have been open for long.
+        // Survey again, because the operator may have taken long to answer.
         try recovery.survey()
         report("the hosts abandon \(settings.statefile.path) and disarm; the VMs keep running")
         try recovery.release()
@@ -95,7 +95,7 @@ struct StatefileReplacement: ParsableArguments {
         var obstacle = "this host's daemon has not followed"
         while clock.now() < deadline {
             clock.sleep(until: clock.now() + .milliseconds(200))
-            // The daemon restarts during this wait.
+            // Ignore a failed call; the daemon restarts during this wait.
             guard let status = try? connection.ask(.daemon, StatusCommand()) else { continue }
             obstacle =
                 status.statefile.error ?? status.joinObstacle?.sentence

@@ -65,10 +65,10 @@ struct History: ParsableCommand {
 struct HistoryReport: Codable, Equatable {
     struct Availability: Codable, Equatable {
         var vm: String
-        /// The start of the time for which all its outages are known.
+        /// The start of the time for which all of the VM's outages are known.
         var since: Int64
         var outageCount: Int
-        /// The sum of their lengths, at least and at most.
+        /// The sum of the outages' lengths, at least and at most.
         var leastDownSeconds: Int64
         var mostDownSeconds: Int64
         /// The share of that time without an outage, from `mostDownSeconds`; rounded down to 0.001.
@@ -231,7 +231,7 @@ extension VMOutage {
 }
 
 extension HostFailure {
-    /// When and why, and for how long; the figures in its last words are left out.
+    /// When and why the host failed, and for how long, without the figures in its last words.
     var story: String {
         let away = backAt.map {
             "it was back after \(HistoryReport.length(max(0, $0 - began.latest)...max(0, $0 - began.earliest)))"

@@ -70,7 +70,7 @@ struct IncidentStory {
         if series.count > Self.hostLimit {
             sentences.append("\(series.count - Self.hostLimit) more failed; see 'holdfast history'.")
         }
-        // A host does not see its own loss, and the ledger has it only if the host ran VMs.
+        // Use the boot's event: a host does not see its own loss, and the ledger has it only if it ran VMs.
         if let back = pool.events.last(where: { $0.name == "former-life" }),
             back.wallMilliseconds > series.first?.began ?? 0
         {
@@ -87,7 +87,7 @@ struct IncidentStory {
             return nil
         }
         let ended = now - Int64(cut.ageMilliseconds)
-        // Empty hosts withdraw in the same outage, and are missed only when it is over.
+        // Ignore empty hosts that withdrew in the same outage; their loss is noticed only after it.
         guard series.allSatisfy({ $0.began < ended + ($0.hasStayedUp ? Self.quietMilliseconds : 0) }),
             pool.events.last(where: { $0.name == "storage-lost" })?.wallMilliseconds ?? 0 < ended
         else { return nil }
@@ -107,7 +107,7 @@ struct IncidentStory {
             losses[index].offAt = offAt
             losses[index].cause = HostFailure.Cause(seen)
             losses[index].hasStayedUp = seen.hasStayedUp
-            // A host that was fenced or rebooted quickly was never silent.
+            // Date the silence only if there was one; a host that was fenced or rebooted quickly had none.
             if seen.lastSignAtNanoseconds < seen.noticedAtNanoseconds {
                 losses[index].silentAt = wall(seen.lastSignAtNanoseconds)
             }

@@ -67,7 +67,7 @@ struct Overview: Codable, Equatable {
         for code in conditions.map(\.code).uniqued {
             let same = conditions.filter { $0.code == code }
             let shown = same.prefix(Self.shownCount)
-            // The headline and the table of hosts say that.
+            // Leave maintenance out; the headline and the table of hosts show it.
             if code != .ownMaintenance && code != .hostInMaintenance {
                 problems += shown.map { PlainWords.sentence($0.message(for: viewer)) }
             }
@@ -81,7 +81,7 @@ struct Overview: Codable, Equatable {
     private static func tolerance(_ answer: PoolAnswer, _ list: VMListReport, _ report: StatusReport)
         -> String?
     {
-        // The plan counts hosts that are in trouble until they are removed.
+        // Trust the plan only if all members are well: it counts hosts in trouble until they are removed.
         let isSure = report.hosts.allSatisfy {
             $0.standing != .member || report.readsSlot(of: $0) && !report.isLate($0)
         }
@@ -89,7 +89,7 @@ struct Overview: Codable, Equatable {
             list.vms.contains(where: { $0.haRestartPriority == .restart })
         else { return nil }
         let most = min(answer.maxFailures, max(0, report.members.count - 1))
-        // Ceph may run on these very hosts, and the plan knows only their room for VMs.
+        // Add a caveat for Ceph: it may run on these very hosts, and the plan knows only their room for VMs.
         let limit = report.statefile.path.hasPrefix("rados:") ? ", as long as Ceph survives that" : ""
         let noun = report.members.count < report.hosts.count ? "more host" : "host"
         return most == 0 ? "No host may fail." : "\(PlainWords.count(most, noun)) may fail\(limit)."
@@ -120,7 +120,7 @@ struct Overview: Codable, Equatable {
         guard let list, report.isHAOff || report.phase == .member && report.statefile.isLive else {
             return "This host cannot say which VMs run."
         }
-        // Several hosts may have the definition of a VM outside the pool.
+        // Count each VM outside the pool once, although several hosts may have its definition.
         let outside = Dictionary(grouping: list.outside ?? [], by: \.uuid).values.compactMap { copies in
             copies.first(where: \.runs) ?? copies.first
         }

@@ -139,7 +139,7 @@ struct StatusText {
     }
 
     private func row(of host: HostReport) -> [TextTable.Cell] {
-        // A slot keeps what its host wrote last, even after that host's death.
+        // Trust a slot only while it is current; it keeps its last content after its host's death.
         let isSeen = host.phase != .empty && (host.isOwn || report.readsSlot(of: host))
         let knowsStorage =
             report.phase != .left && (host.isOwn || report.statefile.isLive && report.sees(host))

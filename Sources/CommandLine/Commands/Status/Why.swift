@@ -54,7 +54,7 @@ struct Why: ParsableCommand {
         }
     }
 
-    /// Hosts are known by UUID there.
+    /// Explains a host under XAPI, where hosts are known by UUID.
     ///
     /// The start of a UUID, or XAPI's name of the host, is enough.
     private func explainUnderXAPI(_ report: StatusReport) throws {

@@ -48,7 +48,7 @@ struct Gathering {
         guard let path = words[0].hasPrefix("/") ? words[0] : Self.find(words[0]) else {
             return contents.append("\(name): \(source): not installed")
         }
-        // The raw output has no name, so an interrupted run leaves no secret behind.
+        // Unlink the raw file at once, so that an interrupted run leaves no secret behind.
         let raw = try Descriptor.open("\(folder)/raw", [.read, .write, .create, .exclusive])
         try SmallFile.remove("\(folder)/raw")
         let error = Self.run(path, Array(words.dropFirst()), output: raw.number, timeout: Self.timeout)
@@ -61,7 +61,7 @@ struct Gathering {
     mutating func file(_ name: String, _ path: String, isText: Bool = true) throws(SystemError) {
         let bytes: [UInt8]
         do {
-            // Files in /proc have the size 0.
+            // Allow at least 1 MiB, because files in /proc report the size 0.
             bytes = try SmallFile.read(path, limit: max(try FileStatus.of(path).byteCount, 1 << 20))
         } catch {
             return contents.append("\(name): \(error)")

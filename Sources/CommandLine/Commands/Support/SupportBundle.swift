@@ -188,7 +188,7 @@ struct SupportBundle: ParsableCommand {
         for (name, words) in reports {
             try bundle.command(name, [own] + words.split(separator: " ").map(String.init) + sockets)
         }
-        // The following commands' complaint about an invalid file would quote its values.
+        // Skip these commands if the file is invalid, because their complaint would quote its values.
         guard hasValidConfiguration else { return }
         try bundle.command("statefile.json", [own, "statefile", "dump", "--config", config])
         try bundle.command("watchdog.txt", [own, "watchdog", "info", "--config", config])

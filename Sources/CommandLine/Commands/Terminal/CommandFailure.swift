@@ -7,7 +7,7 @@ import ManagerAPI
 struct CommandFailure: Error {
     let status: ExitStatus
     let message: String
-    /// The word for programs: that of the daemon's or the manager's refusal, or else that of the status.
+    /// The error code for programs, from the daemon's or the manager's refusal, or else from the exit status.
     let code: String
 
     /// What `--json` prints in place of the message.

@@ -23,7 +23,7 @@ struct ProgressBar {
 
     mutating func show(_ line: String) {
         guard !isSilent, line != shown else { return }
-        // A longer line may have wrapped, so it stays.
+        // Overwrite only a short line, because a longer line may have wrapped.
         let replaces = isatty(STDOUT_FILENO) == 1 && (1..<80).contains(shown.count)
         print((replaces ? "\u{1B}[A\u{1B}[2K" : "") + line)
         fflush(nil)

@@ -5,7 +5,8 @@ import ManagerAPI
 
 /// The disks of the domain that libvirt gives to its hook.
 ///
-/// libvirt waits for the hook, and the command line does not link it. So its files name the volumes.
+/// libvirt waits for the hook, and the command line does not link libvirt. So volumes are looked up in
+/// libvirt's files.
 struct HookDomain: Sendable {
     /// A disk, or an image that the definition lists below one.
     struct Source: Sendable {
@@ -27,7 +28,7 @@ struct HookDomain: Sendable {
     let name: String
     /// Nil if the text is no domain XML.
     let sources: [Source]?
-    /// The other files that its emulator writes for the guest: UEFI variables and persistent memory.
+    /// The other files that the emulator writes for the guest: UEFI variables and persistent memory.
     let stateFiles: [String]
 
     init(_ text: String) {

@@ -6,15 +6,15 @@ import PoolModel
 import StorageAccess
 import Synchronization
 
-/// What the libvirt hook can find out without the manager, from the lists that it has left ([OWN-2]).
+/// What the libvirt hook can find out by itself, from the lists that the manager has left ([OWN-2]).
 struct HookLists: Sendable {
     private let uuids: Set<Substring>
     /// Nil if the list cannot be read.
     private let disks: GuardedDisks?
 
-    /// A domain whose own storage does not answer could not start anyway.
+    /// How long to wait for the domain's own storage; without an answer it could not start anyway.
     private static let ownLimit = TimeSpan.seconds(4)
-    /// For each mount with disks of the pool.
+    /// How long to wait for each mount with disks of the pool.
     ///
     /// A dead server must not keep other domains from starting.
     private static let mountLimit = TimeSpan.seconds(0.5)
@@ -97,7 +97,8 @@ struct HookLists: Sendable {
                     return true
                 }
                 guard let path else {
-                    // This host does not know the storage pool, but may have its folder.
+                    // Compare by file name: this host does not know the storage pool, but may have its
+                    // folder.
                     let volume =
                         disk.key.name.hasPrefix(VolumePlace.prefix) ? disk.key.name.drop { $0 != "/" } : "//"
                     return own.file.path.hasSuffix(volume)
@@ -133,7 +134,7 @@ struct HookLists: Sendable {
             guard !path.contains("\n"), (try? FileStatus.of(path))?.kind == .regular,
                 isAbandoned || DiskFile.home(of: path)?.localDevice == nil
             else { return false }
-            // A rescue system or a backup proxy can have the disk of a VM that runs elsewhere.
+            // Check other domains too: a rescue system or backup proxy can have the disk of a pool's VM.
             let own = DiskFile(path, use: .write).map { DomainFile(file: $0, home: DiskFile.home(of: path)) }
             return isInPool || disks.flatMap { Self.first(of: $0, among: own.map { [$0] } ?? []) } != nil
         }
@@ -141,7 +142,7 @@ struct HookLists: Sendable {
 }
 
 extension HookDomain.Source {
-    /// Whether this network disk may be that disk; one server can have many addresses, so those do not count.
+    /// Whether this network disk may be `disk`, ignoring addresses, because one server can have many.
     fileprivate func mayBeByName(_ disk: GuardedDisks.Disk) -> Bool {
         guard case .network(let scheme, let name) = place, use.conflicts(with: disk.use) else { return false }
         if disk.key.name.hasPrefix(VolumePlace.prefix) {

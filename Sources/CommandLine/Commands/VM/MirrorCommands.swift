@@ -111,7 +111,7 @@ struct MirrorChoose: RequestCommand {
                     "\(host) has no copy of \(mirror.device); see 'holdfast mirror list'"
                 )
             }
-            // The chosen host may be unable to read the other host's last claim.
+            // Also choose if the other host is away: the chosen host may be unable to read its last claim.
             let isOtherAway = !members.contains(other.host)
             guard mirror.state == .split || own.obstacle != nil || mirror.state == .degraded && isOtherAway
             else { continue }

@@ -22,7 +22,7 @@ struct VMAdmit: ParsableCommand {
 
     /// Exit status 0 admits the emulator.
     ///
-    /// Only a domain that is unrelated to the pool needs no yes.
+    /// Only a domain that is unrelated to the pool needs no approval from the manager.
     func run() throws {
         let deadline = BootClock().now() + StartHook.limit - .seconds(0.5)
         let domain = HookDomain.fromStandardInput()

@@ -22,7 +22,7 @@ struct VMList: ParsableCommand {
 /// The VMs as a table.
 enum VMListText {
     static func of(_ report: VMListReport, _ ink: Ink) -> String {
-        // Only libvirt's VMs are tried.
+        // Show the column only if libvirt has reported, because only its VMs have trials.
         let proved = report.outside == nil ? [] : ["PROVED"]
         var table = TextTable(
             ["VM", "STATE", "HOST", "PRIORITY", "ORDER", "DELAY", "MEMORY"] + proved + ["NOTE"]

@@ -32,7 +32,7 @@ extension RequestCommand {
             } catch {
                 failures.append((name, error))
                 if error.status == .refused { continue }
-                // Without a manager or a master, each further request would wait in vain.
+                // Skip the rest: without a manager or a master, each further request would wait in vain.
                 skipped = names.dropFirst(index + 1)
                 break
             }

@@ -22,7 +22,7 @@ struct VMChoice: ParsableArguments {
         (host == nil || vm.home == host) && (all || names.contains(vm.name) || names.contains(vm.uuid))
     }
 
-    /// The list, once it has every named VM; a host reports a new one within a second or two.
+    /// The list, once it has every named VM; a host reports a new VM within a second or two.
     func list(_ connection: Connection) throws(CommandFailure) -> VMListReport {
         var missing = ""
         for _ in Polling(for: .seconds(3)) {
@@ -71,7 +71,7 @@ extension RequestCommand {
     {
         var refusals: [String] = []
         var (bar, count, total) = (ProgressBar(output), 0, vms.count)
-        // A manager takes a portion in one turn, which must stay short.
+        // Send small portions, because a manager handles each in one turn, which must stay short.
         let portions = Dictionary(grouping: vms, by: { $0.home ?? "" }).sorted { $0.key < $1.key }.flatMap {
             host,
             own in
@@ -152,7 +152,7 @@ struct VMProtect: RequestCommand {
         while !found.isEmpty {
             new += try protect(found, spec, &outcome)
             guard choice.all, waiting.wait > 0 else { break }
-            // A busy host may not have listed all of its VMs before. It has now, for the request.
+            // List again: a busy host may have reported all of its VMs only for this request.
             seen.formUnion(found.map(\.uuid))
             let outside = try choice.list(connection).outside ?? []
             found = outside.filter { choice.includes($0) && !seen.contains($0.uuid) }
@@ -232,13 +232,13 @@ struct VMProtect: RequestCommand {
         if let folder = check.stateFolder, offer(stateFolder: folder, &outcome) {
             check = try connection.check(nil)
         }
-        // The other hosts find the first copies within seconds.
+        // Wait for the other hosts to find the first copies, which takes seconds.
         for _ in Polling(for: .seconds(15), every: .seconds(1)) {
             guard check.awaitsCopies else { break }
             check = try connection.check(nil)
         }
         var after = try connection.ask(.manager, VMListCommand())
-        // A VM has its conditions once the master has seen it run.
+        // Wait until the master has seen the VMs run; only then do they have their conditions.
         for _ in Polling(for: .seconds(5)) {
             guard
                 after.vms.contains(where: {

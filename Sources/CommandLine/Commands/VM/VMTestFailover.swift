@@ -35,7 +35,7 @@ struct VMTestFailover: ParsableCommand {
     /// Prints each host's result, and returns whether all could start the VM.
     private func prove(_ name: String) throws -> Bool {
         let vm = try connection.ask(.manager, VMWhyCommand(vm: name)).vm
-        // The manager ends the request after a minute.
+        // Wait a little longer than the minute after which the manager ends the request.
         let status = try connection.submit(StandInRequest(uuid: vm.uuid, host: host), by: nil, wait: 70)
         let check = try connection.check(name)
         let hosts = try connection.ask(.manager, HostListCommand()).hosts.map(\.name).filter {

@@ -105,7 +105,7 @@ struct XAPIWake: ParsableCommand {
     var supporter = false
 
     func run() throws {
-        // A supporter wakes at once, but its answer can wait for the lost coordinator.
+        // Wait only briefly on a supporter: it wakes at once, but its answer can wait for the coordinator.
         let xapi = try supporter ? XAPIClient(timeout: .seconds(2), isLocal: true) : XAPIClient()
         try xapi.call("pool.ha_prevent_restarts_for", [.number(0)])
     }

@@ -144,7 +144,7 @@ extension StatusReport {
         guard let labels = try? XAPIClient(timeout: .seconds(1)).hostLabels(),
             var text = try? Output.json(self, isOneLine: true)
         else { return nil }
-        // XAPI allows any text, and the same one twice.
+        // Use only unique, plain labels, because XAPI allows any text, and duplicates.
         for (uuid, label) in labels where labels.values.count(where: { $0 == label }) == 1 && !label.isEmpty {
             guard label.allSatisfy({ $0.isLetter || $0.isNumber || " .-_".contains($0) }) else { continue }
             text = text.replacing(uuid, with: label)

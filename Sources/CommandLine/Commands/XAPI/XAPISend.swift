@@ -35,7 +35,7 @@ struct XAPIPing: ParsableCommand {
         let client = try XAPIClient(timeout: .seconds(5))
         let host = try client.call("host.get_by_uuid", [.text(uuid)])
         do { try client.call("host.get_servertime", [host]) } catch {
-            // The coordinator's own XAPI may have stopped meanwhile.
+            // Check that the coordinator's own XAPI still answers before blaming the host.
             try client.call("host.get_by_uuid", [.text(uuid)])
             throw CommandFailure(.reduced, "")
         }
@@ -62,7 +62,7 @@ extension XAPIClient {
         if let seconds = message.wallSeconds {
             body = "\(TimeText.second(seconds)): \(body)"
         }
-        // XAPI refuses a message about a host that has left the pool.
+        // Address the pool instead if the host has left it; XAPI refuses a message about such a host.
         let host = message.host.flatMap { labels[$0] == nil ? nil : $0 }
         let subject: [XAPIValue] = host.map { [.text("Host"), .text($0)] } ?? [.text("Pool"), pool]
         let known = (try? call("message.get", subject + [.text("19700101T00:00:00Z")]))?.fields ?? [:]

@@ -20,7 +20,7 @@ struct XAPIStanding: Codable {
     /// The pool's database says that Holdfast was chosen; that outlives a new installation of every host.
     var isChosenByPool = false
 
-    /// The key for that in the pool's `other-config`.
+    /// The key that records the choice of Holdfast in the pool's `other-config`.
     static let choiceKey = "holdfast-chosen"
     static let fragments = "/etc/xapi.conf.d"
     static let fragment = fragments + "/holdfast.conf"
@@ -114,7 +114,7 @@ struct XAPIStatus: ParsableCommand {
         let xapi = try? XAPIClient(timeout: .seconds(5))
         let pool = try? xapi?.pool()
         let standing = XAPIStanding(pool: pool)
-        // XAPI and Holdfast disagree for a moment while HA is enabled or disabled.
+        // Raise no alarm while HA is being enabled or disabled; XAPI and Holdfast disagree briefly then.
         let isChanging =
             pool?["current_operations"].fields.values.contains { $0.text.hasPrefix("ha_") } == true
         let alarm = isChanging ? nil : standing.alarm
