@@ -1,6 +1,6 @@
 /// Memory for I/O that bypasses the page cache: aligned, of a fixed size, zeroed, freed with its owner.
 ///
-/// This type and `WordAccess` are the only `unsafe` code below L3. It owns raw memory and lends
+/// This type and `WordAccess` are the only `unsafe` code in `Sources/Engine`. It owns raw memory and lends
 /// bounds-checked spans of it.
 ///
 /// Safety: `init` allocates `base` and initialises all `byteCount` bytes. `base` never changes. The type is
@@ -31,7 +31,7 @@ public struct AlignedBuffer: ~Copyable, @unchecked Sendable {
 
     deinit { unsafe base.deallocate() }
 
-    /// The address of the first byte, for system calls of L3; valid while the buffer lives and is borrowed.
+    /// The address of the first byte, for system calls; valid while the buffer lives and is borrowed.
     @unsafe
     public var baseAddress: UnsafeMutableRawPointer { unsafe base }
 

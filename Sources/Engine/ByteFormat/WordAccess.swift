@@ -1,7 +1,7 @@
 /// Reads little-endian integers from a span.
 ///
-/// This file and `AlignedBuffer` are the only `unsafe` code below L3. Reading eight bytes at once needs one
-/// bounds check instead of eight (decision 0041).
+/// This file and `AlignedBuffer` are the only `unsafe` code in `Sources/Engine`. Reading eight bytes at once
+/// needs one bounds check instead of eight (decision 0041).
 extension Span where Element == UInt8 {
     /// The number at `offset`; traps if it does not lie fully inside the span.
     @inlinable

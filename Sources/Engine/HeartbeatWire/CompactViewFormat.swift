@@ -4,7 +4,7 @@ import PoolModel
 /// The format of a view in a heartbeat: one entry per host, with variable-length numbers.
 enum CompactViewFormat {
     private static let removalFollows: UInt8 = 0x80
-    /// In a row that is not absent, this bit means gated.
+    /// The flag of a vacant row; in a row whose standing is not *absent*, the same bit means *gated*.
     private static let vacant: UInt8 = 0x40
     private static let unguarded: UInt8 = 0x20
 

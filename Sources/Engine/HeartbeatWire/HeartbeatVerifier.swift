@@ -72,7 +72,8 @@ public struct HeartbeatVerifier: ~Copyable, Sendable {
         }
     }
 
-    /// Lets the heartbeats of `host` under `number` pass again, after the engine has forgotten a higher one.
+    /// Lets the heartbeats of `host` under `number` pass again, after the engine has forgotten a higher
+    /// number.
     public mutating func forget(_ host: HostIndex, above number: IncarnationNumber) {
         peers[host].forget(above: number)
     }

@@ -4,7 +4,7 @@ import PoolModel
 struct BallotBook: BitwiseCopyable {
     /// This host's newest record that is known to be on the medium.
     private(set) var record: BallotRecord
-    /// The sub-block that holds it.
+    /// The sub-block that holds `record`.
     private(set) var subBlock: UInt8 = 0
     /// Whether `record` is confirmed: read back, or acknowledged with no unknown write outcome since.
     private(set) var isCertain = false
@@ -52,7 +52,7 @@ struct BallotBook: BitwiseCopyable {
     /// A write of a former run may have landed since the last read: read again before the next write.
     mutating func doubt() { isCertain = false }
 
-    /// The medium may have lost the newest record.
+    /// Asks for a rewrite of the newest record, which the medium may have lost.
     mutating func rewrite() { isLost = true }
 
     /// Prepares the write of `next`; nil when no sub-block may be used now.

@@ -21,7 +21,7 @@ struct DepartureBook: Sendable {
         for other in 0..<hostCount { terms[other * hostCount + removed.row] = DepartureBook.unseen }
     }
 
-    /// Records what Q's slot states about B; only the first such slot counts.
+    /// Records what the slot of `other` states about `removed`; only the first such slot counts.
     mutating func note(
         _ other: HostIndex,
         _ record: PeerRecord,
@@ -37,12 +37,12 @@ struct DepartureBook: Sendable {
         terms[index] = record.slot.grantAges[removed].span.map { record.seenAt - $0 } ?? .distantPast
     }
 
-    /// Whether Q's slot was seen in an epoch that leaves B out.
+    /// Whether the slot of `other` was seen in an epoch that leaves `removed` out.
     func isNoted(_ other: HostIndex, removed: HostIndex) -> Bool {
         terms[other.row * hostCount + removed.row] != DepartureBook.unseen
     }
 
-    /// Q's contribution to E for B.
+    /// What `other` contributes to the evidence time E of `removed`.
     func term(_ other: HostIndex, _ record: PeerRecord, removed: HostIndex, fallbackGrace: TimeSpan)
         -> MonotonicInstant
     {
@@ -96,7 +96,7 @@ struct CertificateRule {
         return nil
     }
 
-    /// E of [DEAD-1].
+    /// The evidence time E of [DEAD-1], from which the wait for a death certificate counts.
     static func evidence(
         against host: HostIndex,
         peers: [PeerRecord],
@@ -127,13 +127,16 @@ struct CertificateRule {
         return evidence
     }
 
-    /// Whether a read issued at `readIssuedAt` proves the death: D after E.
+    /// Whether a read issued at `readIssuedAt` proves the death, because `bound` has passed since `evidence`.
     static func isProven(evidence: MonotonicInstant, bound: TimeSpan, readIssuedAt: MonotonicInstant) -> Bool
     {
         evidence < .distantFuture && readIssuedAt >= evidence + bound
     }
 
-    /// B's D: the largest that its incarnation was seen to publish, or the header's if its slot is invalid.
+    /// The certainly-dead time D of a removed host.
+    ///
+    /// This is the largest D that its incarnation was seen to publish, or the header's if its slot is
+    /// invalid.
     static func bound(_ record: PeerRecord, number: IncarnationNumber, largestD: TimeSpan) -> TimeSpan {
         guard record.newest.number == number, record.largestD > .zero, record.verdict == .valid else {
             return largestD

@@ -2,7 +2,7 @@
 public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     /// A host proposed although it was not first in turn ([VIEW-1]).
     case view1Turn
-    /// The flag was acknowledged and the ballots were not read yet.
+    /// The slot's ballot flag was acknowledged and the ballots were not read yet.
     case view1FlagUnread
     /// Phase 1 starts above ballots that were read.
     case view1Above
@@ -20,9 +20,9 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case view1Decided
     /// The instance was decided by another host.
     case view1Superseded
-    /// A slot showed the flag, so all ballots are read.
+    /// A slot showed the ballot flag, so all ballots are read.
     case view1FlagSeen
-    /// A slot showed a higher epoch, which counts as the flag.
+    /// A slot showed a higher epoch, which counts as the ballot flag.
     case view1EpochSeen
     /// An adopted view that another host decided goes into this host's block.
     case view2CaughtUp
@@ -30,7 +30,7 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case view2SignedAnew
     /// The decided view was written with known success, then adopted.
     case view2aWritten
-    /// The outcome of that write was unknown; the view was read back from the disk.
+    /// The write of the decided view had an unknown outcome; the view was read back from the disk.
     case view2aRead
     /// A heartbeat carried no promise, because a decided view was not published.
     case view2aSilent
@@ -66,11 +66,11 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case view6ByEpoch
     /// A host is certified dead ([VIEW-6] (ii)).
     case view6ByCertificate
-    /// D has passed since the epoch was published ([VIEW-6] (iii)).
+    /// The certainly-dead time D has passed since the epoch was published ([VIEW-6] (iii)).
     case view6ByTime
-    /// A gap between good rounds restarts the wait of (iii).
+    /// A gap between good rounds restarts the wait of [VIEW-6] (iii).
     case view6GapAnew
-    /// This host's slot read back differently, which restarts the wait of (iii).
+    /// This host's slot read back differently, which restarts the wait of [VIEW-6] (iii).
     case view6WentBack
     /// The master does not act: its storage is lost.
     case view6NotStorageLive
@@ -86,7 +86,7 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case leaseSEndStands
     /// A round was not good: a flag was seen and the ballots were not read.
     case leaseSFlagUnread
-    /// A round was not good: the last read of the ballots is older than Ts.
+    /// A round was not good: the last read of the ballots is older than the storage timeout Ts.
     case leaseSBallotsOld
     /// A round was not good: this host's slot did not read back as written.
     case leaseSReadBack
@@ -122,11 +122,11 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case leaseARefused
     /// Only the promises of a majority kept the host alive.
     case leaseQTaken
-    /// The W that was read back differs from the requested one and is in force.
+    /// The watchdog timeout W that was read back differs from the requested one and is in force.
     case leaseGReadBack
-    /// An inherited watchdog's W differed from the current timing: it is set again.
+    /// An inherited watchdog's watchdog timeout W differed from the current timing: it is set again.
     case leaseGInherited
-    /// A vouch was not used: the D that peers know for this number may be too small.
+    /// A vouch was not used: the certainly-dead time D that peers know for this number may be too small.
     case leaseGSmallerD
     /// Storage is back: a round was good, with the newest view read.
     case lease1Back
@@ -146,7 +146,7 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case fault1Kept
     /// A vouch of a host that is not storage-live did not count.
     case fault1StaleVouch
-    /// The hear-graph was unchanged for Tn.
+    /// The hear-graph was unchanged for the network timeout Tn.
     case fault2Settled
     /// The hear-graph did not settle; the wait ended after 3 Tn.
     case fault2Bound
@@ -188,7 +188,7 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case fault6Read
     /// A host stays out by itself.
     case fault8HeldOut
-    /// An operator let it in.
+    /// An operator let a held-out host in.
     case fault8Cleared
     /// The former life ended in a whole-pool outage: its self-fence does not count.
     case fault8Forgiven
@@ -202,7 +202,7 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case fault10Silent
     /// A host outside the best clique stays, because its limit is not over.
     case fault2Waits
-    /// A host outside the best clique has been without links for D.
+    /// A host outside the best clique has been without links for the certainly-dead time D.
     case fault11NoLinks
     /// An empty host withdraws when its lease ends.
     case leave5LeaseEnded
@@ -210,39 +210,39 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case leave5Removed
     /// A host that has withdrawn joins again.
     case leave5Anew
-    /// A host waits for another's restart before it asks for the mark.
+    /// A host waits for another host's restart before it asks to be marked as restarting.
     case restart1Waits
-    /// A marked host sets the long timeout.
+    /// A host that is marked as restarting sets the long watchdog timeout.
     case restart1Lengthened
-    /// A marked host that writes no slot is not removed yet.
+    /// A host that is marked as restarting and writes no slot is not removed yet.
     case restart2Kept
     /// A restart was called off, and the usual timeout is set again.
     case restart3CalledOff
-    /// A host with the usual timeout proposes to clear its mark.
+    /// A host with the usual timeout proposes to clear its restart mark.
     case restart3Cleared
     /// A host proposes to be marked as gated.
     case gate1Marked
-    /// A host proposes to clear that mark.
+    /// A host proposes to clear its gated mark.
     case gate1Cleared
     /// A host waits behind its gate.
     case gate2Isolated
-    /// The host has waited for its limit.
+    /// A host has waited behind its gate until its isolation limit.
     case gate2Limit
-    /// A round has given it a lease again.
+    /// A round has given an isolated host a lease again.
     case gate3ByStorage
-    /// A peer's promise has.
+    /// A peer's promise has given an isolated host a lease again.
     case gate3ByPromise
-    /// A gated host is certified after the shorter D.
+    /// A gated host is certified after the shorter certainly-dead time D.
     case gate4Shorter
-    /// A gated member is formed around, because only a removed one can be certified.
+    /// The pool forms with a gated member listed as removed, because only then can that host be certified.
     case gate4RemovedFirst
-    /// A host that has returned waits for another.
+    /// A host that has returned from isolation waits for another gated host.
     case gate5Awaited
     /// A host that is heard, but stays isolated, is proposed for removal.
     case gate5InVain
     /// An empty host waits with an open gate.
     case gate6Open
-    /// [DEAD-1] (a): E is when the slot's last change was seen.
+    /// [DEAD-1] (a): the evidence time E is when the slot's last change was seen.
     case dead1Sight
     /// (a): E is the end of a gap between good rounds.
     case dead1Gap
@@ -258,9 +258,9 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case dead1Joining
     /// A path may write twice: E is when this host learnt of the removal.
     case dead1RemovalLearnt
-    /// The certifier waited for the header's largest D.
+    /// The certifier waited for the header's largest certainly-dead time D.
     case dead1LargestD
-    /// D had passed, but the read was issued before that.
+    /// The certainly-dead time D had passed, but the read was issued before that.
     case dead1ReadTooEarly
     /// A slot became unreadable, which counts as a change.
     case dead1TornIsNews
@@ -306,7 +306,7 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case join1Adopted
     /// The watchdog did not open.
     case join1OpeningFailed
-    /// The W read back makes D too large.
+    /// The watchdog timeout that was read back makes the certainly-dead time D too large.
     case join1ReadBackRefused
     /// The admission was revoked before it was adopted.
     case join1TakenBack
@@ -326,7 +326,7 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case join3Enabling
     /// All hosts showed the first view: the active state is proposed.
     case join3Active
-    /// Not all hosts showed it in time: the disabled state is proposed.
+    /// Not all hosts showed the first view in time: the disabled state is proposed.
     case join3TimedOut
     /// A lease ended while enabling: disarmed.
     case join3LeaseEnded
@@ -371,7 +371,7 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case leave2Reports
     /// All hosts showed the view, and this host left.
     case leave2AllShown
-    /// Not all hosts showed the view; this host left after D.
+    /// Not all hosts showed the view; this host left after the certainly-dead time D.
     case leave2AfterD
     /// A view says that the host is unguarded: it disarmed.
     case leave2UnguardedWritten

@@ -2,7 +2,7 @@ public import PoolModel
 
 /// Evidence that the statefile is not, or is no longer, the one that this host and its peers wrote.
 public enum StatefileDoubt: BitwiseCopyable, Sendable, Equatable {
-    /// This host's writes did not read back for longer than Ts.
+    /// This host's writes did not read back for longer than the storage timeout Ts.
     case notKept
     /// These hosts use a different copy of the statefile than this host ([COPY-1]).
     case divided(HostSet)

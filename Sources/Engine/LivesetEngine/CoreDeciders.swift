@@ -25,7 +25,7 @@ package struct CoreDeciders {
     private var departures = DepartureBook(hostCount: 3)
     private var reading: SlotReading
 
-    /// Creates deciders with this timing; the victim publishes `bound` as its D.
+    /// Creates deciders with this timing; the victim publishes `bound` as its certainly-dead time D.
     package init(timing: Timing, bound: TimeSpan, majorityLease: TimeSpan, pathMayRepeatWrites: Bool) {
         self.timing = timing
         self.bound = bound
@@ -160,7 +160,7 @@ package struct CoreDeciders {
         save(into: &memory)
     }
 
-    /// E of [DEAD-1].
+    /// The evidence time E of [DEAD-1].
     package mutating func evidence(_ memory: CertifierMemory) -> MonotonicInstant {
         load(memory)
         return CertificateRule.evidence(
@@ -174,7 +174,9 @@ package struct CoreDeciders {
         )
     }
 
-    /// M of [DEAD-1] (d), which was `before`; `isHeard` if a heartbeat of the voucher has shown the removal.
+    /// Updates the majority's end M of [DEAD-1] (d) from its former value `before`.
+    ///
+    /// `isHeard` means that a heartbeat of the voucher has shown the removal.
     package mutating func majorityEnd(
         _ memory: CertifierMemory,
         before: MonotonicInstant,
@@ -192,7 +194,8 @@ package struct CoreDeciders {
         }
     }
 
-    /// The instant from which D counts, for a certifier that takes `limit` for the largest Tm.
+    /// The instant from which the certainly-dead time D counts, for a certifier whose largest majority
+    /// lease Tm is `limit`.
     package func waitStart(evidence: MonotonicInstant, majorityEndedAt: MonotonicInstant, limit: TimeSpan)
         -> MonotonicInstant
     {

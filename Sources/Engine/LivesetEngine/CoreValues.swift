@@ -4,7 +4,7 @@ package import PoolModel
 
 /// The two ends of the victim's lease.
 package struct VictimLease: BitwiseCopyable {
-    /// What can extend it.
+    /// What can extend the lease.
     package enum Proof: BitwiseCopyable {
         case round, grant, allLost
     }
@@ -21,7 +21,7 @@ package struct VictimLease: BitwiseCopyable {
 
 /// What decides whether a voucher grants.
 package struct VoucherState: BitwiseCopyable {
-    /// The voucher's newest good round is younger than Ts.
+    /// The voucher's newest good round is younger than the storage timeout Ts.
     package var isStorageLive: Bool
     /// Writes of the voucher's former lives can no longer land.
     package var isQuarantineOver: Bool
@@ -79,13 +79,13 @@ package struct CertifierMemory: BitwiseCopyable {
     package var voucherContent: UInt64
     /// The newest version of the voucher's slot that it saw.
     package var voucherSlot: VoucherSlot
-    /// The voucher's term of E once it is known; `distantFuture` before.
+    /// The voucher's term of the evidence time E once it is known; `distantFuture` before.
     package var departure: MonotonicInstant
     /// When the certifier last composed a promise to the victim itself.
     package var promisedAt: MonotonicInstant
     /// When the certifier adopted the view that leaves the victim out; nil before.
     package var removalLearntAt: MonotonicInstant?
-    /// The end of the last gap over Ts between its good rounds.
+    /// When the certifier's good rounds last resumed after a gap longer than the storage timeout Ts.
     package var gapEndedAt: MonotonicInstant
 
     package init(

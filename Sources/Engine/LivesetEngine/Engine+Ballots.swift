@@ -7,7 +7,7 @@ extension Engine {
         if let lost = book.read(result.ballots[own.row], mutation) {
             noteWentBack(found: lost.found, expected: lost.expected, now: now, into: &orders)
         }
-        // A silent host's block holds the view that it lived in, which this run may have missed.
+        // Remember the view in each block. A silent host may have lived in a view that this run has missed.
         for row in result.ballots.indices where majority.lacks(result.ballots[row].newest.decided.epoch) {
             let view = result.ballots[row].newest.decided
             majority.remember(view.epoch, members: view.members)
@@ -58,7 +58,7 @@ extension Engine {
             proposer.finish()
             return
         }
-        // The read may be missing other hosts' writes ([COPY-1], [COPY-2]).
+        // Retry later: the read may be missing other hosts' writes ([COPY-1], [COPY-2]).
         if (round.isDivided || isRestoring(at: now)) && proposer.stage != .publishing {
             return proposer.retry(at: now + timing.roundInterval)
         }
@@ -69,8 +69,8 @@ extension Engine {
             guard result.slotWrite == .succeeded, round.slot?.ballotInstance == proposer.instance else {
                 return
             }
-            // The read includes this host's earlier ballots of this instance. Without it, a new run could use
-            // a ballot below the one that its former run promised.
+            // Wait for a ballot read, which shows this host's earlier ballots of this instance. Without it, a
+            // new run could use a ballot below the one that its former run promised.
             guard result.ballotsRead else {
                 mark(.view1FlagUnread)
                 round.isWanted = true

@@ -63,7 +63,7 @@ extension Engine {
         }
     }
 
-    /// Marks the term that determined E in a [DEAD-1] certificate.
+    /// Marks the term that determined the evidence time E in a [DEAD-1] certificate.
     mutating func markEvidence(_ proof: DeathCertificate) {
         let record = peers[proof.host.row]
         let isOwnD =
@@ -142,7 +142,7 @@ extension Engine {
         }
     }
 
-    /// Marks changes of a row that count only for E, or not at all ([DEAD-1], [INC-1]).
+    /// Marks changes of a row that count only for the evidence time E, or not at all ([DEAD-1], [INC-1]).
     ///
     /// Call this before the peer's record is updated.
     @inline(__always)

@@ -10,7 +10,8 @@ public struct ConfigurationChange: BitwiseCopyable, Sendable, Equatable, StateCo
     public var vacant: HostSet
     /// The rows that another machine takes over.
     public var replaced: HostSet
-    /// The change takes back a step that some member could not put in force, so it does not wait for that.
+    /// The change undoes a step that some member could not put in force, so it does not wait for all members
+    /// to put that step in force.
     public var isUndo: Bool
 
     /// Creates the request from its fields.

@@ -142,12 +142,14 @@ extension Engine {
         } else if isInTheWayOfRestarts(host, at: now) {
             change.remove(host, .storageLost)
         } else if !isFresh && stillness(of: host, at: now) >= storageLossLimit && !spared.contains(host) {
-            // The holder of a lock can be the host without storage, so there any member proposes this.
+            // Usually only the master proposes this. With a master lock any member does, because the lock's
+            // holder may be the host without storage.
             if mastership.isActing || settings.hasMasterLock { change.remove(host, .storageLost) }
         }
     }
 
-    /// How long a host may lack one of its two channels (L); never less than the tolerated stall.
+    /// How long a host may lack its heartbeats or its storage (the path-loss limit L); at least the grace
+    /// period G.
     var channelLimit: TimeSpan { max(settings.channelLimit, timing.grace) }
 
     /// How long a member may lack the storage that this host has ([FAULT-4]).
@@ -156,7 +158,9 @@ extension Engine {
         return min(settings.storageLossLimit, isPair ? channelLimit : .forever)
     }
 
-    /// [FAULT-1]: unheard by all and its slot unchanged for its G (less after a notice), not vouched for.
+    /// Whether nobody hears or vouches for `host`, and its slot has stopped changing ([FAULT-1]).
+    ///
+    /// The slot must be unchanged for the host's `removalWait`.
     private mutating func isSilent(_ host: HostIndex, number: IncarnationNumber, now: MonotonicInstant)
         -> Bool
     {
@@ -194,7 +198,7 @@ extension Engine {
             && now - peers[host.row].heardAt >= timing.grace && adopted.restarting != host
     }
 
-    /// [FAULT-6]: a member of the same epoch carries the operator's request.
+    /// Whether a member of the same epoch carries the operator's request to fence `host` ([FAULT-6]).
     private func isAskedOut(_ host: HostIndex, now: MonotonicInstant) -> Bool {
         if requests.asksOut.contains(host) { return true }
         for other in members where other != own && isStorageLive(other, at: now) {
@@ -302,7 +306,8 @@ extension Engine {
             for host in members where host != own && !peers[host.row].hasAdopted(adopted, host) {
                 return false
             }
-            // In an active pool, silence has to prove any host dead, even if its slot is lost later.
+            // Do not become active while a removed host may run VMs without a watchdog. In an active pool,
+            // silence has to prove any host dead, even if its slot is lost later.
             for host in view.removed where mayRunGuestsUnarmed(host, view.entries[host].number) {
                 return false
             }
@@ -329,7 +334,7 @@ extension Engine {
         return view.master != former
     }
 
-    /// A host that is leaving or unguarded does not act as master.
+    /// Whether `host` may be master; a host that is leaving or unguarded may not.
     func mayLead(_ host: HostIndex) -> Bool {
         !isUnguarded(host) && !(host == own ? isLeaving : peers[host.row].slot.phase == .leaving)
     }
@@ -371,7 +376,7 @@ extension Engine {
 }
 
 extension PeerRecord {
-    /// Whether slot or heartbeat says that it is a member under `view`.
+    /// Whether the slot or heartbeat of `host` says that it is a member under `view`.
     func hasAdopted(_ view: View, _ host: HostIndex) -> Bool {
         guard newest.number == view.entries[host].number else { return false }
         let bySlot =

@@ -167,13 +167,16 @@ extension Engine {
         persist(.spent, into: &orders)
     }
 
-    /// A guest that appears once the number is spent was started by hand, and joins with the next ([JOIN-3]).
+    /// Whether guests run under this host's current incarnation number.
+    ///
+    /// A guest that appears once the number is spent was started by hand. It joins with the next number
+    /// ([JOIN-3]).
     var hasGuestsOfItsNumber: Bool { hasGuests && !fence.isSpent }
 
     /// Advances a host that is leaving or disabled.
     ///
     /// The last member does not wait for a view ([LEAVE-1]). A disabled host without guests spends its number
-    /// once every member has shown the view or D has passed ([LEAVE-2]).
+    /// once every member has shown the view or the certainly-dead time D has passed ([LEAVE-2]).
     mutating func advanceDeparture(now: MonotonicInstant, into orders: inout Orders) {
         switch life {
         case .member:
@@ -220,14 +223,15 @@ extension Engine {
         mark(fence.isWithdrawal ? .leave5Anew : .join3Anew)
         if fence.isWithdrawal {
             (requests, change) = (PoolRequests(), nil)
-            // The outage that ended its lease may still hide other hosts ([GATE-5]).
+            // Count this as a return from isolation: the outage that ended this host's lease may still hide
+            // other hosts ([GATE-5]).
             if fence.reason == .leaseExpired { (gate.cutOffAt, gate.returnedAt) = (.distantPast, now) }
         }
         proposer.finish()
         forgetMembership()
         adopted = .zero
         (members, removed) = (HostSet(), HostSet())
-        // Another host may have taken its place, so check before taking a new number ([INC-2]).
+        // Another host may have taken this host's place, so check before taking a new number ([INC-2]).
         watch = FormerLifeWatch()
         beginSurvey()
     }

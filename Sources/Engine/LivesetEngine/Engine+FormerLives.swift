@@ -37,7 +37,7 @@ extension Engine {
         if mutation.neverAdoptedBySlot, former.incarnation.boot == start.boot, isMember {
             return resume(former.incarnation.number, into: &orders)
         }
-        // The waits below depend on the pool's times.
+        // Go on only with the newest configuration, because the waits below depend on the pool's times.
         guard isConfigured else { return }
         watch.observe(reading, at: now)
         let newest = newestNumber(result, former)
@@ -49,11 +49,13 @@ extension Engine {
         guard isOver(standing, former, now: now) else { return }
         round.isWanted = true
         if standing.mayBeElsewhere, !mutation.formerPromisesForgotten {
-            // The former life may have made promises long after this run's start ([DEAD-1] (b) and (c)).
+            // Count a promise to every peer as made now. The former life may have made promises long after
+            // this run's start ([DEAD-1] (b) and (c)).
             for host in others { peers[host.row].promisedAt = now }
         }
         if standing.mayBeElsewhere, !mutation.quarantineOnlyOnce {
-            // The former life may have issued writes after this run's quarantine ended ([VIEW-3]).
+            // Restart the quarantine. The former life may have issued writes after this run's quarantine
+            // ended ([VIEW-3]).
             (round.isQuarantineOver, round.hadGoodAfterQuarantine) = (false, false)
             round.restartsQuarantine = true
         }
@@ -94,9 +96,9 @@ extension Engine {
         _ verdict: SlotReading.Verdict
     ) -> IncarnationNumber {
         let highest = max(newest, file?.number ?? .none, heardAs)
-        // Without an own file, the host may have used numbers that no view records. Peers may remember them,
-        // and a datagram of such a life may be in flight. So skip ahead by a random amount; two hosts with
-        // the same name rarely pick the same one.
+        // Without its own incarnation file, the host may have used numbers that no view records. Peers may
+        // remember them, and a datagram of such a life may be in flight. So skip ahead by a random amount;
+        // two hosts with the same name rarely pick the same one.
         let isFirstStart = verdict == .valid && former.phase == .empty
         guard file == nil || !isFileOwn || !isPlaceProved, !isFirstStart else { return highest.next }
         mark(.inc1Leapt)
@@ -159,8 +161,9 @@ extension Engine {
             let allowance = known.restarting == own ? settings.restartAllowance : .zero
             span = timing.formerLifeWatch(watchdog: former.watchdog) + allowance
         case .presentBoot, .untraced:
-            // If the former life armed a watchdog, the device is now unfed and resets this host within D. If
-            // VMs are running, the pool was disabled and no watchdog was armed (decision 0039).
+            // If the former life armed a watchdog, the device is now unfed and resets this host within the
+            // certainly-dead time D. If VMs are running, the pool was disabled and no watchdog was armed
+            // (decision 0039).
             mark(.inc1Unreadable)
             watch.waitsForGuests = hasGuests && !mutation.guestsForgotten
             if watch.waitsForGuests { return false }
@@ -212,7 +215,7 @@ extension Engine {
     /// The hosts whose slots show whom they hear.
     private func witnesses(at now: MonotonicInstant) -> HostSet {
         var hosts = HostSet()
-        // A slot that is fresh only since this read follows a gap, in which anything may have happened.
+        // Skip a slot that is fresh only since this read: anything may have happened in the gap before it.
         for host in others where isStorageLive(host, at: now) && peers[host.row].freshSince < now {
             hosts.insert(host)
         }
@@ -248,7 +251,7 @@ extension Engine {
         replaced = found
         guard !mutation.formerLifeUnwatched else { return }
         let isLower = other.number < incarnation.number
-        // A late write of a life that was proved to be over.
+        // Ignore a late write of a life that was proved to be over.
         if isLower && isPlaceProved { return }
         let wasLetIn = found.phase == .member || found.phase == .leaving || found.phase == .unguarded
         let isFirst =
@@ -280,6 +283,6 @@ extension Engine {
 }
 
 extension Slot {
-    /// VMs ran when it was written, and no watchdog was armed (decision 0039).
+    /// VMs ran when the slot was written, and no watchdog was armed (decision 0039).
     var runsGuestsUnarmed: Bool { hasGuests && (phase == .disabled || phase == .joining) }
 }

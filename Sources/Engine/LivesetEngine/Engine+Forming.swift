@@ -194,13 +194,12 @@ extension Engine {
         }
     }
 
-    /// [DEAD-1] for a member of a view that this host has not adopted.
+    /// Applies [DEAD-1] to a member of a view that this host has not adopted.
     ///
-    /// No view has removed the host yet. Silence for D proves that any lease it held has expired, but it may
-    /// still get a *first* lease. A host that was admitted and paused before it armed can wake up, read the
-    /// last view and adopt it. The pool therefore forms around such a host: the next view lists it as
-    /// removed, and its certificate counts from the adoption of that view
-    /// (decision 0007).
+    /// No view has removed the host yet. Silence for the certainly-dead time D proves that any lease it held
+    /// has expired, but it may still get a *first* lease. A host that was admitted and paused before it armed
+    /// can wake up, read the last view and adopt it. The pool therefore forms around such a host: the next
+    /// view lists it as removed, and its certificate counts from the adoption of that view (decision 0007).
     private mutating func expireForForming(
         _ host: HostIndex,
         _ entry: ViewEntry,
@@ -210,8 +209,8 @@ extension Engine {
         guard let proof = expiryProof(host, entry, readIssuedAt: round.lastGoodReadIssued, now: now) else {
             return
         }
-        // The host cannot get a first lease if a view on the disk removes it, or if it has already armed.
-        // A gated one can get a lease again.
+        // The host cannot get a first lease if a view on the disk removes it, or if it has already armed. A
+        // gated host can get a lease again.
         let mayReturn = entry.isGated && !mutation.certifiedBeforeRemoval
         if mayReturn, entry.standing == .member { mark(.gate4RemovedFirst) }
         if entry.standing == .removed || peers[host.row].armed == entry.number && !mayReturn {

@@ -2,16 +2,16 @@ import PoolModel
 
 /// What the engine knows of this host's gate.
 struct GateState: BitwiseCopyable, StateCodable {
-    /// The shell's word on whether everything passes the gate.
+    /// The daemon's report on whether all traffic of the pool's VMs passes the gate.
     enum Proof: UInt8, BitwiseCopyable { case unknown, holds, lacking }
 
     var proof = Proof.unknown
-    /// The newest view for which this run has proposed to change its mark.
+    /// The newest view for which this run has proposed to change its gated mark.
     var changeIn = Epoch.zero
-    /// The end of the last lease, while this host waits for another.
+    /// The end of the last lease, while this host waits for a new lease.
     var isolatedSince: MonotonicInstant?
     var returnedAt = MonotonicInstant.distantPast
-    /// When the last proof before that return was issued; the distant past if the host had withdrawn.
+    /// When the last proof before `returnedAt` was issued; the distant past if the host had withdrawn.
     var cutOffAt = MonotonicInstant.distantPast
     /// Until when the fence loop may feed without a lease.
     var permitUntil = MonotonicInstant.distantPast
@@ -30,7 +30,9 @@ struct GateState: BitwiseCopyable, StateCodable {
 }
 
 extension Slot {
-    /// The owner's gate was in force when the slot was written; a slot states no other age for its owner.
+    /// Whether the owner's gate was in force when the slot was written.
+    ///
+    /// The flag is stored as the owner's own entry of `grantAges`, which has no other use.
     var isGateInForce: Bool {
         get { grantAges[owner] != .none }
         set { grantAges[owner] = newValue ? GrantAge(milliseconds: 0) : .none }
@@ -41,7 +43,7 @@ extension Slot {
 extension Engine {
     // MARK: The mark
 
-    /// Whether a ballot of this host may yet decide a view with another mark for it.
+    /// Whether a ballot of this host may yet decide a view that changes this host's gated mark.
     private var isMarkInDoubt: Bool {
         gate.changeIn > adopted.epoch
             || book.record.bal != .none && book.record.proposal.epoch > adopted.epoch
@@ -55,7 +57,7 @@ extension Engine {
     /// Whether peers may rely on this host's gate, so that it must stay in place.
     var mayBeGated: Bool {
         switch life {
-        // A ballot of the former run may still land.
+        // Until a good round follows the quarantine, a ballot of the former run may still mark this host.
         case .member:
             gate.proof == .holds || adopted.entries[own].isGated || isMarkInDoubt
                 || !round.hadGoodAfterQuarantine
@@ -70,7 +72,8 @@ extension Engine {
         if life == .member, changesMark(view) { gate.changeIn = view.epoch }
     }
 
-    /// Sets or clears this host's mark in the next view, and returns whether that is a reason to propose it.
+    /// Sets or clears this host's gated mark in `view`, and returns whether that is a reason to propose the
+    /// view.
     mutating func markGate(in view: inout View) -> Bool {
         Self.dropIdleGates(in: &view)
         guard view.state == .active else { return false }
@@ -83,7 +86,7 @@ extension Engine {
         return changesMark(view) || isMarkInDoubt
     }
 
-    /// A mark ends with its life, and a member's also with the active pool.
+    /// Clears the gated marks of absent hosts, and those of members if the pool is not active.
     static func dropIdleGates(in view: inout View) {
         for host in view.entries.hosts(where: \.isGated) {
             let standing = view.entries[host].standing
@@ -91,7 +94,8 @@ extension Engine {
         }
     }
 
-    /// How long this host waits before it proposes only its mark, so that the hosts of a new pool take turns.
+    /// How long this host waits before it proposes only its gated mark, so that the hosts of a new pool take
+    /// turns.
     var markingTurn: TimeSpan {
         guard gate.proof == .holds else { return .zero }
         return timing.ballotBackoffStep
@@ -143,7 +147,8 @@ extension Engine {
         orders.append(.announce(.isolationEnded(now - gate.cutOffAt)))
     }
 
-    /// Renews the word on which the fence loop feeds without a lease; a hung engine gives none ([SAFE-4]).
+    /// Renews the fence loop's permit to feed without a lease; if the engine hangs, the permit expires
+    /// ([SAFE-4]).
     mutating func permitIsolation(now: MonotonicInstant, into orders: inout Orders) {
         guard gate.proof == .holds, lease.hasStarted, lease.until - now < timing.shortLease,
             gate.permitUntil - now < timing.isolationPermit * 3 / 4, mayIsolate(at: now)
@@ -167,7 +172,8 @@ extension Engine {
 
     // MARK: The others
 
-    /// Whether the life that `entry` names has the shorter D: it is marked, and has no slower times.
+    /// Whether the life that `entry` names has the shorter certainly-dead time D: it is marked as gated, and
+    /// has no slower times.
     func hasGatedBound(_ host: HostIndex, _ entry: ViewEntry) -> Bool {
         let record = peers[host.row]
         return entry.isGated && record.verdict == .valid && record.newest.number == entry.number

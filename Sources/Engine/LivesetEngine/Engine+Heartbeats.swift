@@ -40,7 +40,7 @@ extension Engine {
 
     private mutating func takeState(of heartbeat: Heartbeat, now: MonotonicInstant) {
         let row = heartbeat.sender.row
-        // An earlier word counts only if the peer was heard all the time.
+        // Keep the earlier start of the peer's isolation only if the peer was heard all the time.
         let since = peers[row].isHeard(at: now, timing) ? peers[row].isolatedSince : nil
         peers[row].isolatedSince = heartbeat.isIsolated ? since ?? now : nil
         peers[row].heardAt = now
@@ -72,7 +72,7 @@ extension Engine {
         guard echo.nonce == incarnation.nonce, echo.number == incarnation.number else {
             mark(.inc1OtherRun)
             heardAs = max(heardAs, echo.number)
-            // A peer that knows a higher number ignores this one.
+            // Give this number up, because a peer that knows a higher number ignores it.
             if life == .joining && echo.number > incarnation.number {
                 stepBack(now: now, after: nil, into: &orders)
             }
@@ -102,9 +102,9 @@ extension Engine {
         }
     }
 
-    /// Sends a heartbeat every h, and at once after a change of state.
+    /// Sends a heartbeat at each heartbeat interval, and at once after a change of state.
     mutating func sendHeartbeatIfDue(now: MonotonicInstant, into orders: inout Orders) {
-        // A network that returns in the lease's last moments can still bring a grant.
+        // Send more often near the lease's end: a network that returns then can still bring a grant.
         let isUrgent =
             life == .member && lease.hasStarted && lease.until - now < timing.shortLease
             && now - lease.until < timing.grace
@@ -161,7 +161,7 @@ extension Engine {
                 someoneIsBehind = true
             }
         }
-        // [VIEW-4]
+        // Attach the adopted view only while a peer is behind ([VIEW-4]).
         let hasAdopted = life == .member || life == .disabled || life == .fencing || life == .unguarded
         heartbeat.view = nil
         guard someoneIsBehind && hasAdopted else { return }
@@ -171,7 +171,7 @@ extension Engine {
 
     private mutating func echo(for host: HostIndex, giver: GrantRule.Giver, now: MonotonicInstant) -> Echo {
         let record = peers[host.row]
-        // The echo shows a life with an outdated number that it is being ignored.
+        // Echo to a life with an outdated number too, so that it learns that it is being ignored.
         let isOlderSpeaking = now - record.olderLifeAt < timing.networkTimeout
         guard record.lastSequence > 0 || isOlderSpeaking else { return .none }
         var echo = Echo(

@@ -5,7 +5,7 @@ extension Engine {
     /// Extends the lease as far as the current proofs allow, and passes any extension to the fence loop.
     mutating func settleLease(now: MonotonicInstant, into orders: inout Orders) {
         guard life == .member, adopted.state != .disabled else { return }
-        // Only a gated host gets a lease after the end of one ([GATE-3]).
+        // Only a gated host gets a lease after its last lease has ended ([GATE-3]).
         if lease.hasEnded(at: now), !staysIsolated(now: now, into: &orders) {
             if round.lastGood != .distantPast && round.lastGood + timing.grace > now {
                 mark(.leaseSEndStands)
@@ -13,7 +13,8 @@ extension Engine {
             return
         }
         let before = lease
-        // If this host reads an old copy of the statefile, its peers get Ts to say so.
+        // After an isolation, rounds do not count at once. This host may be reading an old copy of the
+        // statefile, and its peers get the storage timeout Ts to say so.
         let isSteady =
             gate.isolatedSince == nil
             || (round.lastGood - round.goodSince >= timing.storageTimeout || doAllWriteHere)
@@ -23,7 +24,8 @@ extension Engine {
         }
         takePeersProofs(now: now)
         guard lease.until > now else { return }
-        // A VM could start under this lease, and the gate must close at its end ([GATE-6]).
+        // Refuse a lease that ends while the gate is still kept open. A VM could start under the lease, and
+        // the gate must close at the lease's end ([GATE-6]).
         guard lease.until >= gate.openUntil || mutation.leaseWithinOpening else { return lease = before }
         noteReturn(now: now, into: &orders)
         if watchdog == .closed && now >= nextArmingAt {
@@ -73,7 +75,7 @@ extension Engine {
             now: now,
             grace: timing.grace
         )
-        // A fresh round outlasts any promise.
+        // Skip the majority lease after a fresh round, whose lease outlasts any promise.
         guard now - round.lastGood > timing.freshRoundAge, !givesWayToStorage(at: now) else { return }
         lease.takeMajority(
             peers: peers,
@@ -156,7 +158,7 @@ extension Engine {
         wantsHeartbeat = true
     }
 
-    /// The pool was disabled by a decided view ([LEAVE-2]).
+    /// Disarms because a decided view has disabled the pool ([LEAVE-2]).
     mutating func disarmForDisabled(into orders: inout Orders) {
         mark(.leave2Adopted)
         disarm(.poolDisabled, into: &orders)

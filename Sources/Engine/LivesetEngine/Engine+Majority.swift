@@ -2,10 +2,10 @@ import PoolModel
 
 // The longer wait for a host that may live on as part of a majority ([DEAD-1] (d)).
 extension Engine {
-    /// Updates M for the life of `host` that the newest view names, and returns it.
+    /// Updates the majority's end M for the life of `host` that the newest view names, and returns it.
     ///
-    /// M is `distantPast` if the terms of E already cover enough hosts. Otherwise it is when this host first
-    /// knew that enough hosts promise nothing more, or `distantFuture` before that.
+    /// M is `distantPast` if the terms of the evidence time E already cover enough hosts. Otherwise it is
+    /// when this host first knew that enough hosts promise nothing more, or `distantFuture` before that.
     mutating func majorityEnd(of host: HostIndex, now: MonotonicInstant) -> MonotonicInstant {
         guard peers[host.row].majorityEndedAt != .distantPast else { return .distantPast }
         // The operator who forced the pool to form has said that the hosts left out are off ([JOIN-4]).
@@ -40,7 +40,8 @@ extension Engine {
         majority.mayHaveMajority(host, slot: peers[host.row].slot, newest: known, stopped: stopped, mutation)
     }
 
-    /// Whether `host` has no majority from the view on that its heartbeats, but not its slot, have shown.
+    /// Whether the heartbeats of `host` show a newer view than its slot, and it has no majority in that view
+    /// or any later view.
     ///
     /// `host` takes no more lease under an older view: a later run of its daemon needs a good round first.
     private func hasLeftMajoritiesBehind(_ host: HostIndex, stopped: HostSet) -> Bool {
@@ -72,12 +73,15 @@ extension Engine {
         life == .member && removed.contains(host) && departures.isNoted(other, removed: host)
     }
 
-    /// The instant from which D counts for a host whose other leases end by `evidence` + G.
+    /// The instant from which the certainly-dead time D counts.
+    ///
+    /// The host's other leases end at most the grace period G after `evidence`.
     func waitStart(evidence: MonotonicInstant, majorityEndedAt end: MonotonicInstant) -> MonotonicInstant {
         MajorityRule.waitStart(evidence: evidence, majorityEndedAt: end, limit: settings.largestMajorityLease)
     }
 
-    /// Forgets M of every host that has been a member since the known view; `view` is the next known one.
+    /// Forgets the majority's end M of every host that has been a member since the known view; `view` is the
+    /// next known one.
     mutating func forgetMajorityEnds(for view: View) {
         for host in others
         where view.entries[host] != known.entries[host] || view.entries[host].standing == .member {
@@ -104,7 +108,7 @@ extension Engine {
             settings.largestMajorityLease > .zero, isStorageLive(at: now)
         else { return nil }
         let isForming = life == .joining && isInLastView && liveMembers(now: now).isEmpty
-        // The hosts that are heard are about to show that they have stopped.
+        // Leave out the hosts that are heard: they are about to show that they have stopped promising.
         guard isForming || life == .member && entry.standing == .removed,
             mayHaveMajority(host, without: published.heard.union(HostSet(own)))
         else { return nil }

@@ -31,7 +31,7 @@ extension Engine {
         return view.master != former
     }
 
-    /// A removed host keeps the lock until it is certified dead.
+    /// Frees the lock of a dead holder; a removed host keeps the lock until it is certified dead.
     func freeLockOfTheDead(_ view: inout View) {
         if let holder = view.master, view.entries[holder].standing == .absent { view.master = nil }
     }
@@ -51,15 +51,16 @@ extension Engine {
             && !isStorageLive(host, at: now)
     }
 
-    /// Whether time can certify a removed host; it cannot if that is disarmed.
+    /// Whether a removed host can be certified dead by time; a disarmed host cannot.
     private func expires(_ host: HostIndex) -> Bool {
         peers[host.row].unguarded != adopted.entries[host].number
     }
 
-    /// Whether `host` is removed for its storage before its limit, because another host was lost ([XAPI-6]).
+    /// Whether `host`, which lacks storage, is removed early because another host was lost ([XAPI-6]).
     ///
-    /// If this host's storage has stalled too, the death may be the cause of both, and `host` gets L.
-    /// It adopts the other's removal first, or its certificate would wait for their majority ([DEAD-1] (d)).
+    /// If this host's storage has stalled too, the death may have caused both stalls, so `host` gets the full
+    /// path-loss limit L. `host` should adopt the lost host's removal first. Otherwise its certificate would
+    /// wait for the majority lease that the two hosts may hold ([DEAD-1] (d)).
     func isInTheWayOfRestarts(_ host: HostIndex, at now: MonotonicInstant) -> Bool {
         guard lacksStorage(host, at: now), removed.contains(where: { expires($0) }) else { return false }
         let record = peers[host.row]
@@ -68,7 +69,8 @@ extension Engine {
         return stillness(of: host, at: now) >= (isAlone ? timing.grace : channelLimit)
     }
 
-    /// Whether no view may record a death yet, because XAPI would start its VMs on a host without storage.
+    /// Whether no view may record a death yet, because XAPI would start the dead host's VMs on a host without
+    /// storage.
     func holdsDeathsBack(at now: MonotonicInstant) -> Bool {
         guard settings.hasMasterLock, life == .member, adopted.state == .active else { return false }
         let hasMemberWithoutStorage = members.without(own).contains {

@@ -1,7 +1,6 @@
 import PoolModel
 
-// A notice shortens the wait for a removal. No lease and no certificate depends on one
-// (decision 0151).
+// A notice shortens the wait for a removal. No lease and no certificate depends on a notice (decision 0151).
 extension Engine {
     /// Whether this host's slot and heartbeats give notice ([FAULT-10]).
     var isGoing: Bool { life == .fencing && fence.reason != .removedFromView && !fence.isSpent }
@@ -16,7 +15,8 @@ extension Engine {
 }
 
 extension PeerRecord {
-    /// The silence after which this peer is unheard: Tn, or less after a notice ([FAULT-10]).
+    /// The silence after which this peer is unheard: the network timeout Tn, or less after a notice
+    /// ([FAULT-10]).
     ///
     /// A peer that got a promise stays heard for Tn, because a clone must be able to see that ([INC-2]).
     func silenceLimit(at now: MonotonicInstant, _ timing: Timing) -> TimeSpan {

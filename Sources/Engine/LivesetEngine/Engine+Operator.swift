@@ -9,7 +9,8 @@ extension Engine {
         into orders: inout Orders
     ) -> RequestAnswer {
         let answer = take(request, now: now, into: &orders)
-        // The slot shows lost links long before any host decides on them.
+        // A change of the links can wait for the next regular round, which is long before any host decides on
+        // it.
         if request != .linksLost(true) && request != .linksLost(false) {
             round.isWanted = true
             wantsHeartbeat = true
@@ -139,7 +140,7 @@ extension Engine {
     {
         switch life {
         case .member where gate.isolatedSince != nil:
-            // The host's VMs may run elsewhere by now, and a disarmed host has no gate.
+            // Refuse: the host's VMs may run elsewhere by now, and a disarmed host has no gate.
             return .wrongPhase
         case .member, .resuming:
             // The host stays a member with a lease until its peers know. Before that, they could restart its

@@ -9,7 +9,7 @@ extension Engine {
         picture.members = members
         picture.master = adopted.master
         picture.limit = channelLimit
-        // XAPI's administrators expect a host to outlast its timeout, with or without a carrier.
+        // Under XAPI a lost carrier does not shorten the limit: administrators expect their timeout to hold.
         picture.limitWithoutLinks = settings.hasMasterLock ? channelLimit : timing.certainlyDead
         for host in members {
             if host == own {

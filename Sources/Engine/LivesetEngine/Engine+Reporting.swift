@@ -17,7 +17,8 @@ extension Engine {
             reported.hold = partition.isHolding
             orders.append(.announce(.holdChanged(reported.hold)))
         }
-        // The only peer says all-lost once it has lost the storage, and that can be the newest proof.
+        // While this host's rounds are fresh, report the storage as the lease's ground. The newest proof can
+        // be the all-lost echo of a single peer that has lost its storage.
         let hasStorage = members.count > 1 && now - round.lastGood <= timing.freshRoundAge
         let ground = lease.ground == .allLost && hasStorage ? .storage : lease.ground
         if life == .member && ground != reported.ground {

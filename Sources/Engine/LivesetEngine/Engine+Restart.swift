@@ -4,7 +4,7 @@ import PoolModel
 enum RestartStage: UInt8, BitwiseCopyable {
     /// The watchdog has its usual timeout, or is not open.
     case none
-    /// The adopted view marked nobody, and this host asks for the mark.
+    /// The adopted view marked nobody, and this host asks for the restart mark.
     case asked
     /// A view marks this host, and the long timeout is being set.
     case lengthening
@@ -17,7 +17,9 @@ enum RestartStage: UInt8, BitwiseCopyable {
 // A planned restart of the daemon ([RESTART-1] to [RESTART-3], decision 0230).
 extension Engine {
 
-    /// What the long W adds to D: twice the allowance, and a second for a longer feed period.
+    /// What a restart's long watchdog timeout adds to the certainly-dead time D.
+    ///
+    /// This is twice the allowance, and a second for a longer feed period.
     var restartTerm: TimeSpan {
         mutation.restartNotInD ? .zero : (settings.restartAllowance * 2 + .seconds(1)) * Timing.clockStretch
     }
@@ -26,7 +28,8 @@ extension Engine {
         known.restarting == host || adopted.restarting == host ? restartTerm : .zero
     }
 
-    /// The D of the life that `entry` names, as far as this host has seen it ([RESTART-2], [GATE-4]).
+    /// The certainly-dead time D of the life that `entry` names, as far as this host has seen it
+    /// ([RESTART-2], [GATE-4]).
     func certainlyDead(_ host: HostIndex, _ entry: ViewEntry) -> TimeSpan {
         let usual = CertificateRule.bound(peers[host.row], number: entry.number, largestD: settings.largestD)
         guard hasGatedBound(host, entry) else { return usual + restartTerm(of: host) }
@@ -35,7 +38,7 @@ extension Engine {
         return min(usual, gated) + restartTerm(of: host)
     }
 
-    /// The largest D that any life of `host` can have.
+    /// The largest the certainly-dead time D that any life of `host` can have.
     func largestD(of host: HostIndex) -> TimeSpan { settings.largestD + restartTerm(of: host) }
 
     /// Whether `host` writes no slot, and its restart may still be under way.
@@ -48,15 +51,15 @@ extension Engine {
 
     /// Whether the daemon may exit for the restart that was requested.
     ///
-    /// A pool that is being enabled leaves only the usual W for it.
+    /// While the pool is being enabled, the restart gets only the usual watchdog timeout W.
     func mayRestart(at now: MonotonicInstant) -> Bool {
         guard wantsRestart else { return false }
-        // A run without a lease has nothing that the next one would lack.
+        // A run without a lease may exit at once, because the restart loses nothing.
         guard lease.hasStarted, life.isBound || watchdog != .closed else { return true }
         return isStorageLive(at: now) && (!canMark || restart == .long && proposer.stage == .idle)
     }
 
-    /// Asks for the mark, and changes the watchdog's timeout while a view has it.
+    /// Asks for the restart mark, and changes the watchdog's timeout while a view has that mark.
     mutating func advanceRestart(now: MonotonicInstant, into orders: inout Orders) {
         guard wantsRestart || restart != .none, canMark, watchdog.isOpen else { return }
         switch restart {
@@ -80,7 +83,7 @@ extension Engine {
         }
     }
 
-    /// Takes the device's answer to a change of its timeout; a device that refuses one keeps the other.
+    /// Takes the device's answer to a change of its timeout; after a refusal the old timeout stays.
     mutating func timeoutChanged(_ outcome: WatchdogOutcome, now: MonotonicInstant) {
         guard restart == .lengthening || restart == .shortening else { return }
         if restart == .shortening {
@@ -90,7 +93,7 @@ extension Engine {
         restart = .long
     }
 
-    /// Sets or clears this host's mark in the next view, and returns whether it did.
+    /// Sets or clears this host's restart mark in the next view, and returns whether it did.
     mutating func markRestart(in view: inout View) -> Bool {
         dropMarkOfTheDead(in: &view)
         guard view.state == .active, watchdog.isOpen else { return false }
@@ -106,7 +109,7 @@ extension Engine {
         return true
     }
 
-    /// A mark ends with the life that it is for.
+    /// Clears the restart mark once the life that it is for has ended.
     func dropMarkOfTheDead(in view: inout View) {
         guard let host = view.restarting else { return }
         let entry = view.entries[host]

@@ -2,12 +2,14 @@ public import PoolModel
 
 // Rounds of the statefile: what is written, what was read, and when a round is good ([LEASE-S]).
 extension Engine {
-    /// The newest good round is younger than Ts, and the newest view was read ([LEASE-1]).
+    /// The newest good round is younger than the storage timeout Ts, and the newest view was read
+    /// ([LEASE-1]).
     func isStorageLive(at now: MonotonicInstant) -> Bool {
         round.lastGood != .distantPast && now - round.lastGood < timing.storageTimeout
     }
 
-    /// Whether `host`'s slot changed within Ts + r, counted over this host's own good rounds.
+    /// Whether `host`'s slot changed within the storage timeout plus one round interval (Ts + r), counted
+    /// over this host's own good rounds.
     func isStorageLive(_ host: HostIndex, at now: MonotonicInstant) -> Bool {
         if host == own { return isStorageLive(at: now) }
         let record = peers[host.row]
@@ -23,7 +25,7 @@ extension Engine {
     /// Starts a round when one is due or requested and none is in flight.
     mutating func startRoundIfDue(now: MonotonicInstant, into orders: inout Orders) {
         guard !round.isInFlight, life.doesRounds else { return }
-        // The guests of an isolated host wait for its next rounds ([GATE-3]).
+        // An isolated host runs rounds more often, because its guests wait for them ([GATE-3]).
         let usual = gate.isolatedSince == nil ? timing.roundInterval : timing.roundInterval / 4
         let interval = isStorageLive(at: now) ? usual : min(timing.roundInterval, timing.storageRetryInterval)
         if now >= round.certificateDueAt { (round.isWanted, round.certificateDueAt) = (true, .distantFuture) }
@@ -57,7 +59,7 @@ extension Engine {
         !book.isCertain || round.sawFlag || proposer.instance != .zero || !life.isBound
     }
 
-    /// The rows up to the last host's, if no other can have changed; nil if all are read ([VIEW-1a]).
+    /// How many rows to read if the vacant rows at the end cannot have changed; nil to read all ([VIEW-1a]).
     ///
     /// One round in 256 reads all rows anyway, so that damage there shows before a ballot needs them.
     private var rowsAtRest: Int? {
@@ -83,8 +85,8 @@ extension Engine {
         slot.incarnation = incarnation
         slot.phase = phase
         slot.epoch = shownEpoch
-        // Publish the largest D until the read-back W is in force. Peers keep using it for the rest of the
-        // incarnation.
+        // Publish the pool's largest certainly-dead time D until the watchdog's actual timeout is in force.
+        // Peers keep using that D for the rest of the incarnation.
         slot.certainlyDead = watchdog.isOpen ? timing.certainlyDead : settings.largestD
         slot.grace = timing.grace
         slot.watchdog = watchdog.isOpen ? timing.watchdog : .zero
@@ -124,7 +126,8 @@ extension Engine {
         adopted.includes(host, peers[host.row].newest.number) && known.epoch == adopted.epoch
     }
 
-    /// [DEAD-1] (c): a run counts its own start as a grant to every host.
+    /// The age of the newest promise to `host`; a run counts its own start as a grant to every host
+    /// ([DEAD-1] (c)).
     private func grantAge(_ host: HostIndex, now: MonotonicInstant) -> GrantAge {
         GrantRule.statedAge(
             promisedAt: peers[host.row].promisedAt,
@@ -165,7 +168,7 @@ extension Engine {
         }
         if result.slotsRead { readSlots(result, now: now, into: &orders) }
         if result.ballotsRead { readBallots(result, now: now, into: &orders) }
-        // The last write of a former run may have landed after this very read (decision 0031).
+        // Read the ballots again: a former run's last write may have landed after this read (decision 0031).
         if endsQuarantine { book.doubt() }
         if result.slotsRead && result.ballotsRead && (!round.hasSurveyed || life == .surveying) {
             survey(result, now: now, into: &orders)
@@ -207,7 +210,7 @@ extension Engine {
             if isNewer {
                 if peers[host.row].tombstone != hadTombstone { round.isWanted = true }
                 if slot.phase.isTombstone { peers[host.row].gaveNotice = false }
-                // After a gap in this host's rounds, the slot may be of any age.
+                // Take no notice after a gap in this host's rounds, because the slot may be of any age.
                 if slot.isGoing, isStorageLive(at: now) { takeNotice(of: host) }
             }
             if slot.ballotInstance > known.epoch || slot.epoch > known.epoch {
@@ -228,7 +231,8 @@ extension Engine {
         judgeCopies(now: now)
     }
 
-    /// Hears a member again that the pool admitted without knowing of a clone with a higher number ([INC-1]).
+    /// Forgets a clone's higher number, so that the member which the pool admitted without knowing of the
+    /// clone is heard again ([INC-1]).
     private mutating func forgetClone(
         of host: HostIndex,
         whoseRowShows reading: SlotReading,
@@ -272,13 +276,15 @@ extension Engine {
     /// Records the round if it is good.
     ///
     /// In a good round the slot write and the read succeed, and this host's slot reads back as written. The
-    /// read shows no view newer than the known one, and the ballot blocks were read within Ts.
+    /// read shows no view newer than the known one, and the ballot blocks were read within the storage
+    /// timeout Ts.
     private mutating func takeIfGood(_ result: RoundResult, now: MonotonicInstant, into orders: inout Orders)
     {
         if result.ballotsRead { round.lastBallotsRead = result.readIssuedAt }
         guard let slot = round.slot, result.slotWrite == .succeeded, result.slotsRead else { return }
         guard isOwnSlotBack(slot, result, now: now), !round.isDivided else { return }
-        // After a gap of G this host may be removed and certified, and a torn slot may hide that ([GATE-3]).
+        // Read the ballots after a gap as long as the grace period G. This host may be removed and certified
+        // by then, and a torn slot may hide that ([GATE-3]).
         if now - round.lastGood >= timing.grace, !result.ballotsRead {
             (round.isWanted, round.sawFlag) = (true, true)
         }

@@ -132,7 +132,7 @@ extension Engine {
         return true
     }
 
-    /// Takes over a watchdog that the former run left open with that run's W.
+    /// Takes over a watchdog that the former run left open with that run's timeout W.
     ///
     /// If the current timing needs a different W, the device is treated as closed. The pool's largest D
     /// applies until the new W is set and read back. Setting W also feeds the watchdog, so it waits for the
@@ -143,7 +143,8 @@ extension Engine {
         watchdog = .open(found)
     }
 
-    /// Whether peers may know a smaller D for this number than the current timing needs ([LEASE-G]).
+    /// Whether peers may know a smaller certainly-dead time D for this number than the current timing needs
+    /// ([LEASE-G]).
     ///
     /// The result may be true if the former run left another W or none, until a good round publishes this
     /// run's D.

@@ -62,7 +62,7 @@ extension Engine {
             guard record.hasConfirmedUnguarded else { return mark(.leave2UnguardedWaits) }
             isAnyAlive = true
         }
-        // A view is the better record, so a host that can decide one waits for it.
+        // A view is the better record, so a host that can decide views waits for the view.
         let isViewDue = canDecide(now: now) && !adopted.entries[own].isUnguarded
         if isViewDue, now - fence.startedAt < timing.storageTimeout { return }
         if isAnyAlive, mayHaveAdmitted { return }
@@ -70,13 +70,15 @@ extension Engine {
         disarm(.unguarded, into: &orders)
     }
 
-    /// Only a new mark counts, because this host may already have proposed to clear an older one.
+    /// Notes whether `view` newly marks this host as unguarded.
+    ///
+    /// Only a new mark counts, because this host may already have proposed to clear an older mark.
     mutating func noteOwnMark(in view: View) {
         let wasUnmarked = adopted.epoch != .zero && !adopted.entries[own].isUnguarded
         if fence.isUnguarding, wasUnmarked, view.entries[own].isUnguarded { fence.isUnguardedInView = true }
     }
 
-    /// Takes in a peer's heartbeat that answers the one which this host composed at `issue`.
+    /// Processes a peer's heartbeat that echoes the heartbeat which this host composed at `issue`.
     mutating func followUnguarded(_ heartbeat: Heartbeat, echoing issue: MonotonicInstant) {
         let row = heartbeat.sender.row
         // A later view may have members that this host does not know.
@@ -138,7 +140,7 @@ extension Engine {
 
     // MARK: Views
 
-    /// Takes the marks of the newest view, and forgets the lives that it records as dead.
+    /// Takes the unguarded marks of the newest view, and forgets the lives that it records as dead.
     mutating func learnUnguarded(now: MonotonicInstant) {
         for host in others {
             let (entry, number) = (known.entries[host], peers[host.row].unguarded)
@@ -150,7 +152,7 @@ extension Engine {
         }
     }
 
-    /// Sets the marks of the next view, and returns whether that is a reason to propose it.
+    /// Sets the unguarded marks of the next view, and returns whether that is a reason to propose it.
     ///
     /// Only the host itself clears its mark, once it is armed again. The hosts in `forming` begin anew.
     func markUnguarded(
@@ -179,7 +181,8 @@ extension Engine {
         return hasChanged
     }
 
-    /// Whether `host` would clear a mark at once, so that views would follow each other without end.
+    /// Whether `host` would clear its unguarded mark at once, so that views would follow each other without
+    /// end.
     private func seemsGuarded(_ host: HostIndex, now: MonotonicInstant) -> Bool {
         let record = peers[host.row]
         if record.isHeard(at: now, timing), record.heartbeatPhase == .unguarded { return false }

@@ -40,7 +40,9 @@ extension Engine {
         followKnown(now: now, into: &orders)
     }
 
-    /// A life that `view` names for the first time may have begun after one with a higher number ([DEAD-3]).
+    /// Notes each life that `view` newly names although a higher number of its host was seen ([DEAD-3]).
+    ///
+    /// Such a life may have begun after the life with the higher number.
     private mutating func noteOlderLives(admittedIn view: View, now: MonotonicInstant) {
         for host in others where known.epoch != .zero && view.entries[host].standing != .absent {
             var life = Incarnation.none
@@ -114,7 +116,7 @@ extension Engine {
                 comeBack(now: now, into: &orders)
             }
         case .unguarded:
-            // This host's echoes help its peers only if they carry the peers' epoch.
+            // Keep adopting views: this host's echoes help its peers only if they carry the peers' epoch.
             if isIn, known.epoch > adopted.epoch { adopt(known, now: now, into: &orders) }
         case .surveying, .numbering, .holding, .renouncing, .departing, .gone, .fencing:
             break
@@ -123,7 +125,7 @@ extension Engine {
 
     /// Whether no view will ever name the resumed number, because the statefile was reformatted.
     ///
-    /// After D, no watchdog that was armed under that number remains (decision 0008).
+    /// After the certainly-dead time D, no watchdog that was armed under that number remains (decision 0008).
     private func isNumberUnknown(now: MonotonicInstant) -> Bool {
         isStorageLive(at: now) && now - startedAt > settings.largestD
     }
@@ -272,7 +274,8 @@ extension Engine {
         issue(proof, into: &orders)
     }
 
-    /// The certificate of [DEAD-1] that a read issued at `readIssuedAt` gives; nil while D has not passed.
+    /// The certificate of [DEAD-1] that a read issued at `readIssuedAt` gives; nil while the certainly-dead
+    /// time D has not passed.
     mutating func expiryProof(
         _ host: HostIndex,
         _ entry: ViewEntry,
@@ -314,9 +317,12 @@ extension Engine {
         )
     }
 
-    /// E of [DEAD-1]: the leases of `host`, except for [LEASE-Q], end by E + G.
+    /// The evidence time E of [DEAD-1].
+    ///
+    /// The leases of `host`, except for [LEASE-Q], end at most the grace period G after E.
     func evidence(against host: HostIndex) -> MonotonicInstant {
-        // This run has watched such a host for D, and has formed around it only to publish that first.
+        // Do not count again from the first adoption for a gated host that this run has already watched for
+        // the certainly-dead time D. The run formed the pool around it only to publish its removal first.
         let record = peers[host.row]
         let wasWatched = known.entries[host].isGated && record.formAroundSeenAt == record.seenAt
         let certifier = CertificateRule.Certifier(
@@ -336,7 +342,7 @@ extension Engine {
         )
     }
 
-    /// Returns D unchanged, unless a mutant shortens it.
+    /// Returns the certainly-dead time D unchanged, unless a mutant shortens it.
     private func shortened(_ bound: TimeSpan) -> TimeSpan {
         if mutation.deadAfterGraceAndW { return bound - timing.watchdog * Timing.clockStretch }
         if mutation.deadAfterGraceAndHalfW { return bound - timing.watchdog * 3 / 2 * Timing.clockStretch }

@@ -28,7 +28,8 @@ public struct Engine: ~Copyable {
     var wantsRestart = false
     var restart = RestartStage.none
     var gate = GateState()
-    /// The pool is being enabled while this host runs VMs, and its watchdog has not opened yet (0039).
+    /// The pool is being enabled while this host runs VMs, and its watchdog has not opened yet (decision
+    /// 0039).
     var isReturning = false
     var isHeldOut: Bool
     /// For a held-out host, the time since which no member of the pool has been alive ([FAULT-8]).
@@ -264,11 +265,11 @@ struct RoundState: BitwiseCopyable {
     var lastGoodReadIssued = MonotonicInstant.distantPast
     /// When statefile rounds last resumed after a gap longer than the storage timeout.
     var gapEndedAt = MonotonicInstant.distantPast
-    /// End of the last gap of at least G, which this run outlived on its peers' promises.
+    /// End of the last gap of at least the grace period G, which this run outlived on its peers' promises.
     var outageEndedAt = MonotonicInstant.distantPast
     /// When a read could first prove a death ([DEAD-1]); a round starts then.
     var certificateDueAt = MonotonicInstant.distantFuture
-    /// Since when good rounds have come without such a gap.
+    /// Since when good rounds have come without a gap longer than the storage timeout.
     var goodSince = MonotonicInstant.distantPast
     /// Issue time of the newest read of all ballot blocks that succeeded.
     var lastBallotsRead = MonotonicInstant.distantPast
@@ -301,7 +302,7 @@ struct RoundState: BitwiseCopyable {
 /// The fields that this host last published, kept to detect changes.
 struct PublishedRow: BitwiseCopyable, Equatable {
     var heard = HostSet()
-    /// The hosts whose lease may still rest on this host's word, and this host if it would withdraw.
+    /// The hosts whose lease may still rest on this host's promises, and this host if it would withdraw.
     var vouched = HostSet()
     var netOK = false
     var epoch = Epoch.zero
@@ -341,7 +342,7 @@ struct FenceProgress: BitwiseCopyable {
     var isUnguarding = false
     /// A slot that says *unguarded* has reached the medium.
     var isUnguardedWritten = false
-    /// A view has begun to say so since the request.
+    /// Since the request, a view has newly marked this host as unguarded.
     var isUnguardedInView = false
     var hasHandedLease = false
     /// The system is shutting down, so the host needs no reset once its tombstone is out ([LEAVE-3]).

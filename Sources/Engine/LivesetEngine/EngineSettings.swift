@@ -2,7 +2,7 @@ public import PoolModel
 
 /// What a host does when it alone has lost its storage ([LEASE-M], [FAULT-4]).
 public enum StorageLossPolicy: UInt8, BitwiseCopyable, Sendable {
-    /// Stay up on a peer's word.
+    /// Stay up while a peer vouches for this host.
     case stay
     /// Fence when the storage lease ends, as xhad does.
     case fence
@@ -24,11 +24,12 @@ public struct EngineSettings: BitwiseCopyable, Sendable {
     public var hostCount: Int
     /// The validated timing.
     public var timing: Timing
-    /// The header's largest D of the pool.
+    /// The header's largest certainly-dead time D of the pool.
     public var largestD: TimeSpan
     /// Tm: how long this host may outlive its other leases as part of a majority; 0 for off ([LEASE-Q]).
     public var majorityLease = TimeSpan.zero
-    /// The largest Tm that any host of the pool may use; certificates wait for it ([DEAD-1] (d)).
+    /// The largest majority lease Tm that any host of the pool may use; certificates wait for it
+    /// ([DEAD-1] (d)).
     public var largestMajorityLease = TimeSpan.zero
     /// This host's weight in partitions and elections.
     public var weight: UInt16 = 100
@@ -40,11 +41,12 @@ public struct EngineSettings: BitwiseCopyable, Sendable {
     public var storageLossLimit = TimeSpan.forever
     /// L: how long a host may lack its heartbeats, or one host of two its storage ([FAULT-2], [FAULT-4]).
     public var channelLimit = Timing.standardChannelLimit
-    /// A: what a planned restart of the daemon adds to W; the same on all hosts ([RESTART-1]).
+    /// A: what a planned restart of the daemon adds to the watchdog timeout W; the same on all hosts
+    /// ([RESTART-1]).
     public var restartAllowance = Timing.standardRestartAllowance
     /// How long this host may wait behind its closed gate ([GATE-2]).
     public var isolationLimit = Timing.standardIsolationLimit
-    /// How long the host then waits for the other gated hosts ([GATE-5]).
+    /// How long a host that was isolated waits for the other gated hosts ([GATE-5]).
     public var returnWait = Timing.standardReturnWait
     /// A path below the statefile may execute a write twice: multipath retry, NFS retransmission ([DEAD-1]).
     public var pathMayRepeatWrites = false
@@ -90,7 +92,7 @@ public struct EngineStart: BitwiseCopyable, Sendable {
     public var boot: BootID
     /// This run's nonce, random.
     public var nonce: RunNonce
-    /// What the host's own file says; nil when there is none yet.
+    /// What the host's incarnation file says; nil when there is none yet.
     public var persisted: PersistedIncarnation?
     /// Whether the file could be read; if not, the number held in this boot is unknown ([INC-1]).
     public var isPersistedReadable = true
@@ -108,7 +110,8 @@ public struct EngineStart: BitwiseCopyable, Sendable {
     public var recentRemovals: UInt8 = 0
     /// Self-fences in a row, for the slot.
     public var selfFences: UInt8 = 0
-    /// The read-back W of an open watchdog that was inherited from systemd's fd store ([LEASE-2]).
+    /// The read-back watchdog timeout W of an open watchdog that was inherited from systemd's fd store
+    /// ([LEASE-2]).
     public var inheritedWatchdog: TimeSpan?
     /// Seconds since 1970 when this host booted, as its clock said at the daemon's start; 0 for unknown.
     ///

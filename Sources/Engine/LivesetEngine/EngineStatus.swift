@@ -4,13 +4,13 @@ public import PoolModel
 public enum LeaseGround: UInt8, BitwiseCopyable, Sendable {
     /// No lease yet, or none any more.
     case none = 0
-    /// [LEASE-S].
+    /// A good statefile round ([LEASE-S]).
     case storage = 1
-    /// [LEASE-M].
+    /// A grant from a peer that vouches for this host ([LEASE-M]).
     case vouched = 2
-    /// [LEASE-A].
+    /// All members have lost their storage ([LEASE-A]).
     case allLost = 3
-    /// [LEASE-Q].
+    /// The promises of a majority of the members ([LEASE-Q]).
     case majority = 4
 }
 
@@ -26,11 +26,11 @@ public struct PeerStatus: BitwiseCopyable, Sendable {
     public var lastHeartbeat: MonotonicInstant?
     /// When the peer's slot was last seen changed; nil for never.
     public var lastSlotChange: MonotonicInstant?
-    /// Heartbeat within Tn.
+    /// A heartbeat arrived within the network timeout Tn.
     public var isHeard = false
-    /// Slot changed within Ts + r.
+    /// The slot changed within the storage timeout plus one round interval (Ts + r).
     public var isStorageLive = false
-    /// The netOK that it reports.
+    /// Whether the peer reports healthy links.
     public var netOK = false
     /// Whether the peer reports running guests.
     public var hasGuests = false
@@ -62,8 +62,8 @@ public struct PeerStatus: BitwiseCopyable, Sendable {
     public var selfFences: UInt8 = 0
     /// Why the peer's last life fenced itself.
     public var lastFence: SelfFenceReason?
-    /// The peer's run is older than G and still in quarantine, so it neither gives nor takes promises
-    /// ([VIEW-3]).
+    /// The peer's run is older than the grace period G and still in quarantine, so it neither gives nor takes
+    /// promises ([VIEW-3]).
     public var cannotPromise = false
     /// The peer's last words.
     public var lastWords = LastWords()
@@ -94,11 +94,11 @@ public struct EngineStatus: BitwiseCopyable, Sendable {
     public var view: View
     /// The id of the pool configuration in the newest view that this host has seen, adopted or not.
     public var newestConfiguration: UInt32
-    /// The epoch of that view.
+    /// The epoch of the newest view.
     public var newestEpoch: Epoch
-    /// The state of the pool in that view.
+    /// The state of the pool in the newest view.
     public var newestState: PoolState
-    /// The hosts whose life in that view is not certified dead.
+    /// The hosts whose life in the newest view is not certified dead.
     public var unproved: HostSet
     /// Members plus removed hosts not certified dead: who may be alive ([SAFE-1]).
     public var liveset: HostSet
@@ -112,7 +112,7 @@ public struct EngineStatus: BitwiseCopyable, Sendable {
     public var majorityLeaseEnd: MonotonicInstant
     /// This host acts as master ([VIEW-6]).
     public var isActingMaster: Bool
-    /// A good round within Ts.
+    /// A good round within the storage timeout Ts.
     public var isStorageLive: Bool
     /// This run has written *unguarded* to its slot; until then, only its heartbeats say so ([LEAVE-2]).
     public var isUnguardedWritten: Bool
@@ -120,11 +120,11 @@ public struct EngineStatus: BitwiseCopyable, Sendable {
     public var elsewhere: HostSet
     /// Issue time of the newest good round; nil before the first.
     public var lastGoodRound: MonotonicInstant?
-    /// Published netOK.
+    /// Whether this host reports healthy links.
     public var netOK: Bool
     /// A hold is in force.
     public var hold: Bool
-    /// The watchdog's W; nil if it is not open.
+    /// The watchdog's timeout; nil if it is not open.
     public var watchdog: TimeSpan?
     /// The daemon may exit for the restart that was requested ([RESTART-1]).
     public var mayRestart = false
@@ -132,7 +132,7 @@ public struct EngineStatus: BitwiseCopyable, Sendable {
     public var mayBeGated = false
     /// The end of this host's last lease, while the host waits behind its gate ([GATE-2]).
     public var isolatedSince: MonotonicInstant?
-    /// When the outage began that ended at `returnedAt`.
+    /// The start of the outage that ended at `returnedAt`.
     public var cutOffAt = MonotonicInstant.distantPast
     /// When the host's last isolation ended; `distantPast` for never.
     public var returnedAt = MonotonicInstant.distantPast

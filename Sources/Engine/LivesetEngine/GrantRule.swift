@@ -8,10 +8,10 @@ struct GrantRule {
     struct Giver: BitwiseCopyable {
         /// The host has adopted a view, and neither leaves nor fences itself.
         var isMember: Bool
-        /// The host's newest good round is younger than Ts.
+        /// The host's newest good round is younger than the storage timeout Ts.
         var isStorageLive: Bool
-        /// The host knows no view newer than its own, and has decided none that is not published and binds
-        /// it.
+        /// The host knows no newer view than the adopted one, and is not bound by an unpublished view that it
+        /// has decided.
         var hasNewestView: Bool
         /// Writes of the giver's former lives can no longer land ([VIEW-3]).
         var isQuarantineOver: Bool
@@ -34,7 +34,7 @@ struct GrantRule {
         case notAsked
         /// The peer's newest sequence was answered already.
         case oldSequence
-        /// This host's newest acknowledged slot does not vouch for it.
+        /// This host's newest acknowledged slot does not vouch for the peer.
         case vouchUnwritten
         /// A slot without the vouch is in flight.
         case vouchTakenBack
@@ -66,7 +66,8 @@ struct GrantRule {
     /// The age that a slot states for the newest promise to a host that left the view.
     ///
     /// A run counts its own start as a promise to every host. A promise that is older than `horizon`, the
-    /// pool's largest D plus its largest Tm, keeps nobody alive and is not stated.
+    /// pool's largest certainly-dead time D plus its largest majority lease Tm, keeps nobody alive and is not
+    /// stated.
     static func statedAge(
         promisedAt: MonotonicInstant,
         startedAt: MonotonicInstant,

@@ -92,7 +92,8 @@ struct LeaseRule: BitwiseCopyable {
             until,
             min(promised + grace, mutation.majorityUnlimited ? .distantFuture : baseEnd + limit)
         )
-        // A promise that came just after the last one of the other leases does not show a living majority.
+        // Name the majority as the ground only on a recent promise. A promise that came just after the other
+        // leases' last proof does not show a living majority.
         guard now >= baseEnd, now < until, now - promised < grace / 2 else { return }
         reached.insert(.leaseQTaken)
         ground = .majority

@@ -37,7 +37,7 @@ extension Life {
 
     /// Whether the host runs statefile rounds.
     ///
-    /// The host runs no round after it has left, or while it writes a new number to its own file.
+    /// The host runs no round after it has left, or while it writes a new number to its incarnation file.
     var doesRounds: Bool {
         switch self {
         case .gone, .numbering: false

@@ -12,19 +12,21 @@ struct MajorityRule: BitwiseCopyable {
     /// k of [LEASE-Q]: how many other members must promise; nil if the view is too small for that lease.
     static func partnersNeeded(inViewOf count: Int) -> Int? { count >= 3 ? count / 2 : nil }
 
-    /// The instant from which a certifier waits D.
+    /// The instant from which a certifier waits the certainly-dead time D.
     ///
-    /// `evidence` is E. `majorityEndedAt` is M, or `distantFuture` while the host may have a majority.
+    /// `evidence` and `majorityEndedAt` are E and M of [DEAD-1]. M is `distantFuture` while the host may have
+    /// a majority.
     static func waitStart(evidence: MonotonicInstant, majorityEndedAt: MonotonicInstant, limit: TimeSpan)
         -> MonotonicInstant
     {
         max(evidence, min(majorityEndedAt, evidence + limit * Timing.clockStretch))
     }
 
-    /// The new M, which was `before`.
+    /// Updates M, the time at which the silent host's majority ended, from its former value `before`.
     ///
-    /// `stopped` promise nothing more. The last promises of `dated`, a part of them, are terms of E already.
-    /// `mayHaveMajority` says whether the silent host can do without the given hosts.
+    /// The hosts in `stopped` promise nothing more. `dated` are those of them whose last promises already
+    /// count in the evidence time E. `mayHaveMajority` says whether the silent host can do without the given
+    /// hosts.
     static func end(
         before: MonotonicInstant,
         dated: HostSet,
@@ -75,7 +77,7 @@ struct MajorityRule: BitwiseCopyable {
             }
         }
         guard isAnyUnknown else { return false }
-        // An unknown view may hold any of the hosts that have been members since, and one may be enough.
+        // An unknown view may hold any host that has been a member since, and one partner may be enough.
         let since = newest.entries.hosts { $0.standing == .member || $0.removedIn.rawValue > first }
         return since.without(host).count >= 2 && !since.without(host).isSubset(of: stopped)
     }

@@ -2,7 +2,8 @@ import PoolModel
 
 /// Whether this host acts as master ([VIEW-6]).
 struct MastershipRule: BitwiseCopyable {
-    /// When the first good round with the epoch in this host's slot completed; a gap over Ts resets it.
+    /// When the first good round with the epoch in this host's slot completed; a gap over the storage
+    /// timeout Ts resets it.
     private var publishedAt = MonotonicInstant.distantPast
     private var publishedEpoch = Epoch.zero
     private var lastGoodRound = MonotonicInstant.distantPast

@@ -3,8 +3,8 @@ import PoolModel
 /// netOK: whether this host's links are healthy (section 6, [FAULT-3]).
 ///
 /// netOK turns false as soon as a carrier or ping target fails. It turns true only after all carriers and
-/// targets have been up for 2 Tn + 2h without a break. A reconnected cable therefore never decides a
-/// partition before a heartbeat has crossed it.
+/// targets have been up for `Timing.netOKDelay` without a break. A reconnected cable therefore never decides
+/// a partition before a heartbeat has crossed it.
 struct NetworkHealth: BitwiseCopyable {
     private var isUp = true
     private var upSince: MonotonicInstant

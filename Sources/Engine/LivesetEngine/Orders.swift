@@ -37,7 +37,7 @@ public enum Order: BitwiseCopyable, Sendable {
     case broadcastHeartbeat
     /// Hand `Orders.round` to the storage loop, which is idle.
     case startRound
-    /// Write this to the host's own file, sync, and report with `incarnationPersisted`.
+    /// Write this to the host's incarnation file, sync, and report with `incarnationPersisted`.
     case persist(PersistedIncarnation)
     /// Open and arm the device, set this timeout, read it back, and report with `watchdogOpened`.
     case openWatchdog(timeout: TimeSpan)
@@ -69,15 +69,15 @@ public enum Announcement: BitwiseCopyable, Sendable {
     case ballotLost(Epoch)
     /// A host is certified dead.
     case certified(DeathCertificate)
-    /// A peer's heartbeats stopped (Tn).
+    /// A peer's heartbeats stopped for the network timeout Tn.
     case peerUnheard(HostIndex, lastHeard: MonotonicInstant)
     /// A peer is heard again.
     case peerHeard(HostIndex)
-    /// A peer's slot stopped changing (Ts + r).
+    /// A peer's slot stopped changing for the storage timeout plus one round interval (Ts + r).
     case peerSlotStale(HostIndex, lastChange: MonotonicInstant)
     /// A peer's slot changes again.
     case peerSlotFresh(HostIndex)
-    /// No good round for Ts.
+    /// No good round for the storage timeout Ts.
     case storageLost(lastGoodRound: MonotonicInstant)
     /// Good rounds again, newest view read ([LEASE-1]).
     case storageBack
@@ -99,7 +99,7 @@ public enum Announcement: BitwiseCopyable, Sendable {
     case selfFence(SelfFenceReason, FenceFigures)
     /// The statefile is not, or no longer, what this host and its peers wrote.
     case readBackMismatch(StatefileDoubt)
-    /// The watchdog's read-back timeout makes D larger than the pool allows.
+    /// The watchdog's read-back timeout makes the certainly-dead time D larger than the pool allows.
     case watchdogRefused(readBack: TimeSpan)
     /// Another host or a former run is running under this host's name ([INC-2]).
     case otherLife(OtherLife)
@@ -153,7 +153,7 @@ public struct FenceFigures: BitwiseCopyable, Sendable, Equatable {
     public var lastGoodRound: MonotonicInstant
     /// Issue time of the newest heartbeat that came back as a grant.
     public var lastGrant: MonotonicInstant
-    /// The peers heard within Tn.
+    /// The peers heard within the network timeout Tn.
     public var heard: HostSet
     /// The members of the adopted view.
     public var members: HostSet

@@ -44,7 +44,7 @@ struct PartitionRule: BitwiseCopyable {
     private var changedAt = MonotonicInstant.distantPast
     private var firstLossAt: MonotonicInstant?
     private var holdEndedAt = MonotonicInstant.distantPast
-    /// The best clique, and a hash of all that it was chosen by; the search is too costly for every tick.
+    /// The best clique, and a hash of the search's inputs; the search is too costly for every tick.
     private var best = HostSet()
     private var bestKey: UInt64 = 0
     /// Since when each host is outside the best clique, and without links; `distantFuture` if it is not.
@@ -93,7 +93,7 @@ struct PartitionRule: BitwiseCopyable {
             return .nothing
         }
         let isClear = isSettled(picture, timing: timing, now: now)
-        // A loss is noticed Tn after it began.
+        // Date the loss back, because it is noticed only after the network timeout Tn.
         let lostAt = max(changedAt - timing.networkTimeout, holdEndedAt)
         for host in picture.members {
             let since = min(withoutLinksSince[host], firstLossAt == now ? lostAt : now)
@@ -120,7 +120,8 @@ struct PartitionRule: BitwiseCopyable {
         bestKey = key
     }
 
-    /// The hosts that have been outside the best clique for their limit; `lostAt` dates a new one.
+    /// The hosts that have been outside the best clique for their limit; a host that is newly outside counts
+    /// from `lostAt`.
     private mutating func overdueHosts(
         _ picture: Picture,
         lostAt: MonotonicInstant,
@@ -187,8 +188,8 @@ struct PartitionRule: BitwiseCopyable {
 
     /// Whether the hear-graph is *settled* ([FAULT-2]).
     ///
-    /// The graph must be unchanged for Tn, every row must be newer than the last change, and the first loss
-    /// must be at least Tn old. The wait ends after 3 Tn in any case.
+    /// The graph must be unchanged for the network timeout Tn, every row must be newer than the last change,
+    /// and the first loss must be at least Tn old. The wait ends after 3 Tn in any case.
     private mutating func isSettled(_ picture: Picture, timing: Timing, now: MonotonicInstant) -> Bool {
         var hash: UInt64 = 0xcbf2_9ce4_8422_2325
         func mix(_ word: UInt64) { hash = (hash ^ word) &* 0x9e37_79b9_7f4a_7c15; hash ^= hash >> 29 }

@@ -9,9 +9,9 @@ struct PeerRecord: BitwiseCopyable {
     var onlyLife = IncarnationNumber.none
     /// The last time that a life with an outdated number was, or may have been, seen.
     var olderLifeAt = MonotonicInstant.distantPast
-    /// The largest D that `newest.number` was ever seen to publish.
+    /// The largest certainly-dead time D that `newest.number` was ever seen to publish.
     var largestD = TimeSpan.zero
-    /// The largest G that this host was ever seen to publish.
+    /// The largest grace period G that this host was ever seen to publish.
     var largestG = TimeSpan.zero
 
     // Statefile
@@ -27,11 +27,13 @@ struct PeerRecord: BitwiseCopyable {
     var seenAt = MonotonicInstant.distantPast
     /// When the row last advanced to a valid slot with a higher (number, sequence).
     var freshAt = MonotonicInstant.distantPast
-    /// The time since which the row has advanced without a gap of Ts + r.
+    /// The time since which the row has advanced without a gap of the storage timeout plus one round interval
+    /// (Ts + r).
     var freshSince = MonotonicInstant.distantPast
     /// The highest number whose slot showed an armed watchdog; only such a life can have held a lease.
     var armed = IncarnationNumber.none
-    /// The `seenAt` after which the slot of a never-armed life stayed unchanged for D ([JOIN-4]).
+    /// The `seenAt` after which the slot of a never-armed life stayed unchanged for the certainly-dead time D
+    /// ([JOIN-4]).
     var formAroundSeenAt: MonotonicInstant?
     /// When the run in the slot was first seen.
     var runSeenAt = MonotonicInstant.distantFuture
@@ -49,7 +51,7 @@ struct PeerRecord: BitwiseCopyable {
     var lastSequence: UInt64 = 0
     var heartbeatPhase = HostPhase.empty
     var heartbeatEpoch = Epoch.zero
-    /// The peer's newest good round was older than 2r.
+    /// The peer's newest good round was older than two round intervals.
     var isRoundOld = false
     /// The peer asked for a grant.
     var wantsGrant = false
@@ -60,12 +62,12 @@ struct PeerRecord: BitwiseCopyable {
     var wasReportedUnheard = true
 
     // Notice
-    /// Its newest run said that it fences itself, and has shown no tombstone ([FAULT-10]).
+    /// The peer's newest run said that it fences itself, and has shown no tombstone ([FAULT-10]).
     var gaveNotice = false
     /// Since when the peer's heartbeats say that it is isolated ([GATE-5]).
     var isolatedSince: MonotonicInstant?
 
-    // Proofs received from it (issue times on this host's clock)
+    // Proofs received from the peer (issue times on this host's clock)
     /// The issue time of this host's newest heartbeat that came back as a grant.
     var newestGrant = MonotonicInstant.distantPast
     /// The issue time of this host's newest heartbeat that came back as all-lost.
@@ -73,16 +75,16 @@ struct PeerRecord: BitwiseCopyable {
     /// The epoch of `newestAllLost`.
     var allLostEpoch = Epoch.zero
 
-    // Promises given to it
-    /// When a grant or an all-lost echo for it was last composed ([DEAD-1] (b)).
+    // Promises given to the peer
+    /// When a grant or an all-lost echo for the peer was last composed ([DEAD-1] (b)).
     var promisedAt = MonotonicInstant.distantPast
     /// The sequence that was granted last: a grant answers a new sequence only.
     var grantedSequence: UInt64 = 0
 
     // Death
-    /// The life that its tombstone names, if one was accepted ([DEAD-2]).
+    /// The life that the peer's tombstone names, if one was accepted ([DEAD-2]).
     var tombstone = Incarnation.none
-    /// The number under which it published *unguarded*; [DEAD-1] never certifies that number.
+    /// The number under which the peer published *unguarded*; [DEAD-1] never certifies that number.
     var unguarded = IncarnationNumber.none
     /// When the phase *unguarded* was last seen; `distantPast` if only the incarnation file says so.
     var unguardedSeenAt = MonotonicInstant.distantPast
@@ -94,9 +96,10 @@ struct PeerRecord: BitwiseCopyable {
     var confirmedBy = CertificateClause.confirmedOff
     /// The newest certificate.
     var certificate: DeathCertificate?
-    /// When this host learnt of its current removal.
+    /// When this host learnt of the peer's current removal.
     var removalLearntAt = MonotonicInstant.distantPast
-    /// M of [DEAD-1] (d) for the life that the newest view names; `distantFuture` while it is not known.
+    /// The majority's end M of [DEAD-1] (d) for the life that the newest view names; `distantFuture` while it
+    /// is not known.
     var majorityEndedAt = MonotonicInstant.distantFuture
 
     init(host: HostIndex) {
@@ -104,12 +107,13 @@ struct PeerRecord: BitwiseCopyable {
         copy = CopyRule(peer: host)
     }
 
-    /// Whether the peer was heard within Tn, or within the shorter time that follows a notice.
+    /// Whether the peer was heard within the network timeout Tn, or within the shorter time that follows a
+    /// notice.
     func isHeard(at now: MonotonicInstant, _ timing: Timing) -> Bool {
         now - heardAt < silenceLimit(at: now, timing)
     }
 
-    /// Whether a grant for its newest heartbeat could still give it a lease ([LEASE-M]).
+    /// Whether a grant for the peer's newest heartbeat could still give it a lease ([LEASE-M]).
     func isWithinGrace(at now: MonotonicInstant, _ timing: Timing) -> Bool {
         now - heardAt < removalWait(at: now, timing)
     }
@@ -117,7 +121,7 @@ struct PeerRecord: BitwiseCopyable {
     /// The issue time of this host's newest heartbeat that came back as a grant or as all-lost.
     var newestPromise: MonotonicInstant { max(newestGrant, newestAllLost) }
 
-    /// The epoch that it shows in slot or heartbeat of its current life.
+    /// The epoch that the peer shows in slot or heartbeat of its current life.
     var shownEpoch: Epoch {
         let fromSlot = slot.incarnation.number == newest.number ? slot.epoch : .zero
         return max(fromSlot, heartbeatEpoch)
@@ -129,7 +133,7 @@ struct PeerRecord: BitwiseCopyable {
         return certificate.number >= number
     }
 
-    /// The newest protocol feature level that it supports; nil for a host that never wrote its slot.
+    /// The newest protocol feature level that the peer supports; nil for a host that never wrote its slot.
     ///
     /// A slot that has not been readable yet counts as level 1.
     var featureLevel: UInt16? {
@@ -137,7 +141,8 @@ struct PeerRecord: BitwiseCopyable {
         return verdict == .valid ? nil : 1
     }
 
-    /// Whether the peer runs VMs under `number` and no watchdog is armed: silence proves nothing then (0039).
+    /// Whether the peer runs VMs under `number` and no watchdog is armed: silence proves nothing then
+    /// (decision 0039).
     func runsGuestsUnarmed(_ number: IncarnationNumber) -> Bool {
         slot.incarnation.number == number && slot.runsGuestsUnarmed
     }
@@ -249,7 +254,7 @@ struct PeerRecord: BitwiseCopyable {
             return
         }
         guard isSlotCurrent else { return }
-        // No silence proves that a life without a watchdog is over.
+        // Silence, however long, does not prove that a life without a watchdog is over.
         if !slot.isOnlyLife, mayEarlierLifeRunUnguarded { return }
         let end = slot.isOnlyLife ? olderLifeAt + timing.networkTimeout : unprovedEnd
         if now >= end { onlyLife = newest.number }

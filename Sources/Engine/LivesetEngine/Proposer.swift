@@ -38,7 +38,9 @@ struct Proposer: BitwiseCopyable {
     private var highestSeen = BallotNumber.none
     private var losses = 0
 
-    /// Decided here and not adopted: no grant, no all-lost echo, no mastership ([VIEW-2a]).
+    /// Whether this host has decided a view and not adopted it yet ([VIEW-2a]).
+    ///
+    /// Meanwhile the host gives no grant and no all-lost echo, and does not act as master.
     var isDecidedUnpublished: Bool { stage == .publishing }
 
     /// Whether the current stage writes a ballot record.

@@ -2,8 +2,8 @@ import PoolModel
 
 /// Maps an echoed sequence to the time when this run composed that heartbeat ([TIME-2], section 5).
 ///
-/// The log holds the newest 256 sequences. At the shortest interval, that covers more than G in every
-/// profile. An echo of an older sequence is too old to matter.
+/// The log holds the newest 256 sequences. At the shortest interval, that covers more than the grace period G
+/// in every profile. An echo of an older sequence is too old to matter.
 struct SendLog: BitwiseCopyable {
     private static let capacity: UInt64 = 256
     private var instants = InlineArray<256, MonotonicInstant>(repeating: .distantPast)

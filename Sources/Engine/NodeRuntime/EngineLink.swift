@@ -6,7 +6,7 @@ public import PoolModel
 public enum EngineProducer: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     /// The bridge to Swift tasks, which sends operator requests, guest state and status requests.
     case bridge = 0
-    /// The thread that writes the host's own file.
+    /// The thread that writes the host's incarnation file.
     case persister = 1
     /// The thread that stops guests in a self-fence.
     case guestStopper = 2
@@ -61,7 +61,7 @@ public final class EngineLink: Sendable {
     /// If the ring is full, the answer is dropped and counted, and the operator's request times out in the
     /// bridge.
     public let answers = Ring<EngineAnswer>(capacity: 64)
-    /// Records for the persister to write to the host's own file.
+    /// Records for the persister to write to the host's incarnation file.
     ///
     /// If the ring is full, the write is reported as failed.
     public let recordsToPersist = Ring<PersistedIncarnation>(capacity: 16)
@@ -109,7 +109,7 @@ public final class EngineLink: Sendable {
         bridgeWaker.wake()
     }
 
-    /// Engine thread: the status now shows what was announced.
+    /// Engine thread: wakes the bridge, because the status now shows what was announced.
     func wakeBridge() { bridgeWaker.wake() }
 
     /// Engine thread: answers the bridge.

@@ -11,9 +11,9 @@ public struct HostLoss: BitwiseCopyable, Sendable {
     public var lastSignAt = MonotonicInstant.distantPast
     /// When this host noticed the silence.
     public var noticedAt = MonotonicInstant.distantPast
-    /// When this host adopted the view without it.
+    /// When this host adopted the view without the lost host.
     public var removedAt = MonotonicInstant.distantPast
-    /// When this host knew that it was dead; `distantFuture` until then.
+    /// When this host knew that the lost host was dead; `distantFuture` until then.
     public var certifiedAt = MonotonicInstant.distantFuture
     /// The host's next life was heard in the same boot: it has withdrawn, and was never off ([LEAVE-5]).
     public var hasStayedUp = false
@@ -23,7 +23,8 @@ public struct HostLoss: BitwiseCopyable, Sendable {
     public var fence: SelfFenceReason?
     /// When the first such heartbeat came; `distantFuture` without one.
     public var fencedAt = MonotonicInstant.distantFuture
-    /// The last change of its slot, if it was heard for longer; `distantFuture` otherwise.
+    /// The last change of the lost host's slot, if its heartbeats went on afterwards; `distantFuture`
+    /// otherwise.
     public var storageLostAt = MonotonicInstant.distantFuture
 
     /// No loss.
@@ -44,7 +45,7 @@ public struct EngineFigures: BitwiseCopyable, Sendable {
     ///
     /// A clean leave is not a loss.
     public var losses = PerHost(repeating: HostLoss())
-    /// For each network: the peers of whose heartbeats about a tenth or more do not arrive.
+    /// For each network: the peers from which about a tenth or more of the heartbeats are lost.
     public var lossyPeers = InlineArray<4, HostSet>(repeating: HostSet())
 
     /// Creates figures at zero.
@@ -156,7 +157,7 @@ struct EngineWatch {
         figures.lowestLease = min(figures.lowestLease, left)
     }
 
-    /// A disarmed host needs no lease, so the time until the next one does not count.
+    /// Notes a disarm; a disarmed host needs no lease, so the time until its next lease does not count.
     private mutating func disarmed() {
         (leaseEnd, lowestOfMinute, figures.recentLowestLease) = (nil, .forever, .forever)
     }
@@ -213,7 +214,7 @@ struct EngineWatch {
         if entry.standing == .absent || entry.number != figures.losses[host].number { certify(host, now) }
     }
 
-    /// The silence that led to the removal: that of the network, unless the host lived on without it.
+    /// The silence that led to the removal: the network's, unless the host lived on without its network.
     private func cause(_ peer: Peer) -> Silence? {
         guard let unheard = peer.unheard else { return peer.stale }
         guard let stale = peer.stale, stale.lastSignAt > unheard.noticedAt else { return unheard }

@@ -27,7 +27,7 @@ public enum FencePhase: UInt8, BitwiseCopyable, Sendable, CaseIterable {
 public enum FenceLoopCommand: BitwiseCopyable, Sendable {
     /// Open and arm the watchdog; answered with `EngineInput.watchdogOpened`.
     case open(timeout: TimeSpan)
-    /// Disarm and close it.
+    /// Disarm and close the watchdog.
     case disarm(DisarmPermit)
 }
 
@@ -100,7 +100,7 @@ public final class FenceLink: Sendable {
     public var fenceLimit: TimeSpan { TimeSpan(nanoseconds: limit.load(ordering: .acquiring)) }
     /// How often the watchdog was fed.
     public var feedCount: Int { feeds.load(ordering: .relaxed) }
-    /// How often feeding it failed.
+    /// How often feeding the watchdog failed.
     public var feedFailureCount: Int { failures.load(ordering: .relaxed) }
     /// How often the loop woke more than half a feed period late: an early sign of starvation.
     public var lateTurnCount: Int { late.load(ordering: .relaxed) }

@@ -6,8 +6,8 @@ public import PoolModel
 /// The loop depends only on one atomic word. If the engine hangs, the lease in that word expires. Each turn
 /// takes commands, reads the word and the clock, compares them, feeds, and reads the clock again. If the
 /// lease ended during the feed, the host is reset at once, because the feed may have armed the watchdog for
-/// another W. A slow device alone causes no reset (decision 0062). Before the first lease the loop
-/// neither feeds nor fences ([LEASE-2], [LEASE-3]).
+/// another watchdog timeout W. A slow device alone causes no reset (decision 0062). Before the first lease
+/// the loop neither feeds nor fences ([LEASE-2], [LEASE-3]).
 ///
 /// When the lease ends or the engine orders a fence, the loop stops feeding at once. It gives the rest of the
 /// process `Timing.fenceLimit` to stop guests and write last words, and then fires. It fires at once on
@@ -50,8 +50,8 @@ public struct FenceLoop<
 
     /// A loop over these ports.
     ///
-    /// `timing` holds the configured W, or the read-back W of an inherited device. `isUnstoppable` means that
-    /// a former run disarmed the open device by permit but could not stop it.
+    /// `timing` holds the configured watchdog timeout W, or the read-back W of an inherited device.
+    /// `isUnstoppable` means that a former run disarmed the open device by permit but could not stop it.
     public init(
         link: FenceLink,
         clock: consuming Clock,
@@ -126,7 +126,8 @@ public struct FenceLoop<
     /// Feeds without a lease if that is safe, and returns the next turn; nil if the host must be fenced.
     private mutating func waitBehindGate(leaseEnd: MonotonicInstant) -> MonotonicInstant? {
         guard let gate, watchdog.isOpen, link.isIsolationPermitted(at: checkedAt) else { return nil }
-        // A host that waits for a lease is not being restarted.
+        // Take back the gate's extra time for a restart: a host that waits for a lease is not being
+        // restarted.
         if allowance > .zero { gate.open(until: leaseEnd) }
         let sealedAt = gate.sealedAt
         let isSealed = sealedAt >= leaseEnd && checkedAt - sealedAt < timing.watchdog
@@ -137,7 +138,7 @@ public struct FenceLoop<
         }
         link.show(.isolated)
         link.countFeed(succeeded: watchdog.feed())
-        // The host has not slept through the end of its lease.
+        // Move this forward, so that a later fence does not mistake the wait for a sleep of the host.
         lastLeaseEnd = checkedAt
         return checkedAt + timing.feedPeriod / 2
     }
@@ -247,7 +248,7 @@ public struct FenceLoop<
             timing = timing.withWatchdog(readBack: readBack)
             link.show(fenceLimit: timing.fenceLimit)
         }
-        // The gate has its usual end again before the engine learns that the restart is over.
+        // Give the gate its usual deadline again before the engine learns that the restart is over.
         allowance = max(.zero, timeout - usualTimeout)
         if case .until(let end) = link.lease { gate?.open(until: end + allowance) }
         link.answer(.watchdogOpened(outcome))

@@ -38,6 +38,7 @@ public protocol FirePort: ~Copyable {
 public protocol GatePort: AnyObject {
     /// Lets packets out until that instant, and none afterwards; `distantFuture` keeps the gate open.
     func open(until end: MonotonicInstant)
-    /// When the newest check began that found both barriers closed and the ports drained; else `distantPast`.
+    /// The start of the newest check that found the filter and the seal closed and the ports drained; else
+    /// `distantPast`.
     var sealedAt: MonotonicInstant { get }
 }

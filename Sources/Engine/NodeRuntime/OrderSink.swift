@@ -12,7 +12,7 @@ public protocol OrderSink: ~Copyable {
     mutating func permitIsolation(until end: MonotonicInstant)
     /// Until then the fence loop feeds and keeps the gate open without a lease, because the host is empty.
     mutating func keepGateOpen(until end: MonotonicInstant)
-    /// Write this to the host's own file, sync, and answer; false if the request could not be queued.
+    /// Write this to the host's incarnation file, sync, and answer; false if the request could not be queued.
     mutating func persist(_ record: PersistedIncarnation) -> Bool
     /// Open and arm the watchdog, and answer.
     mutating func openWatchdog(timeout: TimeSpan)
@@ -39,9 +39,9 @@ public struct ThreadedOrderSink: OrderSink, Sendable {
 
     /// Stores the lease word, unless a fence is latched.
     public mutating func renewLease(until end: MonotonicInstant) { fence.renew(until: end) }
-    /// Stores the second word of the fence loop.
+    /// Stores the end of the isolation permit for the fence loop.
     public mutating func permitIsolation(until end: MonotonicInstant) { fence.permitIsolation(until: end) }
-    /// Stores the lease word too: permits come from the engine's lease, and not from that word.
+    /// Stores `end` in the lease word; this lets no VM start, because start permits use the engine's lease.
     public mutating func keepGateOpen(until end: MonotonicInstant) { fence.renew(until: end) }
     /// Queues the record for the persister; false, and counted, if its ring is full.
     public mutating func persist(_ record: PersistedIncarnation) -> Bool { engine.handToPersister(record) }

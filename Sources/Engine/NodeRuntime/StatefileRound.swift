@@ -76,7 +76,7 @@ public struct StatefileRound<
 
     /// The statistics of all rounds so far.
     public private(set) var statistics = StatefileStatistics()
-    /// The beat for this host's slot; while it is nil, the slot keeps the one that it has.
+    /// The beat for this host's slot; while it is nil, the slot keeps its last beat.
     public var beat: ManagerBeat?
 
     private var rowCount: Int { min(Int(request.rowLimit), codec.geometry.hostCount) }

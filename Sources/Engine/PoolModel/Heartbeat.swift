@@ -45,7 +45,7 @@ public struct Heartbeat: BitwiseCopyable, Equatable, Sendable {
     public var phase: HostPhase
     /// The newest view that the sender is bound by (as in its slot).
     public var epoch: Epoch
-    /// The sender's newest good round is older than 2r.
+    /// The sender's newest good round is older than two round intervals.
     public var isRoundOld: Bool
     /// The sender is storage-lost.
     public var isStorageLost: Bool
@@ -67,7 +67,7 @@ public struct Heartbeat: BitwiseCopyable, Equatable, Sendable {
     public var fence: SelfFenceReason?
     /// The sequence of the sender's slot that it read back last.
     public var acknowledgedSlot: UInt64
-    /// D of the sender, as in the slot.
+    /// The certainly-dead time D of the sender, as in the slot.
     public var certainlyDead: TimeSpan
     /// Per peer: what was received from it and what that promises.
     public var echoes: PerHost<Echo>

@@ -70,7 +70,7 @@ public struct Incarnation: BitwiseCopyable, Hashable, Sendable {
     public static let none = Incarnation(number: .none, boot: .none, nonce: .none)
 }
 
-/// The state of the last used incarnation number, as recorded in the host's own file ([INC-1]).
+/// The state of the last used incarnation number, as recorded in the host's incarnation file ([INC-1]).
 public enum IncarnationMark: UInt8, BitwiseCopyable, Sendable {
     /// Taken, never admitted: the next run may take a higher number in the same boot.
     case taken = 0

@@ -30,13 +30,13 @@ public struct Mutation: BitwiseCopyable, Sendable {
     public enum Mutant: String, BitwiseCopyable, CaseIterable, Sendable {
         // MARK: Certificates
 
-        /// [TIME-1] D includes W/2 instead of 2W.
+        /// [TIME-1] the certainly-dead time D includes W/2 instead of 2W.
         case deadAfterGraceAndHalfW
-        /// [TIME-1] D includes W instead of 2W (hole H1).
+        /// [TIME-1] the certainly-dead time D includes W instead of 2W (hole H1).
         case deadAfterGraceAndW
         /// [DEAD-1] A certificate counts the completion of its read, not the issue.
         case readIssuedTooEarly
-        /// [DEAD-1] E has no term for the promises of others: (c) is dropped (hole H2).
+        /// [DEAD-1] the evidence time E has no term for the promises of others: (c) is dropped (hole H2).
         case vouchersIgnored
         /// [DEAD-1] (c) takes the age in a slot that was not written in a view without the victim (hole H2).
         case departureUnseen
@@ -44,13 +44,13 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case agesUnstated
         /// [DEAD-1] A run does not count its own start as a grant to everyone.
         case ownStartNoGrant
-        /// [DEAD-1] E has no term for the certifier's own promises.
+        /// [DEAD-1] the evidence time E has no term for the certifier's own promises.
         case ownPromiseIgnored
-        /// [DEAD-1] E has no term for the certifier's start.
+        /// [DEAD-1] the evidence time E has no term for the certifier's start.
         case certifierStartIgnored
-        /// [DEAD-1] E has no term for the certifier's first adoption (hole H3).
+        /// [DEAD-1] the evidence time E has no term for the certifier's first adoption (hole H3).
         case certifierAdoptionIgnored
-        /// [DEAD-1] E has no term for gaps between the certifier's rounds.
+        /// [DEAD-1] the evidence time E has no term for gaps between the certifier's rounds.
         case gapIgnored
         /// [DEAD-1] A path that writes twice is treated as one that does not (hole H4).
         case repeatsIgnored
@@ -60,9 +60,9 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case tornSlotNoNews
         /// [LEAVE-2] A host that published unguarded is certified by time.
         case unguardedExpires
-        /// [LEAVE-4] A peer confirms an emergency disable before its own file has it.
+        /// [LEAVE-4] A peer confirms an emergency disable before its incarnation file has it.
         case unguardedEchoedEarly
-        /// [LEAVE-4] A new run ignores the unguarded peers in its own file.
+        /// [LEAVE-4] A new run ignores the unguarded peers in its incarnation file.
         case unguardedFileIgnored
         /// [LEAVE-4] No view says that a host is unguarded.
         case unguardedNotInView
@@ -70,7 +70,7 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case unguardedSlotSuffices
         /// [LEAVE-4] A host counts as unguarded although a later run has armed it again.
         case unguardedForEver
-        /// [DEAD-1] A host that runs VMs without an armed watchdog is certified by time (0039).
+        /// [DEAD-1] A host that runs VMs without an armed watchdog is certified by time (decision 0039).
         case unarmedExpires
         /// [DEAD-3] A new boot id is enough to certify, although a higher number is required (hole H6).
         case newBootByBootID
@@ -133,9 +133,10 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case openedWithoutLease
         /// [TIME-1] The fence loop does not look at the clock after the feed.
         case feedUnchecked
-        /// [LEASE-G] An inherited watchdog is assumed to have the W of the current timing.
+        /// [LEASE-G] An inherited watchdog is assumed to have the timeout of the current timing.
         case inheritedUnread
-        /// [LEASE-G] A restarted run with slower timing relies on vouches before it publishes its larger D.
+        /// [LEASE-G] A restarted run with slower timing relies on vouches before it publishes its larger
+        /// certainly-dead time D.
         case largerTimesAtOnce
         /// [TIME-1] A lease that ended long ago still gives the guests their time to stop.
         case longOverUnnoticed
@@ -144,11 +145,13 @@ public struct Mutation: BitwiseCopyable, Sendable {
 
         /// [DEAD-1] (d) is dropped: a silent majority is certified as fast as one host.
         case majorityIgnored
-        /// [DEAD-1] (d) ignores when a host stopped promising, although its last promise lasts G.
+        /// [DEAD-1] (d) ignores when a host stopped promising, although its last promise lasts the grace
+        /// period G.
         case stopsUndated
         /// [DEAD-1] (d) takes any certificate as the end of a host's promises.
         case anyCertificateStops
-        /// [DEAD-1] A slot stops stating a promise after D, although the host may live on for Tm.
+        /// [DEAD-1] A slot stops stating a promise after the certainly-dead time D, although the host may
+        /// live on for Tm.
         case agesEndAfterD
         /// [DEAD-1] (d) looks only at the last view with the host.
         case onlyLastView
@@ -158,15 +161,17 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case unknownViewsSkipped
         /// [DEAD-1] (d) takes a joining slot as the end of a host's promises.
         case joiningSlotStops
-        /// [DEAD-1] (d) ignores the epochs in heartbeats, and so waits for Tm without need.
+        /// [DEAD-1] (d) ignores the epochs in heartbeats, and so waits for the majority lease Tm without
+        /// need.
         case onlySlotsStop
         /// [JOIN-4] A host forms the pool without (d) of DEAD-1.
         case formingIgnoresMajority
         /// [LEASE-Q] Half of the view counts as a majority.
         case halfIsMajority
-        /// [LEASE-Q] The lease does not end after Tm.
+        /// [LEASE-Q] The lease does not end after the majority lease Tm.
         case majorityUnlimited
-        /// [INC-2] A clone waits only for D, although its original may live in a majority.
+        /// [INC-2] A clone waits only for the certainly-dead time D, although its original may live in a
+        /// majority.
         case cloneIgnoresMajority
         /// [INC-2] A run that takes over from another machine dates that life's promises by its own start.
         case formerPromisesForgotten
@@ -195,7 +200,7 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case removalIgnored
         /// [VIEW-6] A new master acts without waiting for anybody (hole H7).
         case masterAtOnce
-        /// [VIEW-6] (iii) waits for G + W.
+        /// [VIEW-6] (iii) waits for the grace period plus the watchdog timeout (G + W).
         case masterAfterGraceAndW
         /// [VIEW-6] A master acts before the view is in its own block.
         case masterUnpublished
@@ -215,13 +220,14 @@ public struct Mutation: BitwiseCopyable, Sendable {
 
         /// [INC-1] Whether a number was held is read from this host's slot, not from the incarnation file.
         case neverAdoptedBySlot
-        /// [INC-1] After D an unreadable own file is ignored, even if guests run on the host (0039).
+        /// [INC-1] After the certainly-dead time D an unreadable incarnation file is ignored, even if guests
+        /// run on the host (decision 0039).
         case guestsForgotten
         /// [INC-1] A number is adopted without the record that it is held.
         case heldUnrecorded
         /// [INC-1] A tombstone is issued without the record that the number is spent.
         case spentUnrecorded
-        /// [INC-2] A run without an own file assumes that it is the first run.
+        /// [INC-2] A run without an incarnation file assumes that it is the first run.
         case missingFileIsFirstStart
         /// [INC-2] A run takes a new number at once, even if another host runs under its name.
         case formerLifeUnwatched
@@ -252,7 +258,7 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case poolEndsCount
         /// [FAULT-10] A notice counts as a proof of death.
         case noticeIsProof
-        /// [FAULT-1] A silent host is removed after Tn, while its lease may still run.
+        /// [FAULT-1] A silent host is removed after the network timeout Tn, while its lease may still run.
         case removedWithinLease
         /// [FAULT-2] A host that has lost only its heartbeats is removed without the wait.
         case channelLimitSkipped
@@ -266,7 +272,7 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case withdrawalUnrecorded
         /// [RESTART-1] A host lengthens its watchdog before a view marks it.
         case restartUnmarked
-        /// [RESTART-2] The D of a marked host is not longer.
+        /// [RESTART-2] The certainly-dead time D of a marked host is not longer.
         case restartNotInD
         /// [RESTART-3] A host clears its mark while its watchdog still has the long timeout.
         case markClearedEarly
@@ -284,7 +290,7 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case returnWithoutViews
         /// [GATE-4] A gated member is certified before its removal is published.
         case certifiedBeforeRemoval
-        /// [GATE-4] D of a gated host is one round too short.
+        /// [GATE-4] the certainly-dead time D of a gated host is one round too short.
         case gatedDeadEarly
         /// [GATE-5] A host that returns from isolation does not wait for the others.
         case returnersNotAwaited

@@ -16,7 +16,7 @@ public enum SelfFenceReason: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case toolstackFailed = 7
     /// A VM lost its disk on this host only, and nothing else could prove that its writes were over.
     case guestDiskLost = 8
-    /// A VM had ended, and one of its writes did not ([WRITE-2]).
+    /// A VM had ended, but one of its writes still hung ([WRITE-2]).
     case guestWriteHung = 9
 }
 
@@ -32,7 +32,7 @@ public enum CertificateClause: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case confirmedOff = 4
     /// The operator confirmed it: [DEAD-5].
     case operatorConfirmed = 5
-    /// A later view, decided by a host that had certified it, no longer carries it (section 4).
+    /// A later view no longer lists the host, because its proposer had certified the death (section 4).
     case carriedByView = 6
 }
 
@@ -46,9 +46,10 @@ public struct DeathCertificate: BitwiseCopyable, Equatable, Sendable {
     public var clause: CertificateClause
     /// When the certificate was issued, on the certifier's clock.
     public var issuedAt: MonotonicInstant
-    /// [DEAD-1]: the E from which D was counted, on the certifier's clock; else `issuedAt`.
+    /// [DEAD-1]: the evidence time E from which the wait was counted, on the certifier's clock; else
+    /// `issuedAt`.
     public var evidenceFrom: MonotonicInstant
-    /// [DEAD-1]: the D that had to pass; else zero.
+    /// [DEAD-1]: the certainly-dead time D that had to pass; else zero.
     public var bound: TimeSpan
     /// The view in which the host was removed.
     public var removedIn: Epoch

@@ -30,13 +30,13 @@ public struct GrantAge: BitwiseCopyable, Hashable, Sendable {
     /// The age in milliseconds.
     ///
     /// It is rounded down, because a smaller age makes a certificate wait longer. `UInt32.max` means that
-    /// nothing was given within the header's largest D.
+    /// nothing was given within the header's largest certainly-dead time D.
     public var milliseconds: UInt32
 
     /// Creates an age from milliseconds.
     public init(milliseconds: UInt32) { self.milliseconds = milliseconds }
 
-    /// Nothing was given, and the run is older than the header's largest D.
+    /// Nothing was given, and the run is older than the header's largest certainly-dead time D.
     public static let none = GrantAge(milliseconds: .max)
 
     /// The age as a span, nil for none.
@@ -64,7 +64,7 @@ public struct SlotOrigin: BitwiseCopyable, Hashable, Sendable {
     public var address: UInt128
     /// A hash of the host's machine-id; 0 for unknown.
     ///
-    /// Two hosts with the same one are clones.
+    /// Two hosts with the same hash are clones.
     public var machine: UInt64
 
     /// Creates an origin.
@@ -155,11 +155,11 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
     public var phase: HostPhase
     /// The newest view that binds the host: the one it adopted or, while joining, the one it read.
     public var epoch: Epoch
-    /// D of this host, in force or announced ([LEASE-G]).
+    /// The certainly-dead time D of this host, in force or announced ([LEASE-G]).
     public var certainlyDead: TimeSpan
-    /// The grace time G of this host.
+    /// The grace period G of this host.
     public var grace: TimeSpan
-    /// W of this host.
+    /// The watchdog timeout W of this host.
     public var watchdog: TimeSpan
     /// The instance in which the slot's owner runs a ballot; `.zero` when none ([VIEW-1]).
     public var ballotInstance: Epoch
@@ -191,7 +191,7 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
     public var configuration: UInt32 = 0
     /// What operators asked through this host.
     public var requests: PoolRequests
-    /// Per host: the incarnation number heard within Tn; `.none` for unheard.
+    /// Per host: the incarnation number heard within the network timeout Tn; `.none` for unheard.
     ///
     /// The owner lists itself while none of its heartbeat ports has a carrier ([FAULT-11]).
     public var hears: PerHost<IncarnationNumber>

@@ -122,7 +122,7 @@ public struct StateCoder: Sendable {
     private static var firstFactor: UInt64 { 0x9E37_79B1_85EB_CA87 }
     private static var secondFactor: UInt64 { 0xC2B2_AE3D_27D4_EB4F }
 
-    /// A bijection of the state for each word, and of the word for each state.
+    /// Mixes `word` into the hash; the step is a bijection of the state and of the word.
     private mutating func mix(_ word: UInt64) {
         hash ^= word &* StateCoder.secondFactor
         hash = (hash << 31 | hash >> 33) &* StateCoder.firstFactor &+ StateCoder.secondFactor

@@ -46,7 +46,7 @@ public struct TimeSpan: BitwiseCopyable, Hashable, Comparable, Sendable, CustomS
     }
     /// Multiplies by a factor and rounds up, so that rounding never shrinks a bound.
     public static func * (left: TimeSpan, right: Double) -> TimeSpan {
-        // Not `rounded(.up)`: that needs libm, which L0 does not link.
+        // Not `rounded(.up)`: that needs libm, which this target does not link.
         let product = Double(left.nanoseconds) * right
         let whole = Int64(product)
         return TimeSpan(nanoseconds: Double(whole) < product ? whole + 1 : whole)

@@ -14,13 +14,15 @@ extension Timing {
     public var storageRetryInterval: TimeSpan { grace / 6 }
     /// How often all ballot blocks are read while no ballot is in progress ([VIEW-1]).
     public var ballotReadInterval: TimeSpan { storageTimeout / 2 }
-    /// With less of its lease left, a host without storage sends a heartbeat at every tick ([LEASE-M]).
+    /// With less than this left of its lease, a host without storage sends a heartbeat at every tick
+    /// ([LEASE-M]).
     public var shortLease: TimeSpan { grace / 4 }
-    /// The silence after which a gated host is removed: as late as does not delay its certificate ([GATE-5]).
+    /// The silence after which a gated host is removed: the longest that does not delay its certificate
+    /// ([GATE-5]).
     public var gatedRemovalWait: TimeSpan { max(grace, gatedDead - roundInterval) }
-    /// How long after the end of a lease the proof may take that nothing leaves the host ([GATE-2]).
+    /// How long a host has, after its lease ends, to prove that no packet can leave it ([GATE-2]).
     public var sealWait: TimeSpan { watchdog / 2 }
-    /// How long the fence loop feeds without a lease on one word of the engine ([GATE-2]).
+    /// How long the fence loop feeds without a lease on one permit of the engine ([GATE-2]).
     public var isolationPermit: TimeSpan { grace / 2 }
     /// The longest time for which joins wait until XAPI has seen a death: three default polls ([XAPI-5]).
     public static var deathShowingLimit: TimeSpan { .seconds(60) }

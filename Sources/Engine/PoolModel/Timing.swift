@@ -1,10 +1,10 @@
 /// The single setting from which all protocol times are derived (section 3).
 public enum TimingChoice: Hashable, Sendable {
-    /// For a slow array or a multipath failover of half a minute: D is about 75 s.
+    /// For a slow array or a multipath failover of half a minute: the certainly-dead time D is about 75 s.
     case conservative
-    /// D about 21 s.
+    /// The default profile: the certainly-dead time D is about 21 s.
     case standard
-    /// The profile for a quiet array and network: D is about 11 s.
+    /// The profile for a quiet array and network: the certainly-dead time D is about 11 s.
     case fast
     /// Derived from the longest storage stall that a host must survive.
     case storageStallTolerance(TimeSpan)
@@ -18,7 +18,9 @@ public enum TimingChoice: Hashable, Sendable {
         self = .xapi(max(xapiTimeout, .seconds(Double(max(20, hostCount)))))
     }
 
-    /// Tm under XAPI, which is T, so that a death with a stall of up to T resets nobody; else nil.
+    /// The majority lease Tm under XAPI; nil for any other choice.
+    ///
+    /// It equals XAPI's timeout T, so that a death with a stall of up to T resets nobody.
     public var xapiMajorityLease: TimeSpan? {
         guard case .xapi(let timeout) = self else { return nil }
         return min(timeout, Timing.longestMajorityLease)
@@ -41,7 +43,7 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
     public var watchdog: TimeSpan
     /// The driver's own delay between its timeout and the reset: ticks, second stages.
     public var resetDelay: TimeSpan
-    /// The time that a packet which has passed the gate is assumed to need at most; nil assumes nothing.
+    /// The longest time that a packet is assumed to stay in flight after the gate; nil assumes no limit.
     public var drainTime: TimeSpan?
 
     /// rho: the largest error of a host's clock rate that the protocol allows for.
@@ -50,10 +52,10 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
     /// The factor (1 + 2 rho) by which one host's time is stretched on another's clock.
     public static let clockStretch = 1 + 2 * clockRateError
 
-    /// Tm, unless the operator sets another: how long a majority outlives its other leases ([LEASE-Q]).
+    /// The default majority lease Tm: how long a majority outlives its other leases ([LEASE-Q]).
     public static let standardMajorityLease = TimeSpan.seconds(120)
 
-    /// L, unless the operator sets another: how long a host may lack one of its two channels ([FAULT-2]).
+    /// The default path-loss limit L: how long a host may lack its heartbeats or its storage ([FAULT-2]).
     ///
     /// The limit outlasts the 90 s for which slow LACP uses a dead link.
     public static let standardChannelLimit = TimeSpan.seconds(100)
@@ -67,7 +69,7 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
     /// How long a host that was isolated waits for the others to return ([GATE-5]).
     public static let standardReturnWait = TimeSpan.seconds(60)
 
-    /// The largest Tm that can be set.
+    /// The largest majority lease Tm that can be set.
     public static let longestMajorityLease = TimeSpan.seconds(3600)
 
     /// Derives the times from the operator's choice; they are not checked yet.
@@ -107,16 +109,16 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
     public var feedPeriod: TimeSpan { min(watchdog / 4, .seconds(1)) }
     /// How long a fence may take to stop the guests and report the reason, before it resets the host.
     ///
-    /// This uses the W that was read back. The watchdog can reset the host as early as W - q after the lease
-    /// ends, and the guests must be stopped by then.
+    /// This uses the watchdog timeout W that was read back. The watchdog can reset the host as early as W
+    /// minus one feed period after the lease ends, and the guests must be stopped by then.
     public var fenceLimit: TimeSpan { min(watchdog / 2, .seconds(1)) }
-    /// What D adds for the gaps between a certifier's rounds.
+    /// What the certainly-dead time D adds for the gaps between a certifier's rounds.
     public var margin: TimeSpan { storageTimeout }
     /// D: a host is certainly dead after this time without a proof ([TIME-1]).
     public var certainlyDead: TimeSpan {
         (grace + watchdog * 2 + feedPeriod + resetDelay) * Timing.clockStretch + margin
     }
-    /// D of a gated host ([GATE-4]).
+    /// The certainly-dead time D of a gated host ([GATE-4]).
     ///
     /// Without a `drainTime` it lasts until the watchdog has reset a host whose ports have not drained.
     public var gatedDead: TimeSpan {
@@ -132,8 +134,9 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
 
     /// How long a statefile row must stay unchanged to show that its host is not a live member ([INC-2]).
     ///
-    /// A live member writes at least every Ts, its daemon may pause for less than W, and reading the write
-    /// takes one more round. `watchdog` is the W stated in the slot, or 0 if there is none.
+    /// A live member writes at least once per storage timeout Ts, its daemon may pause for less than the
+    /// watchdog timeout W, and reading the write takes one more round. `watchdog` is the W stated in the
+    /// slot, or 0 if there is none.
     public func formerLifeWatch(watchdog other: TimeSpan) -> TimeSpan {
         max(watchdog, other) + storageTimeout + roundInterval
     }

@@ -102,7 +102,8 @@ public struct View: BitwiseCopyable, Equatable, Sendable {
     public var featureLevel: UInt16
     /// Who restarts VMs; nil in view 0.
     public var master: HostIndex?
-    /// The host that may use a longer W, because its daemon is being restarted ([RESTART-1]).
+    /// The host that may use a longer watchdog timeout W, because its daemon is being restarted
+    /// ([RESTART-1]).
     public var restarting: HostIndex?
     /// One row for each host of the table.
     public var entries: PerHost<ViewEntry>
@@ -127,7 +128,7 @@ public struct View: BitwiseCopyable, Equatable, Sendable {
 
     /// The feature level in the low byte, and the restarting host's row plus one in the high byte.
     ///
-    /// A program without [RESTART-1] takes a mark for a level that it does not speak.
+    /// A program without [RESTART-1] reads a restart mark as a feature level that it does not support.
     public var levelAndMark: UInt16 {
         get { featureLevel | UInt16(restarting.map { $0.row + 1 } ?? 0) << 8 }
         set {

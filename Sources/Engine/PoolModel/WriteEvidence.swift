@@ -1,6 +1,6 @@
 /// Where guests can leave writes behind when their processes end.
 public struct WriteRoutes: Codable, Hashable, Sendable {
-    /// The files and devices that they write through the kernel.
+    /// The files and devices that the guests write through the kernel.
     public var paths: Set<String> = []
     /// An emulator writes to a disk through a socket of its own.
     public var usesSockets = false
@@ -22,7 +22,7 @@ public struct WriteRoutes: Codable, Hashable, Sendable {
 public enum LateWriteRisk: Hashable, Sendable, CaseIterable, CustomStringConvertible {
     /// A thread of the emulator is still in the kernel.
     case thread
-    /// A disk has not answered since the end.
+    /// A disk has not answered since the guest ended.
     case storage
     /// A closed socket holds data; the kernel usually gives it up within two minutes.
     case socket
@@ -44,17 +44,17 @@ public enum LateWriteRisk: Hashable, Sendable, CaseIterable, CustomStringConvert
 public struct WriteEvidence: Hashable, Sendable {
     /// No thread of the guests is left.
     public var areThreadsGone = false
-    /// Each of their files and devices has since answered a flush and a read, if only with an error.
+    /// Each of the guests' files and devices has since answered a flush and a read, if only with an error.
     public var haveDisksAnswered = false
     /// A disk's answer to the flush or the read was late, or an I/O error.
     public var hadDiskFault = false
-    /// No socket that they may have left holds data.
+    /// No socket that the guests may have left holds data.
     public var areSocketsEmpty = false
 
     /// Nothing is known.
     public init() {}
 
-    /// Nil is the proof that no write can follow.
+    /// Why a write may still reach a disk; nil proves that no write can follow.
     public func risk(on routes: WriteRoutes, _ mutation: Mutation = Mutation()) -> LateWriteRisk? {
         if mutation.writesEndWithProcess { return nil }
         guard areThreadsGone else { return .thread }

@@ -36,7 +36,7 @@ enum HeaderFormat {
     struct Contents: Sendable {
         var header: StatefileHeader
         var state: State
-        /// A Holdfast before 3.0.0 has written it.
+        /// A Holdfast before 3.0.0 has written the header.
         var isOlder: Bool
     }
 

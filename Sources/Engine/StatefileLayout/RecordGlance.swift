@@ -24,7 +24,7 @@ extension StatefileCodec {
         return sequence(of: record, at: place, blockBytes: geometry.blockBytes, offset: 40)
     }
 
-    /// The bytes that an intact pool record uses besides its own, from the start of its area.
+    /// The byte ranges of an intact pool record's segments, counted from the start of its area.
     public func segmentPlaces(ofPoolRecord record: [UInt8]) -> [Range<Int>] {
         let payload = Array(record.dropFirst(PoolRecordFormat.payloadOffset))
         return geometry.places(ofPages: RecordHead(payload, pageCount: geometry.poolPageCount)?.pages ?? [])

@@ -18,7 +18,7 @@ public import PoolModel
 public struct RecordHead: Equatable, Sendable {
     /// Bytes that are written once, and known by their content.
     public struct Segment: Equatable, Sendable {
-        /// The first half of their SHA-256; the head's message code covers them through it.
+        /// The first half of the segment's SHA-256, through which the head's message code covers the segment.
         public var digest: UInt128
         /// The number of bytes in the segment.
         public var byteCount: Int
@@ -35,7 +35,7 @@ public struct RecordHead: Equatable, Sendable {
     public struct Log: Equatable, Sendable {
         /// The segments that have pages of their own.
         public var segments: [Segment]
-        /// The newest, which stand in the head itself.
+        /// The newest changes, which are stored in the head itself.
         public var tail: [UInt8]
 
         /// Creates the log from its fields.
@@ -61,7 +61,7 @@ public struct RecordHead: Equatable, Sendable {
         (self.recordSequence, self.logs) = (recordSequence, logs)
     }
 
-    /// Nil for a payload of another kind, and for one that names pages beyond `pageCount`.
+    /// Decodes a head; nil if the payload is of another kind or names pages beyond `pageCount`.
     public init?(_ payload: [UInt8], pageCount: Int) {
         guard payload.first == RecordHead.mark else { return nil }
         var reader = ByteReader(1..<payload.count)

@@ -119,7 +119,8 @@ public struct StatefileCodec: BitwiseCopyable, Sendable {
             )
             counters.count(rejection)
             if rejection == nil { reading.merge(candidate, from: subBlock) }
-            // The key may arrive later, as on a host that has missed a rotation.
+            // Decode the row again next time: the key may arrive later, as on a host that has missed a
+            // rotation.
             if rejection == .wrongCode { reading.fingerprint = 0 }
         }
     }

@@ -8,9 +8,9 @@ public struct StatefileHeader: Equatable, Sendable {
     ///
     /// If the pool configuration is on the statefile, all names are empty until `naming` fills them in.
     public private(set) var hostNames: [String]
-    /// The largest D of the pool; a host with a larger one does not join ([JOIN-1]).
+    /// The largest certainly-dead time D of the pool; a host with a larger one does not join ([JOIN-1]).
     public private(set) var largestD: TimeSpan
-    /// The largest Tm of the pool, in whole milliseconds; 0 turns [LEASE-Q] off.
+    /// The largest majority lease Tm of the pool, in whole milliseconds; 0 turns [LEASE-Q] off.
     public private(set) var majorityLease: TimeSpan
     /// The timing that the pool's hosts should choose.
     public private(set) var timing: TimingChoice

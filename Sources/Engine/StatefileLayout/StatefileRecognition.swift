@@ -45,7 +45,8 @@ public enum StatefileRecognition {
         }
     }
 
-    /// Whether the first bytes are zeros up to a slot, as hosts leave a statefile that is wiped under them.
+    /// Whether the first bytes are zeros up to a slot, as in a statefile that was wiped while hosts wrote to
+    /// it.
     public static func isWipedStatefile(_ first: Span<UInt8>) -> Bool {
         guard let start = first.indices.first(where: { first[$0] != 0 }), start > 0, start % 4096 == 0,
             start + 4096 <= first.count,
@@ -122,7 +123,7 @@ public enum StatefileHeaderError: Error, BitwiseCopyable, Hashable, CustomString
     case unreadable(RecordRejection)
     /// *Format* was interrupted.
     case unfinishedFormat
-    /// A Holdfast before 3.0.0 has made it.
+    /// A Holdfast before 3.0.0 has made the statefile.
     case olderFormat
     /// The device has become smaller than the statefile on it.
     case deviceShrank(deviceBytes: Int, usedBytes: Int)
