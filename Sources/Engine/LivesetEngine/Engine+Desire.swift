@@ -160,7 +160,8 @@ extension Engine {
 
     /// Whether nobody hears or vouches for `host`, and its slot has stopped changing ([FAULT-1]).
     ///
-    /// The slot must be unchanged for the host's `removalWait`.
+    /// The slot must be unchanged for the host's grace period G: less after a notice, and possibly more if
+    /// the host is gated.
     private mutating func isSilent(_ host: HostIndex, number: IncarnationNumber, now: MonotonicInstant)
         -> Bool
     {

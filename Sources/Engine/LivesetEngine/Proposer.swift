@@ -40,7 +40,8 @@ struct Proposer: BitwiseCopyable {
 
     /// Whether this host has decided a view and not adopted it yet ([VIEW-2a]).
     ///
-    /// Meanwhile the host gives no grant and no all-lost echo, and does not act as master.
+    /// Meanwhile the host gives no grant and does not act as master. `giver(at:)` says when it also withholds
+    /// its all-lost echoes.
     var isDecidedUnpublished: Bool { stage == .publishing }
 
     /// Whether the current stage writes a ballot record.
