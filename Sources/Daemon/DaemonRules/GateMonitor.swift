@@ -7,7 +7,7 @@ package import PoolModel
 /// The *filter* on each port closes by the kernel's clock. The *seal* does not depend on ports, and is set
 /// once the lease has ended. Only the monitor's thread calls these methods, which may block.
 package protocol GateBarriers: GatePort {
-    /// The instant that was stored last; nil before the first.
+    /// The gate's deadline that was stored last; nil before the first.
     var deadline: MonotonicInstant? { get }
     var sealedAt: MonotonicInstant { get set }
     /// Whether this or a former run has put the filter on the ports.
@@ -31,22 +31,22 @@ package struct GateMonitor {
     package private(set) var holds: Bool?
     /// Why the gate is not in force.
     package private(set) var obstacle: GateObstacle?
-    /// Nil until the first look, because a former run may have left a seal.
+    /// Whether the seal is set; nil until the first look, because a former run may have left a seal.
     private var isSealed: Bool?
     /// A barrier has been missing since the gate closed, so this host must reset.
     private var isBreached = false
     private var failure: (obstacle: GateObstacle, at: MonotonicInstant)?
 
-    /// How long a kernel that has refused a barrier is left alone.
+    /// How long the monitor waits before it retries a barrier that the kernel has refused.
     private static let retryPause = TimeSpan.seconds(60)
 
     package init() {}
 
     /// Runs one turn, and returns the latest time for the next.
     ///
-    /// `passage` is the word on the host and its VMs. `publish` passes `holds` on to the engine. `mayBeGated`
-    /// then asks the engine, and answers true in doubt. `passesHeartbeats` says whether the heartbeats leave
-    /// in a way that a closed gate allows.
+    /// `passage` says whether the traffic of the host and its VMs passes the gate. `publish` passes `holds`
+    /// on to the engine. `mayBeGated` then asks the engine, and answers true in doubt. `passesHeartbeats`
+    /// says whether the heartbeats leave in a way that a closed gate allows.
     package mutating func turn(
         _ barriers: some GateBarriers,
         passage: GatePassage,
@@ -64,7 +64,7 @@ package struct GateMonitor {
         } catch {
             (failure, isBreached, barriers.sealedAt) = ((error, now), isClosed, .distantPast)
         }
-        // A host that has disarmed has opened its gate for ever. The seal has gone first.
+        // Remove the filter once a disarm has opened the gate for ever. The seal was removed above.
         if barriers.isInPlace, !isClosed, barriers.deadline == .distantFuture { barriers.uncover() }
         judge(barriers, passage, passesHeartbeats: passesHeartbeats)
         publish(holds)
@@ -86,9 +86,9 @@ package struct GateMonitor {
         isSealed = wasSealed
         guard isClosed else {
             (isBreached, barriers.sealedAt) = (false, .distantPast)
-            // The filter is whole before the seal goes, because the lease may end again meanwhile.
+            // Complete the filter before removing the seal, because the lease may end again meanwhile.
             if barriers.isInPlace || isWanted { _ = try barriers.cover() }
-            // A firewall's saved rules can bring it back.
+            // Look for the seal each time, because a firewall's saved rules can bring it back.
             if wasSealed || barriers.hasSeal { try barriers.unseal() }
             return isSealed = false
         }
@@ -116,8 +116,8 @@ package struct GateMonitor {
 
 /// Judges whether a closed gate would let this host's heartbeats out ([GATE-1]).
 ///
-/// The filter must have counted one. While a link is down it counts none, and that proves nothing. But if
-/// peers go on hearing this host without a count, the heartbeats take a way that a closed gate cuts.
+/// The filter must have counted a heartbeat. While a link is down it counts none, and that proves nothing.
+/// But if peers go on hearing this host without a count, the heartbeats take a way that a closed gate cuts.
 package struct HeartbeatProof {
     private var count: UInt64?
     private var heardUncountedSince: MonotonicInstant?
@@ -125,9 +125,11 @@ package struct HeartbeatProof {
 
     package init() {}
 
-    /// `count` is the filter's; `isHeard` is the peers' word, which can be as old as `lag`.
+    /// Whether the proof holds, given the filter's `count` of heartbeats.
+    ///
+    /// `isHeard` says that the peers hear this host. Their report can be as old as `lag`.
     package mutating func holds(count: UInt64, isHeard: Bool, lag: TimeSpan, now: MonotonicInstant) -> Bool {
-        // The first count may be that of an earlier daemon.
+        // The first count is no growth, because an earlier daemon may have left it.
         let hasGrown = exchange(&self.count, with: count) ?? count != count
         heardUncountedSince = isHeard && !hasGrown ? heardUncountedSince ?? now : nil
         isProved = hasGrown || isProved && now - (heardUncountedSince ?? now) <= lag

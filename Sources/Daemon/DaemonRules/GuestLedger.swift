@@ -17,15 +17,16 @@ package struct GuestLedger: Equatable, Sendable {
     /// Until when a start that was permitted may still happen; nil when none is open.
     package private(set) var permitUntil: MonotonicInstant?
 
-    /// Until when the manager's word counts that no guest here belongs to the pool.
+    /// When the manager's report expires that none of the guests here belongs to the pool.
     private var othersOnlyUntil = MonotonicInstant.distantPast
 
-    /// The manager's latest word on the gate.
+    /// The manager's latest report on whether its VMs pass the gate.
     package private(set) var passage = GatePassage.unknown
-    /// The manager's latest word that was not `unknown`: a VM does not start before its disks are examined.
+    /// The manager's latest `passage` that was not `unknown`: a VM does not start before its disks are
+    /// examined.
     package private(set) var settledPassage = GatePassage.unknown
 
-    /// How long the manager's report counts that no guest here is the pool's; the report repeats every 2 s.
+    /// The lifetime of the manager's report that no guest here is the pool's; it repeats every 2 s.
     private static let wordLife = TimeSpan.seconds(6)
 
     /// Creates the ledger; set `mayHaveInherited` if this run resumes an incarnation of the same boot.
@@ -53,7 +54,7 @@ package struct GuestLedger: Equatable, Sendable {
 
     /// What the engine is to be told of the gate; nil for nothing.
     ///
-    /// The monitor may have seen an older word.
+    /// A VM that bypasses the gate overrules the monitor, which may have seen an older report.
     package func gateWord(monitorHolds holds: Bool?) -> Bool? {
         if case .bypasses = settledPassage { false } else { holds }
     }

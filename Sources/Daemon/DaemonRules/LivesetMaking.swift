@@ -85,7 +85,7 @@ extension LossReport {
             report.index = host.row
             report.number = loss.number.rawValue
             report.removedIn = loss.removedIn.rawValue
-            // A host that this run never heard has no last sign.
+            // Use the run's start as the last sign of a host that this run never heard.
             report.lastSignAtNanoseconds = max(loss.lastSignAt, start).nanoseconds
             report.noticedAtNanoseconds = loss.noticedAt.nanoseconds
             report.removedAtNanoseconds = loss.removedAt.nanoseconds

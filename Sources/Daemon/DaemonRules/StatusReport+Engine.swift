@@ -15,7 +15,7 @@ package struct RowNames {
 }
 
 extension MonotonicInstant {
-    /// Nil for an instant that stands for never.
+    /// The age of `instant` in milliseconds; nil for an instant that stands for never.
     package func milliseconds(since instant: MonotonicInstant?) -> Int? {
         guard let instant, instant > .distantPast + .seconds(1) else { return nil }
         return (self - instant).inMilliseconds

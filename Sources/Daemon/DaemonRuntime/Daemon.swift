@@ -85,7 +85,7 @@ struct Daemon {
             server.stop()
             serverThread.join()
         }
-        // Only now is this the only daemon. Any earlier, a second daemon would be counted as a crash.
+        // Record the run only now that this is the only daemon. A second daemon would count as a crash.
         let runs = RunStore(
             directory: settings.paths.runDirectory,
             boot: String(boot.rawValue, radix: 16),
@@ -333,7 +333,7 @@ struct Daemon {
             }
             MachineTwins.show(parts.engine.status.read(), bridge.hostNames, on: shared, log)
             if let signal = signals.next() {
-                // systemd's last signals to all processes include SIGHUP.
+                // SIGHUP is no restart request during a shutdown, when systemd sends it to all processes.
                 if signal == StopSignals.handOver, !EndSigns.isSystemEnding {
                     bridge.askForGracefulRestart()
                 } else {

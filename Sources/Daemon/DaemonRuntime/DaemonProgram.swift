@@ -11,7 +11,8 @@ package enum DaemonProgram {
     package static func run(config: String) -> Never {
         let code = status { () throws(StartFailure) in
             let (settings, keys) = try read(config, mayLackPool: true)
-            // Also with the gate switched off, because an earlier run may have left one that peers rely on.
+            // Mark the sockets even with the gate switched off: an earlier run may have left a gate that
+            // peers rely on.
             if settings.xapi == nil { SocketMark.set(GateFilter.mark) }
             return try Daemon(settings: settings, keys: keys).run()
         }

@@ -18,10 +18,10 @@ enum DaemonCall {
         }
     }
 
-    /// The daemon closes the connection without a reply when the script has to wait.
+    /// Asks once; nil if the daemon gives no reply, which means that the script has to wait.
     private static func askOnce(_ request: StackRequest) throws(LocalError) -> StackReply? {
         let stream = try UnixStream.connect(to: StackSession.socket)
-        // A daemon that has exited keeps its socket while one of its threads hangs in I/O.
+        // Limit the wait: a daemon that has exited keeps its socket while one of its threads hangs in I/O.
         let deadline = BootClock().now() + .seconds(3)
         _ = try stream.send([request.rawValue], until: deadline)
         return try stream.receive(until: deadline) { $0.last == StackReply.end }.flatMap(

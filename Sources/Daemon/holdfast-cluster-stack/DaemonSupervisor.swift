@@ -22,14 +22,15 @@ enum DaemonSupervisor {
     static func run() -> StackReply {
         guard let lock = try? StackSession.lock("supervisor") else { return StackReply(.daemonPresent) }
         defer { lock.unlock() }
-        // The daemon inherits both. It works without them, and reports a refused real-time priority itself.
+        // The daemon inherits the cgroups and the OOM score. It works without them, and reports a refused
+        // real-time priority itself.
         Dom0.enterRootCgroups()
         try? SmallFile.set("/proc/self/oom_score_adj", to: "-1000")
         let clock = BootClock()
         var failedStarts = 0
         while StackSession.isOpen {
             let earliestNext = clock.now() + .milliseconds(200)
-            // A daemon outlives a supervisor that was killed.
+            // Start no second daemon: a daemon outlives a supervisor that was killed.
             if !isDaemonListening {
                 runDaemon()
                 failedStarts =

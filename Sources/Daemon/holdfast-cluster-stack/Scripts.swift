@@ -13,6 +13,8 @@ struct Scripts {
     /// How long a program may wait for the statefile.
     private static let timeout = TimeSpan.seconds(120)
 
+    /// Starts the daemon.
+    ///
     /// XAPI takes code 15 for success too, so both codes wait until this host is online.
     func start() -> StackReply {
         let wasOnline = StackSession.isRunning && StackSession.recall()?.epoch != .zero
@@ -27,7 +29,7 @@ struct Scripts {
         return StackReply(.daemonPresent, "the daemon is already running")
     }
 
-    /// Only a member can disable the pool, so any other host joins it first.
+    /// Disables the pool; only a member can do that, so any other host joins first.
     func invalidate() -> StackReply {
         if let reply = DaemonCall.ask(.invalidate) {
             guard reply.code == .daemonAbsent else { return reply }

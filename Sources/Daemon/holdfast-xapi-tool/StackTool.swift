@@ -96,7 +96,7 @@ struct StackTool {
         try WholeFile.write([Array((digits + "\n").utf8)], as: "pool.key", in: directory)
     }
 
-    /// XAPI created the device for this purpose, so older content is overwritten.
+    /// Formats the statefile over any older content, because XAPI created the device for this purpose.
     private func format() throws {
         if let look = try? read().look, look.newest.state == .active {
             throw StackReply(
@@ -131,7 +131,9 @@ struct StackTool {
         return (header, try StatefileSnapshot.read(&device, header, authenticator: &authenticator))
     }
 
-    /// Code 14 tells the script that it must join first, because disabling takes a view.
+    /// Checks that the pool is disabled.
+    ///
+    /// Code 14 (`daemonAbsent`) tells the script that it must join first, because disabling takes a view.
     private func checkDisabled() throws {
         let view = try read().look.newest
         guard view.state == .disabled || view.epoch == .zero else {
@@ -179,7 +181,8 @@ struct StackTool {
                     + " join; see 'journalctl -u firewalld'"
             )
         }
-        // The pool has removed a host that was disarmed. A daemon that resumed its number would fence it.
+        // Give up a number that is still held. The pool has removed the disarmed host, so a daemon that
+        // resumed the number would fence the host.
         if settings.holdsNumber { try exclude(whileXAPIActs: false) }
         for (name, path) in [
             ("xhad.conf", settings.file), (Dom0.extrasName, Dom0.extras(beside: settings.file)),

@@ -65,7 +65,7 @@ final class ConfigurationService: Sendable {
         }
         guard let applied else { return }
         if applied != status.newestConfiguration, let next = started.configurations.proposal(present.1) {
-            // The loop tries again, and reports an error.
+            // Ignore an error here: the change loop tries again, and reports it.
             _ = try? apply(next)
         }
         waker.wake()

@@ -103,7 +103,7 @@ final class DaemonChangePort: ChangePort {
         return open
     }
 
-    // The rounds report a statefile that fails, and the loop tries again.
+    // Errors are ignored here: the rounds report a failing statefile, and the loop tries again.
     func readNotes(rowCount: Int) -> [Int: FoundNote]? {
         try? opened().notes(rowCount: rowCount).mapValues { found in
             var found = found
@@ -145,7 +145,7 @@ final class DaemonChangePort: ChangePort {
     }
 
     func knock() {
-        // Each network by itself, so that one without its address does not silence the others.
+        // Probe each network separately, so that a network without its address does not stop the others.
         for endpoint in store.endpoints.value {
             try? PathProbe([endpoint.onFreePort], keys: store.keys).step()
         }
@@ -197,7 +197,8 @@ final class DaemonChangePort: ChangePort {
         if final.fencing.agents != present.fencing.agents {
             mistakes += FenceAgent.obstacles(to: final.fencing.agents, folder: present.agentFolder)
         }
-        // An agent of a former machine would say that the new one is off.
+        // Refuse a new host that a fence agent already names. The agent may belong to a former machine, and
+        // would then say that the new machine is off.
         for host in configuration.hosts
         where present.pool?.hosts.contains(host) == false
             && final.fencing.agents.contains(where: { $0.host == host.name })
@@ -209,7 +210,7 @@ final class DaemonChangePort: ChangePort {
         }
         guard mistakes.isEmpty else { throw ChangeRefusal(mistakes.joined(separator: "; ")) }
         let restarts = present.needsRestart(for: final) || last.settings.other != present.pool?.settings.other
-        // A change that is under way goes on, and its restarts wait.
+        // Refuse only a new change. A change that is under way goes on, and its restarts wait.
         if restarts, present.pool?.work == nil, let obstacle = shared.facts().restartObstacle {
             throw ChangeRefusal(obstacle, isTemporary: true)
         }
@@ -223,9 +224,9 @@ final class DaemonChangePort: ChangePort {
         }
     }
 
-    /// The networks on which an address changes, or all if one is dropped.
+    /// The networks on which an address changes, or all networks if one is dropped.
     ///
-    /// A socket that the daemon has is left to it.
+    /// Where the daemon already has the socket, the result uses a free port.
     private func newPaths(_ next: [NetworkEndpoint]) -> [NetworkEndpoint] {
         let present = store.endpoints.value
         return next.compactMap { network in
@@ -254,7 +255,7 @@ final class DaemonChangePort: ChangePort {
 
     func retire() {
         log("this host is no longer in the pool: it forgets the pool's keys, and the daemon stops")
-        // Without the configuration the manager stops too; another host may get this row.
+        // Drop the configuration, so that the manager stops too; another host may get this row.
         try? shared.settings.configurations.retire()
         kill(getpid(), SIGTERM)
         BootClock().sleep(until: BootClock().now() + .seconds(10))

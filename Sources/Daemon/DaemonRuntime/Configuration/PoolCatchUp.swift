@@ -28,7 +28,7 @@ enum PoolCatchUp {
         }
     }
 
-    /// Stores and returns such a configuration.
+    /// Stores and returns the configuration that `newer` finds.
     static func fetch(_ settings: DaemonSettings, from source: StatefileSource) throws(ChangeRefusal)
         -> PoolConfiguration?
     {
@@ -43,7 +43,7 @@ enum PoolCatchUp {
     /// key.
     static func completing(_ settings: DaemonSettings) throws(ConfigError) -> DaemonSettings {
         guard settings.xapi == nil, settings.pool == nil else { return settings }
-        // An error shows when the configuration is stored.
+        // Ignore an error here; it shows when the configuration is stored.
         try? OwnDirectories.make(settings.paths)
         let source = ((try? settings.followingMoves()) ?? settings).statefile.source
         var reported = ""

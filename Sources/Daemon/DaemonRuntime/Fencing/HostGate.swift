@@ -41,7 +41,7 @@ final class HostGate: GateBarriers, Sendable {
             return GateObstacle(.loopback)
         }
         guard BlockStack().isLocal("/") else { return GateObstacle(.remoteRoot) }
-        // The kernel's program would read another clock than the daemon.
+        // Rule out a time namespace with offsets: the filter would read another clock than the daemon.
         let offsets = String(
             decoding: (try? SmallFile.read("/proc/self/timens_offsets")) ?? [],
             as: UTF8.self
@@ -79,7 +79,7 @@ final class HostGate: GateBarriers, Sendable {
                 try GateSeal.set(sshPorts: sshPorts, isDryRun: true)
                 try filter.load()
             }
-            // The fence loop stores one at its next feed.
+            // Wait until the filter has a deadline; the fence loop stores it at its next feed.
             guard filter.hasDeadline else { return true }
             let links = try Links()
             var containers = state.withLock { $0.containers }
@@ -93,7 +93,7 @@ final class HostGate: GateBarriers, Sendable {
                     if try !filter.cover(port) { bare.append((port, nil)) }
                 } catch { bare.append((port, error)) }
             }
-            // A port that has gone meanwhile lets nothing out.
+            // Ignore a port that has gone meanwhile; it lets nothing out.
             let present = bare.isEmpty ? [] : try Links().interfaces
             bare.removeAll { !present.contains($0.port) }
             if let error = bare.compactMap(\.error).first { throw error }
@@ -115,13 +115,15 @@ final class HostGate: GateBarriers, Sendable {
         state.withLock { $0.unsealedAt = BootClock().now() }
     }
 
-    /// Follows a change of sshd's configuration, and a container that has got a way out.
+    /// Rereads sshd's ports, and forgets the known containers, because a container may have gained a way out.
     func surveyAgain() {
         let ports = GateSurvey.sshPorts()
         state.withLock { ($0.sshPorts, $0.containers) = (ports, [:]) }
     }
 
-    /// A port that was empty once holds only packets that the closed gate has let through.
+    /// Whether every port has been empty at some time since the gate closed.
+    ///
+    /// Such a port holds only packets that the closed gate has let through.
     func arePortsDrained() -> Bool {
         state.withLock { state in
             if exchange(&state.drainedAfter, with: deadline) != state.drainedAfter { state.drained = [] }

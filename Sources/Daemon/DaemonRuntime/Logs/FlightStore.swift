@@ -31,7 +31,7 @@ final class FlightStore: Sendable {
     private let answered: Waker
     private let state = Mutex(State())
 
-    /// A keeper of `ring`; `waker` is woken when a fence begins.
+    /// Creates the store for `ring`; `waker` is woken when a fence begins.
     init(
         ring: FlightRing,
         folder: FlightFolder,
@@ -176,7 +176,7 @@ final class FlightStore: Sendable {
     }
 }
 
-/// The flight recorder's ring buffer and its keeper.
+/// The flight recorder's ring buffer and the store that saves it.
 struct FlightParts: Sendable {
     let ring: FlightRing
     let store: FlightStore

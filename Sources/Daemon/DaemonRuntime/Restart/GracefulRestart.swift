@@ -23,7 +23,7 @@ struct GracefulRestart {
     /// Whether the engine is to prepare the restart.
     var isFit: Bool { passedAt != nil }
 
-    /// Whether only a change of the pool configuration asks for it, which may put it off.
+    /// Whether only a change of the pool configuration asks for the restart, so that it may be put off.
     var isOptional = true
 
     init(settings: DaemonSettings) { self.settings = settings }

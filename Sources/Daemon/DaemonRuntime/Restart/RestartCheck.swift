@@ -21,7 +21,7 @@ final class RestartCheck {
     private let report: String
     private let deadline: MonotonicInstant
 
-    /// Statefile and peers have their own, shorter deadlines.
+    /// The time limit of the whole check; statefile and peers have their own, shorter deadlines.
     private static let timeout = TimeSpan.seconds(60)
     private static let reportedMistakes = 4
 

@@ -267,8 +267,8 @@ struct Assembly {
         )
         let (fence, engine) = (parts.fence, parts.engine)
         try parts.flight?.store.start(pollingEvery: shared.settings.pace.flight) {
-            // A host that withdraws is reset unless its own file is synced in time. That file gets the disk
-            // first.
+            // Delay the save on a host that withdraws: it is reset unless its incarnation file is synced in
+            // time, so that file gets the disk first.
             let withdraws = engine.status.read().map { $0.peers[$0.own].mayWithdraw } == true
             return withdraws && !fence.isGuestStopOrdered ? fence.fenceLimit * 0.5 : .zero
         } isFencing: {
@@ -276,7 +276,7 @@ struct Assembly {
         }
     }
 
-    /// The times with the read-back W of an inherited device, if any.
+    /// The times with the read-back watchdog timeout W of an inherited device, if any.
     private func fenceTiming(_ settings: EngineSettings, _ run: RunStart) -> Timing {
         run.engine.inheritedWatchdog.map { settings.timing.withWatchdog(readBack: $0) } ?? settings.timing
     }

@@ -15,7 +15,7 @@ extension Daemon {
         _ returns: ReturnStore,
         _ disarmed: DisarmedWatchdog
     ) -> RunStart {
-        // A host's key stays the same when its pool gets another statefile.
+        // Identify the pool by the host's key, which stays the same when the pool gets another statefile.
         var binding = IncarnationBinding(
             host: settings.host.name,
             pool: settings.pool == nil ? pool : settings.publicKey,
@@ -24,7 +24,7 @@ extension Daemon {
         var expected = binding
         if let earlier = former.found?.binding?.hardware, settings.isThisMachine(earlier) {
             expected.hardware = earlier
-            // The heartbeat addresses may come later than the daemon.
+            // Keep the earlier proof if there is none yet: the heartbeat addresses may come up later.
             binding.hardware = binding.hardware ?? earlier
         }
         let proof =

@@ -5,7 +5,7 @@ import LinuxPlatform
 import LivesetEngine
 import PoolModel
 
-/// What the host's own file says of its former life, as it was read.
+/// What the host's incarnation file says of its former life, as it was read.
 struct FormerLife {
     /// Nil if there is no file; it is then unknown whether a member armed the watchdog in this boot
     /// ([INC-2]).
@@ -32,7 +32,8 @@ struct FormerLife {
     }
 }
 
-/// What this host's own file proves, once it is compared with the host, the machine and the pool ([INC-2]).
+/// What this host's incarnation file proves, once it is compared with the host, the machine and the pool
+/// ([INC-2]).
 ///
 /// A state directory can be lost, restored from a backup, or copied with a disk. Another host's record proves
 /// nothing.

@@ -97,7 +97,8 @@ struct HostCheck {
         )
     }
 
-    /// A daemon needs this host's key to start, and the right one to follow changes of the pool.
+    /// Checks this host's key; a daemon needs a key to start, and the right key to follow changes of the
+    /// pool.
     private mutating func lookAtHostKey() {
         guard let own = settings.pool?.host(named: settings.host.name) else { return }
         func mistake(_ problem: String) -> ConfigMistake {
@@ -193,7 +194,7 @@ struct HostCheck {
             unseen.append("heartbeats of the other hosts: \(error)")
             return
         }
-        // What the running daemon heard within the same time.
+        // Ask again, to learn what the running daemon heard during the same time.
         if running != nil { running = askDaemon() ?? running }
         let rule = HearingRule(
             networks: networks,

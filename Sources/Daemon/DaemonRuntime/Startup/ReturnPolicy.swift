@@ -4,7 +4,7 @@ import LivesetEngine
 struct ReturnDecision: Equatable, Sendable {
     /// Why the host stays out; nil to join.
     var holdOut: HoldOutReason?
-    /// The hold-out without the newest end, for when the whole pool ended with it ([FAULT-8]).
+    /// The hold-out that applies if the newest end was part of a whole-pool outage ([FAULT-8]).
     var earlierHoldOut: HoldOutReason?
     /// Unclean ends within the last hour, for the slot.
     var recentRemovals: UInt8
@@ -24,7 +24,7 @@ struct ReturnPolicy: Equatable, Sendable {
     /// Self-fences in a row; 0 for no limit.
     var selfFenceLimit: Int
 
-    /// The hour of [FAULT-7].
+    /// The time within which removals count as flapping ([FAULT-7]).
     static let windowSeconds: Int64 = 3600
     /// How long a flapping host stays out unless the operator clears it.
     static let flappingSeconds: Int64 = 7200
@@ -58,7 +58,7 @@ struct ReturnPolicy: Equatable, Sendable {
         )
     }
 
-    /// Whether the two hours are over; a flapping host that was let in again starts counting from zero.
+    /// Whether the hold-out's time is over; a flapping host that was let in again starts counting from zero.
     private func isServed(_ heldOut: ReturnRecord.HeldOut, _ now: Int64, _ runSeconds: Int64) -> Bool {
         max(now - heldOut.sinceWallSeconds, runSeconds) >= ReturnPolicy.flappingSeconds
     }

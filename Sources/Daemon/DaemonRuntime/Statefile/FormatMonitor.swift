@@ -63,7 +63,7 @@ struct FormatMonitor: Sendable {
         do throws(StatefileError) {
             var device = try shared.settings.statefile.source.device(for: StatefileUse(.read, .tool))
             while isDisarmed(parts) {
-                // Hosts may have joined since this run began.
+                // Use the newest parts, because hosts may have joined since this run began.
                 let parts = shared.parts ?? parts
                 _ = try device.open(until: ToolTimeouts.deadline)
                 let header = try device.readHeader(

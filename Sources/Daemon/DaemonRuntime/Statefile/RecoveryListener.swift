@@ -13,7 +13,7 @@ struct RecoveryListener: ~Copyable {
     private let keys: LiveKeys
     private let mailbox: RecoveryMailbox?
     private var transport: LiveTransport?
-    /// A daemon that finds its statefile at once does not need them.
+    /// When the sockets open; a daemon that finds its statefile at once does not need them.
     private let opensAt = BootClock().now() + .milliseconds(500)
     private var buffer = [UInt8](repeating: 0, count: 4096)
 

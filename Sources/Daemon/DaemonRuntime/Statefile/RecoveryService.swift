@@ -87,7 +87,7 @@ final class RecoveryService: Sendable {
             answer.attempt = pending.attempt
             answer.done = act(on: pending, status)
             answer.hasAbandoned = true
-            // A host that only follows its peers needs no command.
+            // Report the wait only if a command caused it, not if this host merely follows its peers.
             shared.note(awaitedStatefile: pending.attempt == 0 ? nil : pending.address)
         }
         if let order, order.step == .survey {
@@ -131,7 +131,7 @@ final class RecoveryService: Sendable {
             return false
         }
         guard isNew, order.step == .survey else { return }
-        // The new place may hang, and a later command may name another one.
+        // Probe on a separate thread: the new place may hang, and a later command may name another one.
         _ = try? PlatformThread.start(name: "hf-probe", stackByteCount: 2 << 20) { [self] in
             var source = shared.settings.statefile.source
             if source.address.path != nil {
@@ -156,7 +156,7 @@ final class RecoveryService: Sendable {
         _ = try? device.recognise(until: ToolTimeouts.deadline)
     }
 
-    /// A process cannot end while one of its system calls hangs, and the daemon has to restart.
+    /// The message for a hanging system call, which would keep the daemon from restarting.
     private static let hang =
         "requests to its former statefile hang; make them fail, with"
         + " 'multipathd disablequeueing map MAP' or"
@@ -171,7 +171,7 @@ final class RecoveryService: Sendable {
         }
         state.withLock { $0.memory = next }
         guard let order = next.order, order.attempt != former.order?.attempt else { return nil }
-        // The lost statefile has caused the resets that were counted.
+        // Clear the failure history, because the lost statefile has caused the resets in it.
         returns.clear()
         let text =
             "the pool gets a new statefile at \(order.address): this host never uses its former statefile again"
@@ -185,7 +185,8 @@ final class RecoveryService: Sendable {
         // An engine that has just started has no status yet.
         if hasEngine, status == nil { return nil }
         if order.attempt == 0, let parts, let status, status.isMember {
-            // This host has formed a pool of its own on the former statefile, and the others run its VMs.
+            // Fence this host: it has formed a pool of its own on the former statefile, and the others run
+            // its VMs.
             _ = parts.engineClient.request(.fence(status.own))
             return nil
         }

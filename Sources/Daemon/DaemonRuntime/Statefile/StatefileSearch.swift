@@ -59,12 +59,13 @@ struct StatefileSearch {
         let header = settings.naming(
             try device.readHeader(authenticator: &authenticator, until: ToolTimeouts.deadline)
         )
-        // A member's restarted daemon is at most one step behind, and catches up while it runs.
+        // A member's restarted daemon skips this: it is at most one step behind, and catches up while it
+        // runs.
         if settings.pool != nil, !settings.holdsNumber {
             do throws(ChangeRefusal) {
                 if try PoolCatchUp.fetch(settings, from: statefile.source) != nil { return .reconfigured }
             } catch {
-                // A daemon that waited here would hold the port that a new join needs.
+                // A removed host ends this run. A waiting daemon would hold the port that a new join needs.
                 if error == PoolCatchUp.removal, (try? settings.configurations.retire()) != nil {
                     return .reconfigured
                 }
@@ -77,7 +78,8 @@ struct StatefileSearch {
             statefile: statefile,
             switchesOn: settings.pool?.recovery?.isOpen == true
         )
-        // A member would get a lease from a former statefile that still works, while its pool certifies it.
+        // Check a member's statefile too if it may be a former one. The member would get a lease from it
+        // while its pool certifies it dead.
         let mayBeFormer = memory().order.map { $0.address != statefile.path } ?? false
         guard settings.pool != nil, !settings.holdsNumber || mayBeFormer else { return .found(found) }
         let snapshot = try StatefileSnapshot.read(&device, header, authenticator: &authenticator)

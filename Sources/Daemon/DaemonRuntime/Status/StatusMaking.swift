@@ -53,7 +53,7 @@ extension StatusReport {
     private mutating func take(_ engine: EngineStatus, _ facts: DaemonFacts) {
         take(engine, hosts: facts.hosts, now: facts.now)
         gate?.obstacle = facts.gateObstacle
-        // On such a path the wait counts from the host's removal ([DEAD-1]).
+        // On a path that may repeat writes, the wait counts from the host's removal ([DEAD-1]).
         for index in hosts.indices
         where facts.device.map(facts.settings.statefile.pathMayRepeatWrites) == true {
             hosts[index].restartAfterMilliseconds += timing.networkTimeoutMilliseconds
@@ -182,7 +182,8 @@ extension LivesetReport {
     /// The report for the manager; nil while there is no engine.
     init?(_ facts: DaemonFacts, isFencing: Bool) {
         guard let engine = facts.engine else { return nil }
-        // A master must read the record area of every host that was ever a member ([REC-1]).
+        // Report nothing until every host that was ever a member is known, because a master must read all
+        // their record areas ([REC-1]).
         guard
             engine.view.entries.hosts(where: { $0.number != .none }).isSubset(
                 of: HostSet(first: facts.hosts.count)

@@ -25,7 +25,9 @@ enum SafetyWarnings {
         return checks.filter(\.1).map { Condition($0.0) }
     }
 
-    /// The hosts that lose many heartbeats; if those of several peers and of all are lost, it is this one.
+    /// Warns of the hosts that lose many heartbeats.
+    ///
+    /// If this host hears several peers and loses heartbeats of them all, the warning names this host.
     static func packetLoss(_ facts: DaemonFacts) -> [Condition] {
         guard let figures = facts.loop?.figures, let engine = facts.engine else { return [] }
         let heard = engine.view.members.without(engine.own).filter { engine.peers[$0].isHeard }

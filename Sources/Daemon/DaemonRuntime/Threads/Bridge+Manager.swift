@@ -5,7 +5,7 @@ import LivesetEngine
 import PoolModel
 
 extension Bridge {
-    /// Wakes the manager for news; if that fails, it learns of them at its next poll.
+    /// Wakes the manager for news; if that fails, the manager learns the news at its next poll.
     mutating func wakeManager(_ status: EngineStatus?) {
         guard let status, let rows = parts.areaNews?.take() else { return }
         let present = (status.view.epoch, status.liveset, status.isActingMaster)

@@ -43,13 +43,13 @@ struct Bridge {
     var shownToManager: (epoch: Epoch, liveset: HostSet, isActing: Bool)?
     /// Set while a graceful restart is pending.
     private var gracefulRestart: GracefulRestart?
-    /// The engine was asked to prepare it.
+    /// The engine was asked to prepare the graceful restart.
     private var isRestartRequested = false
 
     /// What becomes of the daemon after a turn.
     enum Next {
         case goOn
-        /// Nothing here needs it any more.
+        /// Nothing here needs the daemon any more.
         case stop
         /// A new daemon takes over.
         case restartGracefully
@@ -353,7 +353,7 @@ struct Bridge {
     private mutating func mayExit(_ status: EngineStatus?) -> Bool {
         // An unstoppable watchdog does not block the exit, because a feeder process takes over.
         let isArmed = !parts.fence.phase.isDisarmed
-        // The monitor is about to remove the gate.
+        // Do not exit yet: the gate's monitor is about to remove the gate.
         if let gate = parts.gate, gate.isInPlace, gate.deadline == .distantFuture { return false }
         if shared.endSigns.isShuttingDown { return !isArmed }
         let step = StopRule.step(
@@ -379,7 +379,8 @@ struct Bridge {
                         + " stop them, or run 'holdfast pool ha-disable'; the daemon then stops by itself",
                 ["REASON": "guests-run"]
             )
-            // A pending stop would take effect at the next disarming, when other hosts can need the daemon.
+            // Under XAPI, forget the stop. It would take effect at the next disarming, when other hosts can
+            // need the daemon.
             if shared.settings.xapi != nil { stop = StopRequest() }
         }
         return false

@@ -29,7 +29,7 @@ struct RunningParts: Sendable {
     /// The manager's newest beat; the socket's thread writes it, and only the storage thread reads it.
     let beat = Snapshot<ManagerBeat>()
     var areaNews: AreaNews?
-    /// Nil below XAPI.
+    /// The host's gate; nil under XAPI.
     var gate: HostGate?
 }
 
@@ -65,7 +65,7 @@ final class DaemonSharedState: Sendable {
         var passing: [PassingWarnings: [Condition]] = [:]
         var guests: GuestLedger
         var formerEnd: UncleanEnd?
-        /// What the engine was told of them last.
+        /// What the engine was told of the guests last.
         var shownGuests: (running: Bool, isEmpty: Bool)?
         /// What the gate's monitor said last, and what the engine was told.
         var gateHolds: Bool?
@@ -85,7 +85,7 @@ final class DaemonSharedState: Sendable {
 
     init(settings: DaemonSettings, startedAt: MonotonicInstant, guests: GuestLedger) {
         self.startedAt = startedAt
-        // Networks may be added while the daemon runs.
+        // Make room for the most networks, because networks may be added while the daemon runs.
         let count = 4
         state = Mutex(
             State(

@@ -16,7 +16,7 @@ struct GateThread {
     private let log: DaemonLog
     private var monitor = GateMonitor()
     private var proof = HeartbeatProof()
-    /// The last word of that proof.
+    /// The last result of the `HeartbeatProof`.
     private var isProved = false
     private var host: (obstacle: GateObstacle?, at: MonotonicInstant) = (nil, .distantPast)
     private var logged = ""
@@ -27,7 +27,7 @@ struct GateThread {
     static func start(_ gate: HostGate, _ shared: DaemonSharedState, _ parts: RunningParts, _ log: DaemonLog)
         throws(SystemError)
     {
-        // A seal that comes late resets the host.
+        // Use real-time priority, because a seal that comes late resets the host.
         _ = try PlatformThread.start(name: "hf-gate", priority: LoopPriority.storage) {
             var thread = GateThread(shared: shared, parts: parts, gate: gate, log: log)
             while true { _ = gate.monitor.wait(until: thread.turn()) }
@@ -70,7 +70,9 @@ struct GateThread {
             || shared.settings.heartbeat.networks.allSatisfy(\.peers.isEmpty)
     }
 
-    /// Runs once a second after an outage, because the storage can be back later than the peers.
+    /// Wakes stalled connections and multicast groups after an outage.
+    ///
+    /// This runs once a second for a while, because the storage can be back later than the peers.
     private func wakeGuests(since end: MonotonicInstant) {
         let now = BootClock().now()
         guard now - end < Timing.standardReturnWait, now < gate.deadline ?? .distantFuture else {
@@ -81,7 +83,7 @@ struct GateThread {
     }
 
     private mutating func report() {
-        // The first heartbeat settles that.
+        // Do not log this obstacle at the start, because the first heartbeat clears it.
         if monitor.obstacle?.kind == .markUnseen, logged.isEmpty { return }
         guard monitor.obstacle != nil || monitor.holds == true else { return }
         let text =
@@ -105,10 +107,10 @@ extension DaemonRouter {
             guard status.isStorageLive else {
                 throw AdminFailure(.wrongPhase, "this host has lost the statefile; nothing was tested")
             }
-            // A statefile behind the kernel's initiator is away meanwhile.
+            // Keep the test short: it also cuts off a statefile behind the kernel's initiator.
             let end = BootClock().now() + min(status.timing.grace / 4, .seconds(2))
             gate.filter.close(until: end)
-            // After a real outage the neighbours are forgotten too.
+            // Make the kernel forget its neighbours, as it does in a real outage.
             for peer in requests.shared.settings.heartbeat.networks.flatMap(\.peers.values) {
                 try? SocketAddress(peer)?.forgetNextHop()
             }

@@ -9,7 +9,7 @@ struct IdlePace {
     /// How often an armed host looks whether it was disarmed, after which its statefile may be formatted.
     var format = TimeSpan.milliseconds(250)
 
-    /// A pool with long intervals is in no hurry.
+    /// The pace for this timing; a pool with long intervals polls less often.
     ///
     /// Under XAPI there is also no manager that needs a fresh status, and no cgroup to watch.
     static func of(_ timing: Timing, isBelowXAPI: Bool) -> IdlePace {

@@ -47,7 +47,7 @@ final class LinkFollower {
                 if let descriptor = follower.findPorts() { try? poller.watch(descriptor) }
                 follower.show()
                 poller.wait(until: BootClock().now() + interval)
-                // One change of the set-up brings many messages.
+                // Pause, because one change of the set-up brings many messages.
                 BootClock().sleep(until: BootClock().now() + .milliseconds(50))
             }
         }

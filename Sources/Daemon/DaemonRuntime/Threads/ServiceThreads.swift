@@ -11,7 +11,7 @@ import PoolModel
 ///
 /// No loop blocks on them.
 enum ServiceThreads {
-    /// Writes the host's own file, and answers the engine.
+    /// Writes the host's incarnation file, and answers the engine.
     static func startPersister(
         link: EngineLink,
         waker: Waker,

@@ -29,14 +29,14 @@ struct EventReporter: ~Copyable {
 
     init(service: StackService) {
         self.service = service
-        // XAPI's monitor starts with the daemon, unless that has only been restarted.
+        // XAPI's monitor starts with the daemon, unless the daemon has only been restarted.
         toolstacks = PeerToolstacks(
             monitorStartedAt: service.shared.settings.holdsNumber ? .distantPast : BootClock().now()
         )
         rule = EventRule(memory: EventMemory(pairs: (try? Self.file(service.shared.settings).read()) ?? [:]))
     }
 
-    /// A host that was disarmed must not report its own end, or what it misses from now on.
+    /// Deletes the event memory, so that a disarmed host does not later report its own end or what it missed.
     static func forget(_ settings: DaemonSettings) { try? SmallFile.remove(file(settings).path) }
 
     private static func file(_ settings: DaemonSettings) -> OwnFile {

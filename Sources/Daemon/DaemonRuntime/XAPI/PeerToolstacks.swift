@@ -11,7 +11,7 @@ import PoolModel
 struct PeerToolstacks: ~Copyable {
     private struct Peer {
         var dueAt = MonotonicInstant.distantPast
-        /// The questions in a row that it has not answered.
+        /// The questions in a row that the peer has not answered.
         var failures = 0
         /// Nil until the peer has answered since the start of this host's XAPI.
         var isEnabled: Bool?
@@ -70,7 +70,7 @@ struct PeerToolstacks: ~Copyable {
         ping = try? ChildProcess.start(OwnProgram.sibling("holdfast"), ["xapi", "ping", uuids[row]])
     }
 
-    /// Each start of XAPI begins the wait anew.
+    /// Notices each start of this host's XAPI, which begins its wait for the other hosts anew.
     private mutating func followXAPI(now: MonotonicInstant) {
         // XAPI's own watchdog process has the same name, and is the older one. It may be alone for a moment.
         guard xapi?.isRunning != true || now >= searchAt else { return }
@@ -95,7 +95,8 @@ struct PeerToolstacks: ~Copyable {
         if ending == .exited(status: 0) { peer.isEnabled = true }
         if ending == .exited(status: Self.disabledStatus) { peer.isEnabled = false }
         let isAwaited = waitEnd != .distantPast && peer.isEnabled != true
-        // Soon, to see a restart of XAPI end. Then seldom: each call that hangs holds a thread of XAPI.
+        // Ask again soon, to see a restart of XAPI end. After several failures ask seldom, because each call
+        // that hangs holds a thread of XAPI.
         let pause: TimeSpan =
             peer.failures >= 4 ? .seconds(300) : peer.failures > 0 || isAwaited ? .seconds(5) : interval
         peer.dueAt = now + pause

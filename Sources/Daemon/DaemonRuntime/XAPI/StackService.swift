@@ -36,7 +36,7 @@ final class StackService: Sendable {
         self.xapi = xapi
         self.shared = shared
         self.log = log
-        // A lost memory may have recorded a handover, which must then be finished.
+        // If the memory is lost, assume that it recorded a handover, which must then be finished.
         var lost = StackMemory()
         lost.isHandingOver = xapi.hosts.count > 1
         lost.wasRefused = xapi.hosts.count > 1
@@ -49,8 +49,8 @@ final class StackService: Sendable {
         do {
             UnixListener.removeFile(StackSession.socket)
             let listener = try UnixListener(at: StackSession.socket)
-            // An unoptimised build keeps many copies of the status on the stack. Unused stack takes no
-            // memory.
+            // Use large stacks: an unoptimised build keeps many copies of the status on the stack. Unused
+            // stack takes no memory.
             _ = try PlatformThread.start(name: "hf-scripts", stackByteCount: 4 << 20) { self.serve(listener) }
             _ = try PlatformThread.start(name: "hf-toolstack", stackByteCount: 4 << 20) {
                 ToolstackMonitor(service: self).run()
@@ -102,7 +102,7 @@ final class StackService: Sendable {
         while true {
             StreamWait.wait(&waits, milliseconds: isSettled ? 2000 : 100)
             let rule = rule()
-            // A removal comes before the certificate that XAPI should hear of at once.
+            // Poll quickly after a removal, because XAPI should hear of the certificate at once.
             isSettled = rule.isOnline && rule.status?.view.removed.isEmpty == true
             follow(rule)
             if xapi.wakes { waker.follow(rule) }
@@ -159,7 +159,7 @@ final class StackService: Sendable {
         let disabledAt = state.withLock { state in
             if let rounds = shared.parts?.storage.read() { state.statefile.note(rounds.lastDuration) }
             if rule.isPoolDisabled, state.disabledAt == nil { state.disabledAt = rule.now }
-            // A host that joined just as it gave up has refused to stop.
+            // Forget the outcome if the host joined just as it gave up; the daemon has then refused to stop.
             if rule.isOnline { state.outcome = nil }
             return state.disabledAt
         }
@@ -180,7 +180,8 @@ final class StackService: Sendable {
         }
     }
 
-    /// XAPI's timeout, plus Tm during the wait for a silent majority, which a new daemon would begin again.
+    /// XAPI's timeout, plus the majority lease Tm during the wait for a silent majority, which a new daemon
+    /// would begin again.
     private func joinTimeout(_ status: EngineStatus?) -> TimeSpan {
         guard let status else { return xapi.bootTimeout }
         if status.joinObstacle == .waitingForHosts { return xapi.enableTimeout }
@@ -202,7 +203,9 @@ final class StackService: Sendable {
         return StackReply(code, "this host did not join the liveset: \(reason)")
     }
 
-    /// Signals each time, because the daemon forgets a stop that it has refused; the first outcome counts.
+    /// Asks the daemon to stop; the first outcome counts.
+    ///
+    /// Each call sends a signal, because the daemon forgets a stop that it has refused.
     private func end(_ outcome: StackReply) {
         if state.withLock({ exchange(&$0.outcome, with: $0.outcome ?? outcome) }) == nil {
             log.note(.daemonStopping, .notice, "HA ends on this host: \(outcome.text)")

@@ -209,7 +209,7 @@ struct ToolstackMonitor {
         return false
     }
 
-    /// Shows an XAPI whose process has an unexpected name.
+    /// Whether anything listens on XAPI's socket, which reveals an XAPI with an unexpected process name.
     private var isXAPIListening: Bool {
         do throws(LocalError) {
             _ = try UnixStream.connect(to: Dom0.xapiSocket)
