@@ -53,7 +53,8 @@ package struct EventRule: Sendable {
         kept = Array((kept + events.map { ($0, status.takenAt) }).suffix(2 * HostIndex.limit))
         guard let master = status.view.master else { return [] }
         guard master != status.own else { return exchange(&kept, with: []) }
-        // The master's slot is no proof: after a stall, a dead host's last write looks new.
+        // Only a heartbeat shows that the master has outlived an event. Its slot is no proof: after a stall,
+        // a dead host's last write looks new.
         let heardAt = status.peers[master].lastHeartbeat ?? .distantPast
         kept.removeAll { heardAt > $0.at + EventRule.interval * 3 }
         return []
@@ -85,7 +86,10 @@ package struct EventRule: Sendable {
         return events
     }
 
-    /// A loss counts once it has lasted for G, when the host lives on its peers' word alone.
+    /// The new losses of storage.
+    ///
+    /// A loss counts once it has lasted for the grace period G, when only the peers' promises keep the host
+    /// alive.
     private mutating func storageLosses(_ status: EngineStatus) -> [StackEvent] {
         let (members, grace) = (status.view.members, status.timing.grace)
         var (lost, isGeneral) = (HostSet(), false)
@@ -93,13 +97,14 @@ package struct EventRule: Sendable {
             for host in members {
                 let peer = status.peers[host]
                 if peer.isStorageLive { memory.withoutStorage.remove(host) }
-                // A dead host's slot and heartbeats end together.
+                // Count only a host that was heard long after its last write; a dead host stops both at once.
                 if let heard = peer.lastHeartbeat, let wrote = peer.lastSlotChange, heard - wrote >= grace {
                     lost.insert(host)
                 }
             }
         } else if let round = status.lastGoodRound, status.takenAt - round >= grace {
-            // Peers that lost the storage at the same time still grant for Ts, and a grant lasts for G.
+            // Peers that lost the storage at the same time still grant for the storage timeout Ts, and a
+            // grant lasts for the grace period G.
             let grantsEnd = round + status.timing.roundInterval + status.timing.storageTimeout + grace
             if status.leaseGround != .vouched {
                 // A host that has died in the meantime has not lost its storage.

@@ -18,9 +18,9 @@ package struct LivesetXML {
     /// Whether the lists of who hears whom are complete even if the answer then exceeds `sizeLimit`.
     package var hasAllLists = false
 
-    /// The lists grow with the square of the pool.
+    /// The size limit of the answer in bytes.
     ///
-    /// With 64 hosts they would take 600 kB.
+    /// The lists of who hears whom grow with the square of the pool. With 64 hosts they would take 600 kB.
     private static let sizeLimit = 150_000
 
     package init(_ status: EngineStatus, uuids: [String]) {
@@ -88,6 +88,8 @@ package struct LivesetXML {
         return xml.text + "</ha_liveset_info>\n"
     }
 
+    /// Whether `host` reaches the statefile.
+    ///
     /// A host without storage cannot see the others' slots, but a grant shows that they have storage.
     private func hasStatefile(_ host: HostIndex) -> Bool {
         let peer = status.peers[host]

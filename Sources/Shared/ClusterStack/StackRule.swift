@@ -91,7 +91,8 @@ package struct StackRule {
 
     /// Whether this host was disarmed without the statefile, and an armed host needs its heartbeats.
     ///
-    /// Only they say that this host is disarmed. A peer without storage also needs them for its lease.
+    /// Only the heartbeats say that this host is disarmed. A peer without storage also needs them for its
+    /// lease.
     private var isNeededByPeers: Bool {
         guard let status, memory.isDisarmed, status.phase == .unguarded, !status.isStorageLive else {
             return false
@@ -187,7 +188,7 @@ package struct StackRule {
 
     private func propose() -> Step {
         guard let status, isOnline else { return .wait }
-        // A wait would block XAPI's other scripts for as long as the storage is away.
+        // Answer FALSE, because a wait would block XAPI's other scripts for as long as the storage is away.
         if isLockStuck { return .reply(StackReply(.success, "FALSE\n")) }
         if memory.isHandingOver { return .wait }
         let declines = now < memory.declinesUntil && status.view.members.count > 1

@@ -12,9 +12,9 @@ package struct WakeRule {
         case supporter
     }
 
-    /// A new coordinator restarts, and then sleeps twice before it starts VMs.
+    /// How long a new coordinator's takeover may last.
     ///
-    /// No event marks these moments.
+    /// Its XAPI restarts, and then sleeps twice before it starts VMs. No event marks these moments.
     package static let takeOverTime = TimeSpan.seconds(90)
     private static let repeatInterval = TimeSpan.seconds(2)
 

@@ -7,7 +7,7 @@ package import PoolModel
 package struct AlertSettings: Sendable, Equatable {
     /// The pool's name in messages.
     package var poolName = "holdfast"
-    /// Where OPERATING is; each alert adds its anchor.
+    /// The URL of the alert reference; each alert adds its anchor.
     package var runbookURL = "file:///usr/share/holdfast/alerts.md"
     /// How long the pool must be without a problem before its incident is resolved.
     package var resolveAfter = TimeSpan.seconds(60)

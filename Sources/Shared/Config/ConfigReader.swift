@@ -176,7 +176,7 @@ final class ConfigReader {
                 problem += (problem.hasSuffix("?") ? "" : ".") + " Known here: "
             }
             problem += known.sorted().joined(separator: ", ")
-            // Version 2.0.0 wrote it into every file.
+            // Version 2.0.0 wrote this key into every file.
             if name(key) == "manager.driver" {
                 problem +=
                     ". For a pool of an older Holdfast, run 'holdfast pool export FILE' with that version. Then"

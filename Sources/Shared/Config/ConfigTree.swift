@@ -36,20 +36,20 @@ package struct ConfigTree {
         }
     }
 
-    /// Host names may hold dots, so all that follows `addresses` is one key.
+    /// Splits a dotted key; host names may hold dots, so all that follows `addresses` is one key.
     private static func path(_ key: String) -> [String] {
         let parts = key.split(separator: ".").map(String.init)
         guard let index = parts.firstIndex(of: "addresses"), index + 1 < parts.count else { return parts }
         return parts[...index] + [parts[(index + 1)...].joined(separator: ".")]
     }
 
-    /// Sets a dotted key to a TOML value, or to `text` itself if that is none; an empty text removes the key.
+    /// Sets a dotted key to `text`, read as a TOML value or else as a string; an empty text removes the key.
     package mutating func set(_ key: String, to text: String) {
         if !text.isEmpty, key == "timing.profile" || key == "timing.storage-stall-tolerance" {
             (self["timing.profile"], self["timing.storage-stall-tolerance"]) = (nil, nil)
         }
         let parsed = try? TOML.values(of: "value = \(text)")["value"]
-        // No setting takes a date.
+        // Keep a date as a string, because no setting takes a date.
         if case .other = parsed { return set(key, toText: text) }
         self[key] = text.isEmpty ? nil : parsed ?? .text(text)
     }

@@ -9,7 +9,7 @@ import Statefile
 package struct ConfigurationFolder: Sendable {
     private let directory: String
     private static let currentName = "configuration.json"
-    /// packaging/package-step looks for it too.
+    /// The file that marks this host as removed; packaging/package-step looks for it too.
     private static let markName = "removed"
     /// What the operator of a removed host needs to know.
     package static let removal =
@@ -46,7 +46,7 @@ package struct ConfigurationFolder: Sendable {
         for name in proposalNames { try SmallFile.remove("\(directory)/\(name)") }
     }
 
-    /// Whether the pool has removed this host, which has not joined one since.
+    /// Whether the pool has removed this host, which has not joined a pool since.
     var isRetired: Bool { SmallFile.exists("\(directory)/\(Self.markName)") }
 
     /// Forgets the pool's keys, and leaves a mark; without it, the daemon would wait for a new copy.
@@ -67,13 +67,13 @@ package struct ConfigurationFolder: Sendable {
         return found.flatMap { $0.hostKey == hostKey ? $0.memory : nil } ?? StatefileMemory()
     }
 
-    /// Stores that durably.
+    /// Stores the statefile memory durably.
     package func remember(_ memory: StatefileMemory, of hostKey: String) throws(SystemError) {
         let bytes = (try? Memory(hostKey: hostKey, memory: memory).jsonBytes()) ?? []
         try WholeFile.write([bytes], as: "statefile.json", in: directory)
     }
 
-    /// Removes that memory, the host's incarnation number and the address of a moved statefile.
+    /// Removes the statefile memory, the host's incarnation number and the address of a moved statefile.
     ///
     /// The manager's copy of the pool record is set aside as `record.json.old`.
     package func forgetFormerPool() throws(SystemError) {

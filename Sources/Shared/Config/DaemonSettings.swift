@@ -73,7 +73,7 @@ package struct HeartbeatNetwork: Sendable, Equatable {
     package var bind: AddressAndPort
     /// The physical ports below the network that the operator has named; their carrier determines netOK.
     package var interfaces: [String] = []
-    /// No ports are named, so those count that are below the address at the moment.
+    /// No ports are named, so the ports that are currently below the address count.
     package var findsPorts = false
     /// An address that answers ICMP echo while the network works.
     package var pingTarget: NetworkAddress?

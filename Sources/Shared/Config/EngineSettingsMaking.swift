@@ -7,9 +7,9 @@ package import StatefileLayout
 package struct HeaderFacts: Sendable, Equatable {
     /// Host names by row.
     package var hosts: [String]
-    /// The largest D of the pool.
+    /// The largest certainly-dead time D of the pool.
     package var largestD: TimeSpan
-    /// The largest Tm of the pool.
+    /// The largest majority lease Tm of the pool.
     package var majorityLease: TimeSpan
 
     package init(hosts: [String], largestD: TimeSpan, majorityLease: TimeSpan = .zero) {

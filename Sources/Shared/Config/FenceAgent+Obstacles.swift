@@ -2,9 +2,10 @@ package import PoolModel
 
 // Set-ups that would call a running host off, or run a program that is no fence agent.
 //
-// A change that brings one is refused, and a manager never runs such an agent.
+// A change that brings such a set-up is refused, and a manager never runs such an agent.
 extension FenceAgent {
-    /// For these, *off* means a message in a slot, a closed port, a removed key or a stopped service.
+    /// The agents that cut no power: their *off* means a message in a slot, a closed port, a removed key or a
+    /// stopped service.
     private static let cutNoPower: Set<String> = [
         "fence_sbd", "fence_dummy", "fence_ifmib", "fence_brocade", "fence_cisco_mds", "fence_sanbox2",
         "fence_scsi", "fence_mpath", "fence_compute", "fence_evacuate",
@@ -49,7 +50,7 @@ extension FenceAgent {
         }
     }
 
-    /// Agents hand the values of these options to a shell.
+    /// Whether this option runs another program; agents hand the values of some options to a shell.
     private func runsOtherProgram(_ key: String, _ folder: String) -> Bool {
         let word = key.replacing("-", with: "_").lowercased()
         guard word.hasSuffix("script") || word.hasSuffix("_path") && word != "api_path" else {
@@ -61,6 +62,8 @@ extension FenceAgent {
         }
     }
 
+    /// Why the program's location is refused; nil if it is allowed.
+    ///
     /// The pool configuration names the program, so only places that hold nothing but agents are allowed.
     func placeObstacle(folder: String) -> String? {
         let isPackaged =

@@ -6,7 +6,7 @@ struct KeyFileAccess {
     var mode: Int
     var owner: Int
 
-    /// What is wrong with it for a daemon of user `effectiveUser`; nil when nothing is.
+    /// What is wrong with the file for a daemon of user `effectiveUser`; nil when nothing is.
     func obstacle(effectiveUser: Int) -> String? {
         guard isRegular else { return "must be a regular file, not a link, directory or device" }
         guard owner == 0 || owner == effectiveUser else {

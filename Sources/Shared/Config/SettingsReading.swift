@@ -128,7 +128,7 @@ extension FencingSettings {
             default: .reset,
             among: [("reset", FenceEnd.reset), ("power-off", .powerOff)]
         )
-        // With more than half of W, a slightly late feed would cause a panic.
+        // Allow at most half of the watchdog timeout W, or a slightly late feed would cause a panic.
         watchdogPretimeout =
             table.timeSpan(
                 "watchdog-pretimeout",

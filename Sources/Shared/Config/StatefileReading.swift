@@ -33,7 +33,7 @@ extension StatefileSettings {
         if let path {
             guard path.hasPrefix("/") else {
                 if path.contains("://") {
-                    // A URL may hold a secret.
+                    // Hide the value, because a URL may hold a secret.
                     table.complainHidden("path", "is a URL; write it as statefile.url")
                 } else {
                     table.complain("path", "must be an absolute path, beginning with '/'")

@@ -12,7 +12,7 @@ package enum AlertLevel: String, CaseIterable, Comparable, Sendable {
 package struct AlertPace: Equatable, Sendable {
     /// Incidents below this level are not sent.
     package var level = AlertLevel.warning
-    /// How long the first message, and one about a higher level, waits for what else happens.
+    /// How long the first message, or a message that raises the level, waits to collect further events.
     package var groupWait = TimeSpan.seconds(10)
     /// The least time between two other messages about an open incident.
     package var updateInterval = TimeSpan.seconds(120)

@@ -24,7 +24,7 @@ package struct Boxed<Value> {
     }
 }
 
-// Only its one owner changes a storage, so no two threads can meet in it.
+// A storage is changed only while it has a single owner, so threads never race on it.
 extension Boxed: @unchecked Sendable where Value: Sendable {}
 
 extension Boxed: Equatable where Value: Equatable {

@@ -9,7 +9,7 @@ package struct Condition: Codable, Hashable, Sendable {
         case vm(String)
         case rule(String)
 
-        /// Empty for the pool.
+        /// The subject's name; empty for the pool.
         package var name: String {
             switch self {
             case .pool: ""

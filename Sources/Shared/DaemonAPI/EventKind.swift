@@ -23,7 +23,7 @@ package enum EventKind: String, Sendable, CaseIterable {
     case peerSlotStale = "peer-slot-stale"
     /// A peer's slot changes again.
     case peerSlotFresh = "peer-slot-fresh"
-    /// No good round for Ts.
+    /// No good round for the storage timeout Ts.
     case storageLost = "storage-lost"
     /// Rounds succeed again.
     case storageBack = "storage-back"

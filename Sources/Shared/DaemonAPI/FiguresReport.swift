@@ -79,9 +79,9 @@ package struct LossReport: Codable, Hashable, Sendable {
     package var removal: RemovalWord?
     /// Why the host has fenced itself; nil unless a heartbeat or its slot has said so.
     package var fence: SelfFenceWord?
-    /// When a heartbeat said so.
+    /// When a heartbeat said that the host fences itself.
     package var fencedAtNanoseconds: Int64?
-    /// The host's last write to the statefile; nil unless it lived on without that.
+    /// The host's last write to the statefile; nil unless it lived on without the statefile.
     package var storageLostAtNanoseconds: Int64?
     /// The last words in the host's slot, which can be from an earlier life; nil if there are none.
     package var lastWords: String?

@@ -64,13 +64,13 @@ package enum GatePassage: Codable, Hashable, Sendable {
 
 /// The state of a host's gate.
 package struct GateReport: Codable, Equatable, Sendable {
-    /// Why the host has none; nil if it has one, or that is not known yet.
+    /// Why the host has no gate; nil if it has a gate, or if that is not known yet.
     package var obstacle: GateObstacle?
     /// For how long the host has been cut off; nil unless it waits behind its closed gate.
     package var isolatedMilliseconds: Int?
     /// The host is cut off, but runs no VM of the pool, so its gate is open; nil for false.
     package var isOpen: Bool?
-    /// The last such time of this run of the daemon that has ended.
+    /// The last isolation that has ended in this run of the daemon.
     package var lastIsolation: Isolation?
 
     /// A time for which a host was cut off, and after which its VMs went on.

@@ -23,9 +23,9 @@ package struct HostReport: Codable, Sendable, Equatable {
     package var heartbeatAgeMilliseconds: Int?
     /// Age of the last seen change of its slot; nil for never.
     package var slotAgeMilliseconds: Int?
-    /// Heartbeat within Tn.
+    /// Heartbeat within the network timeout Tn.
     package var isHeard = false
-    /// Slot changed within Ts + r.
+    /// The slot changed within the storage timeout plus one round interval (Ts + r).
     package var isStorageLive = false
     /// The host has been unable to give or take a lease without the storage for some time; nil for false.
     package var cannotPromise: Bool?

@@ -25,14 +25,14 @@ package struct IncarnationsReport: Codable, Sendable, Equatable {
         package var isCertified = false
         /// What the host's newest life last said it was doing.
         package var phase = PhaseWord.empty
-        /// Whether a heartbeat arrived within Tn.
+        /// Whether a heartbeat arrived within the network timeout Tn.
         package var isHeard = false
         /// When a heartbeat or a change of its slot was last seen; nil if this daemon run saw none.
         package var lastSignNanoseconds: Int64?
         /// The boot id of its newest life, and its self-fences in a row.
         package var boot: String?
         package var selfFences: Int?
-        /// The host had no VM of the pool, so it may be running on with others ([LEAVE-5]).
+        /// The host had no VM of the pool, so it may be still running other VMs ([LEAVE-5]).
         package var mayHaveWithdrawn = false
 
         package init(name: String, row: Int) { (self.name, self.row) = (name, row) }
@@ -48,11 +48,11 @@ package struct IncarnationsReport: Codable, Sendable, Equatable {
     package var isActive = false
     /// When the newest good round was issued; nil before the first.
     package var lastRoundNanoseconds: Int64?
-    /// Tn.
+    /// The network timeout Tn.
     package var networkTimeoutMilliseconds = 0
-    /// Ts.
+    /// The storage timeout Ts.
     package var storageTimeoutMilliseconds = 0
-    /// D.
+    /// The certainly-dead time D.
     package var certainlyDeadMilliseconds: Int?
 
     package init() {}

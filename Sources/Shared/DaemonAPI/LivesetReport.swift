@@ -36,7 +36,7 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     package var leaseUntilNanoseconds: Int64?
     /// When this was taken, in nanoseconds of the boot clock.
     package var takenAtNanoseconds: Int64 = 0
-    /// A good round within Ts.
+    /// A good round within the storage timeout Ts.
     package var isStorageLive = false
     /// A hold of [FAULT-3] is in force.
     package var hold = false

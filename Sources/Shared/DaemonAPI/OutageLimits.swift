@@ -13,7 +13,7 @@ package struct OutageLimits: Codable, Equatable, Sendable {
 
     package struct Gated: Codable, Equatable, Sendable {
         package var bothSeconds: Int
-        /// Of both channels of all hosts.
+        /// The limit for a loss of the heartbeats and the storage on all hosts.
         package var isolationSeconds: Int
 
         package init(bothSeconds: Int, isolationSeconds: Int) {

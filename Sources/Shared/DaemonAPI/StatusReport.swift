@@ -105,7 +105,7 @@ package struct LeaseReport: Codable, Sendable, Equatable {
 /// The shared sectors as this host sees them.
 package struct StatefileReport: Codable, Sendable, Equatable {
     package var path = ""
-    /// A good round within Ts.
+    /// A good round within the storage timeout Ts.
     package var isLive = false
     /// Age of the newest good round by its issue time; nil before the first.
     package var lastGoodRoundAgeMilliseconds: Int?
@@ -191,7 +191,7 @@ package struct FencingReport: Codable, Sendable, Equatable {
     package var path = ""
     /// The driver's identity as it names itself; nil while never opened.
     package var identity: String?
-    /// W as read back from the device; nil while not open.
+    /// The watchdog timeout W as read back from the device; nil while not open.
     package var timeoutMilliseconds: Int?
     /// The watchdog is the kernel's software watchdog: a hung kernel does not trip it.
     package var isSoftdog = false
@@ -209,7 +209,7 @@ package struct FencingReport: Codable, Sendable, Equatable {
 
 /// The timing in force (docs/internals/protocol.md, section 3).
 package struct TimingReport: Codable, Sendable, Equatable {
-    /// The profile or the storage-stall-tolerance from which they were derived.
+    /// The profile or the storage-stall-tolerance from which the times were derived.
     package var choice = ""
     /// The heartbeat interval, h.
     package var heartbeatIntervalMilliseconds = 0
@@ -225,7 +225,7 @@ package struct TimingReport: Codable, Sendable, Equatable {
     package var watchdogMilliseconds = 0
     /// The time after which a silent host is certainly dead, D.
     package var certainlyDeadMilliseconds = 0
-    /// The header's largest D of the pool.
+    /// The header's largest certainly-dead time D of the pool.
     package var largestCertainlyDeadMilliseconds = 0
     /// The majority lease in force, Tm; 0 for off, and nil from daemons that have none.
     package var majorityLeaseMilliseconds: Int?

@@ -124,7 +124,7 @@ package enum SelfFenceWord: String, Codable, Sendable, CaseIterable {
     case toolstackFailed = "toolstack-failed"
     /// A VM lost its disk on this host only.
     case guestDiskLost = "guest-disk-lost"
-    /// A write of a VM that had ended hung.
+    /// A VM had ended, but one of its writes still hung.
     case guestWriteHung = "guest-write-hung"
 
     /// The wire name of `reason`.
@@ -145,17 +145,17 @@ package enum SelfFenceWord: String, Codable, Sendable, CaseIterable {
 
 /// Which clause certified a host dead, as named on the wire.
 package enum CertificateWord: String, Codable, Sendable, CaseIterable {
-    /// [DEAD-1].
+    /// The host's lease must have run out ([DEAD-1]).
     case leaseExpiry = "lease-expiry"
-    /// [DEAD-2].
+    /// The host's own last record says that it has stopped ([DEAD-2]).
     case tombstone
-    /// [DEAD-3].
+    /// The host has rebooted ([DEAD-3]).
     case newBoot = "new-boot"
-    /// [DEAD-4].
+    /// A fence agent or the storage target confirmed that the host is off ([DEAD-4]).
     case confirmedOff = "confirmed-off"
-    /// [DEAD-5].
+    /// The operator confirmed that the host is dead ([DEAD-5]).
     case operatorConfirmed = "operator-confirmed"
-    /// A later view no longer carries it.
+    /// A later view no longer lists the host as removed.
     case carriedByView = "carried-by-view"
     /// A newer incarnation was admitted, and its manager reports that it does not run the VM.
     case newerIncarnation = "newer-incarnation"

@@ -66,7 +66,7 @@ package enum Dom0 {
     package static func openFirewall(port: UInt16) -> String? {
         let (program, limit) = ("/usr/bin/firewall-cmd", TimeSpan.seconds(30))
         guard failure(running: program, ["--state"], within: limit) == nil else { return nil }
-        // A reload of firewalld keeps only permanent rules.
+        // Add a permanent rule too, because a reload of firewalld keeps only those.
         let rule = "--add-port=\(port)/udp"
         return failure(running: program, [rule], within: limit)
             ?? failure(running: program, ["--permanent", rule], within: limit)

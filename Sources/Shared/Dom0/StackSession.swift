@@ -82,6 +82,8 @@ package enum StackSession {
         return memory
     }
 
+    /// Stores the memory.
+    ///
     /// After an error there is no file, so that the next run cannot recall an outdated memory.
     package static func store(_ value: StackMemory) throws(OwnFileError) {
         do throws(OwnFileError) {
@@ -109,7 +111,7 @@ package enum StackSession {
 /// Records across boots that HA was on, until the pool is disabled.
 ///
 /// Without the statefile, XAPI disables the pool by disarming each host. An emergency disable and a shutdown
-/// begin in the same way, but only they go on with `ha_set_excluded`.
+/// begin in the same way, but only those two go on with `ha_set_excluded`.
 package enum ProtectionMark {
     private static let file = OwnFile(
         directory: Dom0.stateDirectory,
@@ -121,7 +123,7 @@ package enum ProtectionMark {
         SmallFile.exists(file.path) && (try? file.read())?["disabled"] != "true"
     }
     package static func set() throws(OwnFileError) { try file.write([]) }
-    /// A failure is ignored, because an alarm must not keep XAPI from disarming this host.
+    /// Updates the mark; a failure is ignored, because an alarm must not keep XAPI from disarming this host.
     package static func note(isPoolDisabled: Bool) {
         if SmallFile.exists(file.path) { try? file.write([("disabled", "\(isPoolDisabled)")]) }
     }

@@ -79,7 +79,7 @@ extension Condition {
 }
 
 extension [Condition] {
-    /// Each one once: the gravest first, and otherwise in the order of the table.
+    /// Each condition once: the gravest first, and otherwise in the order of the table.
     package var ranked: [Condition] {
         let groups = Dictionary(grouping: uniqued, by: \.code)
         return Condition.Severity.allCases.flatMap { severity in
@@ -87,7 +87,7 @@ extension [Condition] {
         }
     }
 
-    /// Whether none of them says that protection is reduced or not known.
+    /// Whether no condition says that protection is reduced or not known.
     package var isProtected: Bool { !contains(where: \.severity.reducesProtection) }
 
     /// The first line of `holdfast status`.

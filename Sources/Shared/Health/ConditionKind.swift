@@ -58,7 +58,7 @@ extension Condition {
 
         /// Conditions shorter than this are not reported.
         package static let settling = TimeSpan.seconds(5)
-        /// An ordinary restart or repair is over by then.
+        /// The time after which an ordinary restart or repair is over.
         package static let timeout = TimeSpan.seconds(30)
 
         /// For the critical conditions that have no event of their own.
@@ -82,7 +82,7 @@ extension Condition {
         }
     }
 
-    /// The sentence of the event for its end; nil if there is none.
+    /// The sentence of the event for the condition's end; nil if there is none.
     package var endText: String? {
         guard let end = kind.alert?.end else { return nil }
         var ended = self

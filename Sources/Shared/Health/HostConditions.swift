@@ -9,7 +9,8 @@ extension StatusReport {
         if hasLeft, managers.contains(where: { $0.code == .hostInMaintenance && $0.subject == .host(host) }) {
             return ([Condition(.ownMaintenance, .host(host))] + own).ranked
         }
-        // All else that such hosts know follows from this, or is old.
+        // Report only one condition for a host that awaits a statefile or is isolated. All else that it knows
+        // follows from that condition, or is old.
         if let path = awaitedStatefile {
             return [Condition(.statefileAbandoned, .host(host), ["path": path])]
         }
@@ -20,7 +21,7 @@ extension StatusReport {
         let hosts = HostConditions(report: self, managers: managers).all
         // While high availability is off, nothing is promised that could be checked.
         let managers = isHAOff ? managers.filter { $0.code != .notChecked } : managers
-        // The manager of a host outside the pool has an old picture.
+        // Leave out the manager's conditions while this host is outside the pool, because they are old.
         let all = hosts + own + (phase == .member || isHAOff ? managers : [])
         return (isUnderXAPI == true ? all.map(\.underXAPI) : all).ranked
     }
@@ -125,7 +126,7 @@ private struct HostConditions {
             return failed.map { Condition(.pathFailed, own, ["path": $0.name]) }
                 + [hang].compactMap { $0.map { Condition(.statefileHangs, own, ["error": $0]) } }
         }
-        // Such a host only reads so far.
+        // A host that still waits to join has not lost the statefile; so far it only reads.
         let isWaiting = report.joinObstacle?.obstacle == .earlierLife || report.secondsToJoin != nil
         guard statefile.error != nil || !isWaiting, report.phase != .left else { return [] }
         var error = statefile.error ?? "it has not answered lately"
@@ -187,7 +188,7 @@ private struct HostConditions {
         }
     }
 
-    /// XAPI uses only the management network, which is the first one.
+    /// Whether XAPI cannot reach `host`; it uses only the management network, which is the first one.
     private func isUnreachableForXAPI(_ host: HostReport) -> Bool {
         guard report.isUnderXAPI == true, let network = report.networks.first else { return false }
         return network.heartbeatAgesMilliseconds[host.name] ?? .max > report.timing.networkTimeoutMilliseconds

@@ -2,7 +2,7 @@ package import DaemonAPI
 
 /// What this host knows of a host's heartbeat links.
 ///
-/// `netOK` alone does not say it: that stays false for a while after the links have come up ([FAULT-3]).
+/// `netOK` alone is not enough: it stays false for a while after the links have come up ([FAULT-3]).
 package enum LinkVerdict: String {
     case ok
     /// The links work, but have not done so for long enough to count in a partition.

@@ -162,7 +162,8 @@ extension ChangeLoop {
         self.offer?.basis = nil
         guard let standing else { return withdraw("this host is no longer a member", now: now) }
         if case .join? = offer.request?.request, let ticket = offer.request?.ticket {
-            // A new leader takes the request up itself, and the joining host believes its refusal.
+            // Drop the offer if the leader has changed or a host has refused the join. A new leader takes the
+            // request up itself, and the joining host believes its refusal.
             let isRefused = notes.values.contains { $0.isAuthentic && $0.note.refusals[ticket] != nil }
             guard standing.leader == own, !isRefused else { return self.offer = nil }
         }

@@ -109,7 +109,8 @@ package final class ChangeLoop {
         case .found(let next): follow(next)
         case .excluded: if !status.isMember { port.retire() }
         case .nothing:
-            // Every member may have stopped between the decision and its publication.
+            // Look among the proposals too: every member may have stopped between the decision and its
+            // publication.
             let wanted = status.newestConfiguration
             for (row, found) in notes where found.note.offer == wanted && wanted != current.id {
                 if case .found(let next) = port.fetch(row: row, isDecided: false), next.id == wanted {
@@ -131,7 +132,8 @@ package final class ChangeLoop {
             return
         }
         let earlier = status.view.members.filter { $0 < own }
-        // A new daemon knows only the certificates that a view carries ([CONF-6]).
+        // Do not restart while a portal is down or a removed host is in the view. A new daemon knows only the
+        // certificates that a view carries ([CONF-6]).
         guard !port.isPortalDown || mutation.restartIntoQuarantine else { return }
         let keepsCertificates = status.view.removed.isEmpty || mutation.restartForgetsCertificate
         if status.view.configuration == current.id, status.isCalm, keepsCertificates,
@@ -214,7 +216,7 @@ extension EngineStatus {
 }
 
 extension PoolConfiguration {
-    /// The change that it belongs to, and how far that is.
+    /// The change that this configuration belongs to, and its progress.
     package var summary: String {
         guard let last = history.last else { return "the first" }
         let state = work == nil ? "done" : "in progress"

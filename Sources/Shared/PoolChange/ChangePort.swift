@@ -11,7 +11,7 @@ package struct ChangeNote: Codable, Equatable, Sendable {
     /// This host's answer to each proposal: empty if the host has stored the proposal and can use it, else
     /// the reason.
     package var answers: [UInt32: String] = [:]
-    /// The proposals among those whose `ChangeRefusal` is temporary.
+    /// The proposals in `answers` whose `ChangeRefusal` is temporary.
     package var temporary: Set<UInt32>?
     /// Why requests to join were refused, by ticket.
     package var refusals: [String: String] = [:]
@@ -19,7 +19,7 @@ package struct ChangeNote: Codable, Equatable, Sendable {
     package var join: ChangeRequest?
     /// By row: the proof to that host that the request comes from the owner of its token.
     package var proofs: [String]?
-    /// Counts the writes of that request; only a request that is being repeated is taken.
+    /// Counts the writes of `join`; only a request that is being repeated is taken.
     package var beat = 0
 
     package init() {}

@@ -11,11 +11,13 @@ extension PoolConfiguration {
 
     /// Makes one step towards `goal`, and records what is left.
     ///
-    /// No host may have a D above any other host's largest D. So the largest D rises before the times get
-    /// slower, and falls after they got faster. The same holds for Tm.
+    /// No host may have a certainly-dead time D above any other host's largest D. So the largest D rises
+    /// before the times get slower, and falls after they got faster. The same holds for the majority
+    /// lease Tm.
     mutating func approach(_ goal: PoolSettings, former: PoolSettings?) {
         var step = goal
-        // The slower host's heartbeats would look like silence to the faster one.
+        // Go through the default profile if the intervals differ by more than a factor of two. Otherwise a
+        // slower host's heartbeats would look like silence to a faster host.
         let (from, to) = (settings.times.heartbeatInterval, goal.times.heartbeatInterval)
         if max(from, to) > min(from, to) * 2 { (step.profile, step.stallNanoseconds) = ("default", nil) }
         let largestLease = largestMajorityLease

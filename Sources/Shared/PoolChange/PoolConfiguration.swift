@@ -12,9 +12,9 @@ package struct PoolConfiguration: Codable, Equatable, Sendable {
     package var epoch = 1
     /// What the operator sets.
     package var settings: PoolSettings
-    /// The largest D that any host may have, in nanoseconds.
+    /// The largest certainly-dead time D that any host may have, in nanoseconds.
     package var largestDNanoseconds: Int64
-    /// The largest Tm that any host may have during a change of it; otherwise nil.
+    /// The largest majority lease Tm that any host may have during a change of it; otherwise nil.
     var changingMajorityLeaseNanoseconds: Int64?
     /// How many rows the statefile has.
     package var room: Int
@@ -39,7 +39,7 @@ package struct PoolConfiguration: Codable, Equatable, Sendable {
 
     package var largestD: TimeSpan { TimeSpan(nanoseconds: largestDNanoseconds) }
 
-    /// The largest Tm that any host may have.
+    /// The largest majority lease Tm that any host may have.
     package var largestMajorityLease: TimeSpan {
         max(settings.majorityLease, TimeSpan(nanoseconds: changingMajorityLeaseNanoseconds ?? 0))
     }
@@ -62,7 +62,7 @@ package struct PoolConfiguration: Codable, Equatable, Sendable {
     /// The vacant rows in which hosts may leave a request to join.
     package var joinRows: [Int] { vacant.prefix(4).map(\.row) }
 
-    /// The rows for this request: one that replaces a host uses that host's row, for no other may be vacant.
+    /// The rows in which this request may be left; in a full pool, that is the row of the host to replace.
     package func joinRows(for request: ChangeRequest?) -> [Int] {
         guard case .join(let join) = request?.request, joinRows.isEmpty else { return joinRows }
         return host(named: join.host.name).map { [$0.row] } ?? []

@@ -18,7 +18,7 @@ package struct PoolSettings: Codable, Equatable, Sendable {
     package var profile = "default"
     /// The storage stall tolerance.
     package var stallNanoseconds: Int64?
-    /// nil for the standard Tm.
+    /// The majority lease Tm; nil for the default.
     private var majorityLeaseNanoseconds: Int64?
     /// The UDP port of the heartbeats.
     package var port: UInt16 = 7694
@@ -35,7 +35,7 @@ package struct PoolSettings: Codable, Equatable, Sendable {
 
     package var times: Timing { Timing(choice) }
 
-    /// Tm of [LEASE-Q].
+    /// The majority lease Tm of [LEASE-Q].
     package var majorityLease: TimeSpan {
         get { majorityLeaseNanoseconds.map(TimeSpan.init(nanoseconds:)) ?? Timing.standardMajorityLease }
         set {

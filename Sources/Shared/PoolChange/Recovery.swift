@@ -21,7 +21,7 @@ package struct RecoveryOrder: Codable, Equatable, Sendable {
         case survey
         /// Record that the former statefile is never used again, and become unguarded.
         case abandon
-        /// Every host has done that: disarm, and keep echoing for those that are still armed.
+        /// Every host has abandoned the statefile: disarm, and keep echoing for those that are still armed.
         case disarm
         /// No host is armed: end the engine and wait for the new statefile.
         case release
@@ -29,7 +29,7 @@ package struct RecoveryOrder: Codable, Equatable, Sendable {
         package static func < (left: Step, right: Step) -> Bool { left.rawValue < right.rawValue }
     }
 
-    /// The `PoolRecovery.count` that it leads to.
+    /// The `PoolRecovery.count` that the order leads to.
     package var count: Int
     /// The random number of the command.
     package var attempt: UInt32

@@ -13,7 +13,10 @@ package enum RecoveryRule {
         case done(RecoveryOrder.Step)
     }
 
-    /// A host that is off may know later views and configurations than all that answer, but not this many.
+    /// How far a recovery advances the view epoch and the configuration epoch.
+    ///
+    /// A host that is off may know later views and configurations than the hosts that answer, but not this
+    /// many.
     private static let (epochLeap, configurationLeap): (UInt64, Int) = (10_000, 100)
 
     /// The next action of a host whose engine has this status; nil for a daemon without an engine.
@@ -25,7 +28,7 @@ package enum RecoveryRule {
         guard let status else { return .done(.release) }
         guard status.phase == .unguarded else { return isArmed ? .ask(.emergencyDisable) : .restart }
         guard step >= .disarm else { return .done(.abandon) }
-        // No host can restart this one's VMs any more, so it need not wait for an echo.
+        // No peer can restart this host's VMs any more, so it need not wait for an echo.
         guard !isArmed else { return .ask(.allAbandoned) }
         return step == .release ? .restart : .done(.disarm)
     }

@@ -16,7 +16,7 @@ package final class AreaNews: Sendable {
         (self.own, self.arrived) = (own, arrived)
     }
 
-    /// Has the datagrams sent in the engine's next turn.
+    /// Asks for the datagrams to be sent in the engine's next turn.
     package func announce() { isDue.store(true, ordering: .releasing) }
 
     /// The hosts that have announced a change since the last call.

@@ -31,7 +31,7 @@ package struct ConfigurationReport: Codable, Sendable {
     package var openTickets: [String] = []
     /// Why requests were refused, by ticket.
     package var refusals: [String: String] = [:]
-    /// The tickets among those that are worth repeating.
+    /// The tickets of the refused requests that are worth repeating.
     package var temporaryRefusals: [String]?
     /// The members that do not have the configuration fully in force yet.
     package var waitingFor: [String] = []

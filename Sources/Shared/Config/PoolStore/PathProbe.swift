@@ -79,7 +79,7 @@ package final class PathProbe: Sendable {
 }
 
 extension NetworkEndpoint {
-    /// This endpoint on any free port, because a daemon may have its own.
+    /// This endpoint on any free port, because a daemon may be using the configured port.
     package var onFreePort: NetworkEndpoint {
         NetworkEndpoint(name: name, bind: SocketAddress(bytes: bind.bytes, port: 0) ?? bind, peers: peers)
     }

@@ -191,7 +191,8 @@ package final class PoolDirectory {
             return .nothing
         }
         untrustedRows.remove(row)
-        // No signature is meant for a host that is left out, and a running daemon then forgets its keys.
+        // Believe an exclusion only under the pool key. The copy has no signature for an excluded host, and a
+        // running daemon forgets its keys when it is excluded.
         if case .excluded = fetched, hasKeys, !parcel.isAuthentic { return .nothing }
         if case .found(let found) = fetched, found.room != header.geometry.hostCount { return .nothing }
         return fetched

@@ -60,7 +60,7 @@ package struct RecoveryCall: ~Copyable {
     private let endpoints: [NetworkEndpoint]
     private var sockets: UDPTransport
     private var authenticator: HMACAuthenticator
-    /// With the row added, it ties an answer to its host and to this call.
+    /// A random number that, with the row added, ties an answer to its host and to this call.
     private let number = KernelRandom.bits64() >> 1
 
     /// Opens a socket on a free port of each network.

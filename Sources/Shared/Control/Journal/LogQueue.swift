@@ -9,7 +9,7 @@ package final class LogQueue: Sendable {
         var lines: [LogLine] = []
         var dropped = 0
         var last: LogLine?
-        /// The error before `last`, if that is one too. Attempts to connect often fail in two ways by turns.
+        /// The error before `last`, if `last` is an error too; failed connections often alternate two errors.
         var formerError: String?
         var repeats = 0
         var repeatsBoth = false

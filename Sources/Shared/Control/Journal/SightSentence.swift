@@ -28,7 +28,7 @@ extension EventRecord {
                 fields: context.fields(["PEER": context.name(host)])
             )
         }
-        /// Silence is expected from a host that has left.
+        /// The log level for the silence of `host`; silence is expected from a host that has left.
         func silence(of host: HostIndex) -> EventLevel {
             context.status?.peers[host].phase.isTombstone == true ? .info : .warning
         }
@@ -84,7 +84,7 @@ extension EventRecord {
         }
     }
 
-    /// Only an armed host is fenced for the loss of its statefile.
+    /// Describes the loss of the statefile; only an armed host is fenced for it.
     private static func lost(
         _ last: MonotonicInstant,
         _ left: String,

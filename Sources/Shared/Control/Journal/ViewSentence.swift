@@ -121,7 +121,7 @@ extension EventRecord {
         }
         let removal =
             certificate.removedIn == .zero ? "" : ", left out by view \(certificate.removedIn),"
-        // A host that goes into maintenance gets one of the first two.
+        // The first two texts are mild, because a host that goes into maintenance gets one of them.
         let end =
             switch certificate.clause {
             case .tombstone: "has left or stopped"

@@ -111,7 +111,7 @@ package final class AdminClient {
                 return made
             } catch {
                 if error.isDenial { throw .forbidden(path: path) }
-                // A full queue belongs to a living server.
+                // Retry if the queue is full, which shows that the server lives.
                 guard error.wouldWait else { throw .cannotConnect(path: path, reason: error.description) }
                 guard BootClock().now() < deadline else {
                     throw .timedOut(path: path, command: "connect", after: timeout)

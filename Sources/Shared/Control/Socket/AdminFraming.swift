@@ -4,7 +4,7 @@ import DaemonAPI
 package enum AdminFraming {
     /// The longest request line that a server takes: 1 MiB.
     package static let requestLimitBytes = 1 << 20
-    /// The longest reply line that a client takes: 16 MiB.
+    /// The longest reply line that a client takes: 256 MiB.
     package static let replyLimitBytes = 256 << 20
 
     /// The head of every request.

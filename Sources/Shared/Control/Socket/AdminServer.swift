@@ -73,7 +73,7 @@ package final class AdminServer: Sendable {
             _ = try UnixStream.connect(to: path)
             return true
         } catch {
-            // A full queue belongs to a living server.
+            // A full queue shows that the server lives.
             return error.wouldWait
         }
     }
