@@ -22,9 +22,10 @@ package struct ObjectRequest: BitwiseCopyable, Sendable {
 
     /// The program's first argument.
     ///
-    /// A running daemon may start a newer program, so a change of the packets needs a new name beside this.
+    /// A running daemon may start a newer program, so a change of the packets needs a new name beside this
+    /// name.
     package static let service = "statefile-1"
-    /// The size of each object, as in RBD; no request crosses the end of one.
+    /// The size of each object, as in RBD; no request crosses the end of an object.
     package static let objectBytes = 4 << 20
 
     private var verbNumber: Int

@@ -23,7 +23,7 @@ package struct RBDInspection: CephRequest {
         package var error: CephError?
         /// The capability that the user lacks to write the image, or to break a dead client's lock.
         package var lack: CephError?
-        /// The clients that have it open for writing, each as `IP:0/NONCE`.
+        /// The clients that have the image open for writing, each as `IP:0/NONCE`.
         package var watchers: [String]
 
         package init(error: CephError? = nil, watchers: [String] = []) {
@@ -32,7 +32,7 @@ package struct RBDInspection: CephRequest {
     }
 
     package struct Answer: Codable, Sendable {
-        /// One for each image, in their order.
+        /// One finding for each image, in the order of the images.
         package var findings: [Finding]
         /// The address of the client that has looked; nil if none could connect.
         package var address: String?
@@ -63,7 +63,7 @@ package struct RBDInspection: CephRequest {
 
 /// Blocklists the clients of emulators that are gone, which frees the locks of their images.
 package struct RBDEviction: CephRequest {
-    /// How many entries were made.
+    /// How many blocklist entries were made.
     package typealias Answer = Int
 
     package static let name = "evict-clients"

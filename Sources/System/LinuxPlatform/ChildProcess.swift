@@ -4,7 +4,7 @@ package import PoolModel
 /// A child process, held by a pidfd so that a signal never reaches another process that reuses the PID.
 package struct ChildProcess: ~Copyable, Sendable {
     package let pid: Int32
-    /// Negative before Linux 5.3, which has no pidfds.
+    /// The process's pidfd; negative before Linux 5.3, which has no pidfds.
     private let pidfd: Int32
 
     /// How a process ended.

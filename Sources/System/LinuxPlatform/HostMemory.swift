@@ -3,7 +3,7 @@ package enum HostMemory {
     /// What a new process could get without swapping, in MiB; nil if the kernel does not say.
     package static var availableMiB: Int? {
         guard let kibibytes = number("MemAvailable:", in: "/proc/meminfo") else { return nil }
-        // ZFS gives its cache up on demand, but the kernel counts it as used.
+        // Add the ZFS cache: ZFS gives it up on demand, but the kernel counts it as used.
         let cache = ["size", "c_min"].map { number($0, in: "/proc/spl/kstat/zfs/arcstats") ?? 0 }
         return kibibytes >> 10 + max(0, cache[0] - cache[1]) >> 20
     }

@@ -78,7 +78,7 @@ package struct IncarnationFile: Sendable {
         try file.write(pairs)
     }
 
-    /// Writes this boot's record again, with the present proof of the machine and a spare.
+    /// Writes this boot's record again, with the present proof of the machine and a spare file.
     package func renew(in boot: BootID) {
         guard let (record, former) = try? readBound(), record.boot == boot, let binding, let former,
             (former.host, former.pool) == (binding.host, binding.pool),

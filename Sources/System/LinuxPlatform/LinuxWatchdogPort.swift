@@ -73,8 +73,8 @@ package struct LinuxWatchdogPort: WatchdogPort, ~Copyable, Sendable {
 
     /// Opens the device, or sets the timeout of the one that is open.
     ///
-    /// An open device that refuses the timeout keeps its current one. The engine uses its D to decide whether
-    /// that is acceptable.
+    /// An open device that refuses the timeout keeps its current one. The engine uses its certainly-dead
+    /// time D to decide whether that is acceptable.
     package mutating func open(timeout: TimeSpan) -> WatchdogOutcome {
         do throws(WatchdogError) {
             if let readBack = try changeTimeout(to: timeout) { return .opened(readBack: readBack) }
@@ -112,7 +112,7 @@ package struct LinuxWatchdogPort: WatchdogPort, ~Copyable, Sendable {
 
     /// Writes the magic character and closes; a device that cannot be disarmed stays open.
     package mutating func disarm(_ permit: consuming DisarmPermit) -> DisarmOutcome {
-        // Only an open device can be stopped.
+        // Reopen a device that a former daemon left counting, because only an open device can be stopped.
         if let timeout = orphanedTimeout.take(), !isOpen { _ = open(timeout: timeout) }
         do throws(WatchdogError) {
             try device?.disarm(permit)

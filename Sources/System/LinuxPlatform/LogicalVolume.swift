@@ -31,7 +31,7 @@ package struct LogicalVolume: Hashable, Sendable {
         ]
     }
 
-    /// Whether `path` is one of its names.
+    /// Whether `path` is one of the volume's names.
     package func isNamed(_ path: String) -> Bool { paths.contains(path) }
 
     /// Whether `path` leads to the device of a volume; it asks only the kernel.

@@ -1,6 +1,6 @@
 /// A descriptor of another process, as /proc shows it.
 ///
-/// Listing them touches no file system but /proc, so a dead file server cannot block it.
+/// Listing descriptors touches no file system but /proc, so a dead file server cannot block it.
 package struct OpenFile: Hashable, Sendable {
     /// The path without links, or a name such as `socket:[4711]`.
     package let path: String

@@ -61,7 +61,7 @@ package enum PacketSizeProbe {
 }
 
 extension SocketAddress {
-    /// The address of this host that packets to this one come from; nil if there is no route.
+    /// The local address from which this host sends to this address; nil if there is no route.
     package var routeSource: SocketAddress? {
         var (target, source) = (native, hf_address())
         // Reads the first address and fills in the second.

@@ -31,7 +31,8 @@ package enum PhysicalPorts {
     package static func hazards(below interface: String, root: String = "/sys/class/net") -> [Hazard] {
         stack(interface, root).flatMap { name, _ -> [Hazard] in
             func value(_ file: String) -> String? { SmallFile.firstLine(of: "\(root)/\(name)/\(file)") }
-            // With 2, a program such as mstpd runs rapid STP. The delay is in hundredths of a second.
+            // With `stp_state` 2, a program such as mstpd runs rapid STP. The delay is in hundredths of a
+            // second.
             let seconds = value("bridge/stp_state") == "1" ? Int(value("bridge/forward_delay") ?? "") : nil
             let isLACP = value("bonding/mode")?.hasPrefix("802.3ad") == true
             return [
@@ -58,7 +59,7 @@ package enum PhysicalPorts {
 
     private static func lower(_ interface: String, _ root: String) -> [String] {
         let path = "\(root)/\(interface)"
-        // Such a bond never turns to its other cards.
+        // Only the active card of an unmonitored bond counts, because the bond never turns to the others.
         if isUnmonitored(path), let active = SmallFile.firstLine(of: path + "/bonding/active_slave"),
             !active.isEmpty
         {
@@ -83,7 +84,8 @@ private enum OpenVSwitch {
     /// By internal port: the system's interfaces on its bridge.
     private static let known = Mutex<(at: MonotonicInstant, uplinks: [String: [String]])>((.distantPast, [:]))
 
-    /// The system's interfaces on the bridge of an internal port; the last answer counts while there is none.
+    /// The system's interfaces on the bridge of an internal port; while Open vSwitch does not answer, its
+    /// last answer counts.
     static func uplinks(of port: String) -> [String] {
         known.withLock { known in
             let now = BootClock().now()

@@ -3,10 +3,10 @@ package import PoolModel
 
 /// Pings the ping targets and notifies the engine loop when *all answer* changes ([FAULT-3]).
 ///
-/// The probe sends a request every Tn/4. A target counts as silent after 3/4 Tn without an answer. Interval
-/// and timeout add up to Tn, as FAULT-3 requires, and one lost packet changes nothing. A target that has
-/// never answered is ignored, because its address may be wrong or have no route. The probe runs on its own
-/// ordinary thread.
+/// The probe sends a request four times per network timeout Tn. A target counts as silent after 3/4 Tn
+/// without an answer. Interval and timeout add up to Tn, as FAULT-3 requires, and one lost packet changes
+/// nothing. A target that has never answered is ignored, because its address may be wrong or have no route.
+/// The probe runs on its own ordinary thread.
 package struct PingProbe: ~Copyable {
     private struct PingTarget {
         var number: Int32

@@ -54,7 +54,7 @@ package struct ProcessIdentity: Hashable, Sendable {
     package var isRunning: Bool {
         guard let state = ProcessIdentity.state(of: pid), state.startTicks == startTicks else { return false }
         guard state.letter == "Z" || state.letter == "X" else { return true }
-        // The main thread shows as a zombie while another one still waits for a write.
+        // The main thread shows as a zombie while another thread still waits for a write.
         return state.threadCount > 1
     }
 

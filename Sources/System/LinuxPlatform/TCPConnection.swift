@@ -8,7 +8,7 @@ package struct TCPConnection {
         }
     }
 
-    /// Both families; nil if it cannot be read.
+    /// The kernel's table for IPv4 and IPv6; nil if it cannot be read.
     package static func table() -> String? {
         var text = ""
         for path in ["/proc/net/tcp", "/proc/net/tcp6"] where path.hasSuffix("tcp") || SmallFile.exists(path)
@@ -24,7 +24,7 @@ package struct TCPConnection {
 
     /// The connection's two addresses, as the table has them.
     var name: String { "\(words[1]) \(words[2])" }
-    /// No process has it open any more.
+    /// No process has the socket open any more.
     var isOrphan: Bool { words[9] == "0" }
     /// How many bytes the peer has not acknowledged; FIN counts as one.
     var unacknowledgedCount: Int { Int(words[4].prefix(8), radix: 16) ?? 0 }

@@ -7,9 +7,9 @@ import Synchronization
 package struct NetworkEndpoint: Sendable {
     /// The network's name in the configuration.
     package var name: String
-    /// This host's address on it, and the port.
+    /// This host's address on the network, and the port.
     package var bind: SocketAddress
-    /// The peers' addresses on it; a peer without one is not reached over this network.
+    /// The peers' addresses on the network; a peer without an address is not reached over it.
     package var peers: [HostIndex: SocketAddress]
 
     package init(name: String, bind: SocketAddress, peers: [HostIndex: SocketAddress]) {

@@ -8,7 +8,7 @@ import PoolModel
 /// 3. Host B restarts the VM, which writes to the same block.
 /// 4. A's network returns, and the old write replaces the new one.
 ///
-/// A closed socket has no owner, so all count that exist at the first look.
+/// A closed socket has no owner, so every closed socket that exists at the first look counts.
 struct UnsentWrites {
     private var awaited: Set<String>?
     private var dueAt = MonotonicInstant.distantPast

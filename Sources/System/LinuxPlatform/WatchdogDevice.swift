@@ -102,10 +102,11 @@ package struct WatchdogDevice: ~Copyable, Sendable {
         .seconds(driver?.countdown(ofSeconds: seconds) ?? Double(seconds))
     }
 
-    /// The effective W: the timeout read back, plus the driver's known delay.
+    /// The effective watchdog timeout W: the timeout read back, plus the driver's known delay.
     package var timeout: TimeSpan { facts.countdown }
 
-    /// The W reported to the engine for an inherited device, which is `wanted` if the device was set for it.
+    /// The watchdog timeout W reported to the engine for an inherited device, which is `wanted` if the device
+    /// was set for it.
     ///
     /// A slow driver is set to a shorter timeout, and its countdown is below W.
     package func timeout(askedFor wanted: TimeSpan) -> TimeSpan {

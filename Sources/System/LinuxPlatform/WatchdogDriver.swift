@@ -6,13 +6,13 @@ package import PoolModel
 package struct WatchdogDriver: Sendable, Hashable {
     /// The kernel module.
     package let module: String
-    /// The names that it gives itself in WDIOC_GETSUPPORT.
+    /// The names that the driver gives itself in WDIOC_GETSUPPORT.
     package let identities: [String]
     /// The minimum timeout in seconds.
     package let leastSeconds: Int32
     /// Disarms on the magic character only, although its option bits do not say so.
     package let hasUnreportedMagicClose: Bool
-    /// How much longer than its timeout it counts, as a factor.
+    /// How much longer than its timeout the driver counts, as a factor.
     package let stretch: Double
     /// One sentence that an operator should read before relying on the driver.
     package let remark: String
@@ -137,8 +137,8 @@ package struct WatchdogDriver: Sendable, Hashable {
         return nil
     }
 
-    /// The delay that D allows between the end of a countdown and the reset, in seconds
-    /// (`Timing.resetDelay`).
+    /// The delay that the certainly-dead time D allows between the end of a countdown and the reset, in
+    /// seconds (`Timing.resetDelay`).
     private static let allowance = 1.0
 
     /// Whether two countdowns of this length ([TIME-1]) overrun by more than the allowance, less a margin.
@@ -151,7 +151,8 @@ package struct WatchdogDriver: Sendable, Hashable {
         isLate(wanted) ? Int32(Double(wanted) / stretch) : wanted
     }
 
-    /// The longest countdown that D must assume for this timeout, not counting the allowance.
+    /// The longest countdown that the certainly-dead time D must assume for this timeout, not counting the
+    /// allowance.
     func countdown(ofSeconds seconds: Int32) -> Double {
         isLate(seconds) ? Double(seconds) * stretch : Double(seconds)
     }
@@ -165,7 +166,7 @@ package struct WatchdogDriver: Sendable, Hashable {
 /// A module parameter that keeps a watchdog from resetting its host in time.
 package struct WatchdogLimit: Sendable, Hashable, CustomStringConvertible {
     package let found: ModuleParameter
-    /// What the driver does with it.
+    /// What the driver does with the parameter's value.
     package let effect: String
 
     /// `its module softdog has soft_noboot=1 (the kernel's log): it writes to the log and resets nothing`.

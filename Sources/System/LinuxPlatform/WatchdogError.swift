@@ -2,7 +2,7 @@
 package enum WatchdogError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The device cannot be opened.
     case cannotOpen(SystemError)
-    /// Another process holds it.
+    /// Another process holds the device.
     case busy(path: String)
     /// The device does not answer as a watchdog does.
     case noWatchdog(SystemError)
@@ -10,7 +10,7 @@ package enum WatchdogError: Error, Hashable, Sendable, CustomStringConvertible {
     case closingDisarms(path: String, identity: String)
     /// The device is the kernel's software watchdog, which the configuration does not allow.
     case softdogNotAllowed(path: String)
-    /// A parameter of its module keeps it from resetting the host in time.
+    /// A parameter of the driver's module keeps the watchdog from resetting the host in time.
     case resetsNothing(path: String, limit: WatchdogLimit)
     /// The timeout is outside the driver's known range.
     case timeoutOutOfRange(path: String, identity: String, seconds: Int32, least: Int32, most: Int32)
@@ -18,7 +18,7 @@ package enum WatchdogError: Error, Hashable, Sendable, CustomStringConvertible {
     case timeoutRefused(SystemError, seconds: Int32)
     /// An inherited descriptor is not the watchdog.
     case notInherited(SystemError)
-    /// The kernel does not stop it (*nowayout*), or the magic character could not be written.
+    /// The kernel does not stop the watchdog (*nowayout*), or the magic character could not be written.
     case cannotDisarm(SystemError)
 
     /// The message, with the next step.

@@ -4,7 +4,7 @@ package import PoolModel
 package struct WatchdogFacts: Hashable, Sendable {
     /// The device's path; for an inherited device, the path that the caller gave.
     package var path: String
-    /// The driver's name for it.
+    /// The driver's name for the device.
     package var identity: String
     /// The option bits of WDIOC_GETSUPPORT.
     package var options: UInt32

@@ -42,6 +42,8 @@ package struct WatchdogHolder: Hashable, Sendable, CustomStringConvertible {
         )
     }
 
+    /// The holders that really use the device.
+    ///
     /// A watchdog can be opened only once, so if the daemon has it, systemd only stores that descriptor.
     static func owners(among holders: [WatchdogHolder]) -> [WatchdogHolder] {
         holders.contains { $0.name == "holdfastd" } ? holders.filter { $0.process != 1 } : holders

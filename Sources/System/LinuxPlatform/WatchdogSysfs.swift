@@ -5,7 +5,7 @@ package import PoolModel
 /// A missing attribute is nil. See the kernel's Documentation/ABI/testing/sysfs-class-watchdog. Drivers
 /// outside the kernel's watchdog core (ipmi_watchdog) have no such directory.
 package struct WatchdogSysfs: Hashable, Sendable {
-    /// The driver's name for it.
+    /// The driver's name for the device.
     package internal(set) var identity: String?
     /// Whether the watchdog can never be disarmed.
     package let hasNoWayOut: Bool?

@@ -24,7 +24,7 @@ package final class WriteProof {
 
     private var isDone: Bool { progress.state.withLock { $0.isDone } }
 
-    /// Why a write may still follow; nil is the proof.
+    /// Why a write may still follow; nil proves that no write can.
     ///
     /// The call that first asks the disks waits for them until `deadline`. No other call blocks.
     package func risk(waitingUntil deadline: MonotonicInstant) -> LateWriteRisk? {

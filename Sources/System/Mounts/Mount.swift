@@ -17,7 +17,7 @@ package struct Mount: Sendable {
     /// The shared file systems on which guests have been failed over (docs/start/evidence.md).
     private static let triedTypes: Set = ["nfs", "nfs4", "fuse.glusterfs"]
 
-    /// Whether no other host can have this file system; any other one may be shared.
+    /// Whether no other host can have this file system; a file system that is not local may be shared.
     package var isLocal: Bool { Mount.localTypes.contains(type) }
 
     /// Whether the mount may be shared, and nobody knows what a second host does to a guest's image on it.

@@ -127,7 +127,7 @@ package final class GateFilter: Sendable {
 
     /// Removes the program from these interfaces.
     ///
-    /// A copy on a port that a container has taken closes no more.
+    /// A copy on a port that a container has taken stays open from then on.
     package func uncover(_ interfaces: [Port]) {
         unsafe state?.pointee.is_retired = 1
         for port in interfaces {

@@ -8,7 +8,7 @@ package struct GateSurvey: Sendable {
 
     package init(sysfs: String = "/sys") { self.sysfs = sysfs }
 
-    /// The first such card or driver, in words; nil if there is none.
+    /// The first card or driver that bypasses the network stack, in words; nil if there is none.
     package var bypass: String? {
         let rdma = ["rpcrdma", "ib_iser", "ib_srp", "nvme_rdma"].filter {
             value("module/\($0)/refcnt") ?? "0" != "0"

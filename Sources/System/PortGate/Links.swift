@@ -28,7 +28,7 @@ package struct Links {
         .map(Port.init)
     }
 
-    /// Whether every way out of the namespace at the other end of `veth` leads back to this one.
+    /// Whether every way out of the namespace at the other end of `veth` leads back to this namespace.
     ///
     /// Nil if the namespace or the veth is just ending.
     private static func isContainer(behind veth: hf_link) -> Bool? {
@@ -95,7 +95,7 @@ extension hf_link {
     fileprivate var isCard: Bool { !is_loopback && text(kind).isEmpty }
 }
 
-/// `read` fills in at most as many items as it is given room for.
+/// Fetches a list from the kernel; `read` fills in at most as many items as it is given room for.
 func kernelList<Item>(of blank: Item, _ read: (UnsafeMutablePointer<Item>, Int32) -> Int32)
     throws(SystemError) -> [Item]
 {

@@ -3,7 +3,7 @@ package import LinuxPlatform
 
 /// A network interface through which packets leave this host or its network namespace.
 package struct Port: Hashable, Sendable {
-    /// The index is never given to another interface soon.
+    /// The interface index, which the kernel does not reuse soon.
     package let index: Int32
     package let name: String
 
@@ -31,7 +31,8 @@ package struct Port: Hashable, Sendable {
         return ports.filter { port in !queues.contains { $0.port == port.index } && port.areRingsEmpty }
     }
 
-    /// A driver without byte queue limits does not say, and shows 0.
+    /// Whether the card's send rings are empty; a driver without byte queue limits always shows them as
+    /// empty.
     private var areRingsEmpty: Bool {
         let folder = "/sys/class/net/\(name)/queues"
         return ((try? Folder.names(in: folder)) ?? []).allSatisfy {

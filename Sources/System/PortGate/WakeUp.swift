@@ -5,7 +5,8 @@ import LinuxPlatform
 ///
 /// Use it only while the gate is open.
 package enum WakeUp {
-    /// Sends a tickle ACK on each connection that has backed off; the peer's answer makes it send again.
+    /// Sends a tickle ACK on each connection that has backed off; the peer's answer makes the connection send
+    /// again.
     ///
     /// The seal keeps retransmissions frequent. But data that it has refused at the first try waits for a
     /// timer of up to two minutes.
@@ -41,7 +42,7 @@ package enum WakeUp {
 
     /// A general query of MLDv2 (RFC 3810), from its EtherType on, to be answered within 1 s.
     private static var mldQuery: [UInt8] {
-        // The highest link-local address loses every election.
+        // Send from the highest link-local address, which loses every querier election.
         let from: [UInt8] = [0xFE, 0x80] + zeros(6) + Array(repeating: 0xFF, count: 8)
         let addresses: [UInt8] = from + [0xFF, 2] + zeros(13) + [1]
         var query: [UInt8] = [130, 0, 0, 0] + bytes(1000 as UInt16) + zeros(22)
@@ -61,7 +62,7 @@ package enum WakeUp {
         return [8, 0] + header + query
     }
 
-    /// RFC 1071, of an even number of bytes.
+    /// The Internet checksum (RFC 1071) of an even number of bytes.
     private static func checksum(_ data: [UInt8]) -> [UInt8] {
         var sum = 0
         for (index, byte) in data.enumerated() { sum += index.isMultiple(of: 2) ? Int(byte) << 8 : Int(byte) }

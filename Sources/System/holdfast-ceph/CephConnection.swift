@@ -16,7 +16,7 @@ final class CephConnection: @unchecked Sendable {
     private static let settings = [
         "admin_socket": "", "log_file": "", "log_to_stderr": "false", "err_to_stderr": "false",
         "ms_async_op_threads": "1", "client_mount_timeout": "10", "rados_mon_op_timeout": "10",
-        // A request that librados gives up may still land, and nobody would learn when.
+        // No timeout: a request that librados gives up may still land, and nobody would learn when.
         "rados_osd_op_timeout": "0",
         // Nobody tells a client that an OSD is down. It asks for the new map when a request is this old.
         "objecter_timeout": "0.5", "objecter_tick_interval": "0.5",
@@ -150,7 +150,9 @@ final class CephConnection: @unchecked Sendable {
         .result
     }
 
-    /// Afterwards no OSD serves this client before it knows every blocklist entry that was made until now.
+    /// Fetches the newest OSD map.
+    ///
+    /// Afterwards an OSD serves this client only once it knows every blocklist entry that was made until now.
     func waitForLatestMap() throws(CephError) {
         try check(unsafe rados_wait_for_latest_osdmap(handle), "fetch the OSD map")
     }

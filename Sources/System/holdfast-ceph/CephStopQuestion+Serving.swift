@@ -46,7 +46,7 @@ extension CephStopQuestion: ServedRequest {
         let ids = osds.filter { $0.up == 1 && own.has($0.publicAddr) }.map { #""\#($0.osd)""# }
         guard !ids.isEmpty, answer.obstacle == nil else { return answer }
         let question = #"{"prefix":"osd ok-to-stop","ids":[\#(ids.joined(separator: ","))]}"#
-        // Without a Ceph manager the call never returns.
+        // Limit the wait, because without a Ceph manager the call never returns.
         let results = ParallelCalls.map([question], within: .seconds(5)) {
             ceph.command($0, toManager: true).result
         }

@@ -12,14 +12,14 @@ extension RBDInspection: ServedRequest {
         var answer = Answer(findings: found.map { $0 ?? Finding(error: .timeout) })
         let (watchers, own) = (Set(answer.findings.flatMap(\.watchers)), try OwnPorts.read())
         (answer.address, answer.local) = (try ceph.address(), watchers.filter(own.has))
-        // Without the entries the guest's first write is late, which is no reason not to start it.
+        // A failure to blocklist only delays the guest's first write, so it does not prevent the start.
         if !ended.isEmpty {
             let written = zip(images, answer.findings).filter { $0.0.isWritten && $0.1.error == nil }
             _ = ParallelCalls.map(written, within: .seconds(5)) { image, finding in
                 (try? ceph.release(image, from: ended, watchers: finding.watchers)) != nil
             }
         }
-        // A blocklisted client loses its watch.
+        // Read the blocklist only if a living client has lost its watch, as a blocklisted client does.
         if !watchers.isSuperset(of: living) {
             let entries = ceph.blocklistEntries()
             answer.blocklisted = Set(living).filter { client in
@@ -57,7 +57,7 @@ extension RBDInspection.Finding {
 
 // Safety: no context and no image is closed before the process ends. Each array has the stated length.
 extension CephConnection {
-    /// The entries last an hour, as those that librbd makes; sent together, they share one OSD map.
+    /// Blocklists `clients` for an hour, as librbd does; sent together, the entries share one OSD map.
     fileprivate func evict(_ clients: [String], within limit: TimeSpan) throws(CephError) {
         let results = ParallelCalls.map(clients, within: limit) { client in
             Result { () throws(CephError) in try self.blocklist(client, seconds: 3600) }
@@ -128,7 +128,10 @@ extension CephConnection {
         return (0..<count).map { unsafe String(cString: watchers[$0].addr) }
     }
 
-    /// Changes nothing: Ceph checks capabilities before it finds that an object or an address does not exist.
+    /// The capability that the user lacks to write `image`, if any.
+    ///
+    /// The test changes nothing: Ceph checks capabilities before it finds that an object or an address does
+    /// not exist.
     ///
     /// The corresponding C function is `rados_remove`.
     fileprivate func lack(toWrite image: RBDImage) -> CephError? {

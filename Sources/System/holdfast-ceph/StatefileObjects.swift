@@ -72,7 +72,7 @@ final class StatefileObjects: @unchecked Sendable {
         }
     }
 
-    /// What lies beyond the end of an object reads as zeros.
+    /// Reads `count` bytes; what lies beyond the end of an object reads as zeros.
     func read(_ count: Int, at offset: Int) throws(CephError) -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: count)
         let start = UInt64(offset % ObjectRequest.objectBytes)

@@ -24,7 +24,7 @@ struct StatefileService {
     }
 
     mutating func run() -> Never {
-        // At a shutdown the daemon still needs the statefile when all processes get these.
+        // Ignore the signals that all processes get at a shutdown; the daemon still needs the statefile then.
         for number in [SIGTERM, SIGHUP, SIGINT] { signal(number, SIG_IGN) }
         if writer.hasPrefix("rounds") {
             // Busy guests and a lack of memory should not delay rounds. 4 is MCL_ONFAULT.

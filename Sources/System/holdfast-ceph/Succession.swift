@@ -20,7 +20,7 @@ final class Succession: Sendable {
     private let prefix: String
     private let content = Mutex(Content())
 
-    /// A week: no kernel sends for that long, and the OSD map does not grow for ever.
+    /// A blocklist entry lasts a week: no kernel sends for that long, and the OSD map does not grow for ever.
     private static let entrySeconds = 7 * 24 * 3600
 
     /// `writer` names the host and the purpose.
@@ -78,7 +78,9 @@ final class Succession: Sendable {
         }
     }
 
-    /// A session keeps the capabilities that it began with, so only a new client can use mended ones.
+    /// Ends this client once the user's capabilities are mended.
+    ///
+    /// A session keeps the capabilities that it began with, so only a new client can use the mended ones.
     private func endIfMended() {
         sleep(5)
         let survey = CephPoolSurvey(login: objects.ceph.login, pool: objects.pool)

@@ -6,7 +6,7 @@ enum BlockDriver: Sendable {
     case ordinary
     /// An NBD device needs O_SYNC. Its server can send a failed write again, to another server ([DEAD-1]).
     case nbd
-    /// Only one host at a time can have it open, so it is opened for each access.
+    /// Only one host at a time can have a DRBD device open, so it is opened for each access.
     case drbd
 
     init(major: UInt32?) { self = major == 43 ? .nbd : major == 147 ? .drbd : .ordinary }

@@ -25,7 +25,8 @@ package struct BlockStack: Sendable {
     /// Whether the device with these numbers has a multipath layer.
     package func isMultipath(major: UInt32, minor: UInt32) -> Bool { layer(below: (major, minor)) != nil }
 
-    /// How many paths that multipath layer has; nil if there is none, or the kernel does not list them.
+    /// How many paths the multipath layer below `path` has; nil if there is none, or the kernel does not list
+    /// them.
     package func pathCount(_ path: String) -> Int? {
         guard let layer = multipathLayer(below: path) else { return nil }
         let count = ["/slaves", "/multipath"].flatMap { (try? Folder.names(in: layer + $0)) ?? [] }.count

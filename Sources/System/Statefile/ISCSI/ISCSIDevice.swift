@@ -105,7 +105,8 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
         return true
     }
 
-    /// Ends all sessions; one that is still being set up goes on, because that can take several rounds.
+    /// Ends all sessions; a session that is still being set up goes on, because the setup can take several
+    /// rounds.
     package mutating func close() {
         isOpen = false
         active = nil

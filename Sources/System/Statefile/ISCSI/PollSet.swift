@@ -37,7 +37,7 @@ final class PollSet {
         }
     }
 
-    /// Waits for any of them, at most until `deadline`.
+    /// Waits for any of the sockets, at most until `deadline`.
     ///
     /// The corresponding C function is `poll`. The storage thread has real-time priority, so it must not spin
     /// on a descriptor that is always ready but never answers.

@@ -65,7 +65,7 @@ final class PortalPath {
         figures = PathFigures(name: "\(portal)")
     }
 
-    /// Whether I/O can go over it.
+    /// Whether I/O can go over this portal.
     var isReady: Bool { if case .ready = step { true } else { false } }
 
     /// Whether setup is in progress and the target is answering, so that the next answer is due soon.
@@ -299,8 +299,8 @@ final class PortalPath {
 
     /// Probes an idle session periodically.
     ///
-    /// Nobody may serve the socket for seconds. So a probe begins just before a poll, which sends it, and is
-    /// given up only just after one, which would have found its answer.
+    /// The socket may go unserved for seconds. So a probe begins just before a poll, which sends it. It is
+    /// given up only just after a poll, which would have found its answer.
     private func watch(_ now: MonotonicInstant, hasPolled: Bool) {
         guard let probe = connection?.probe else { return }
         if isBroken {

@@ -16,7 +16,8 @@ package enum ClusterStorage: UInt8, BitwiseCopyable, CaseIterable, Sendable, Cus
         }
     }
 
-    /// How long a death can stall it with its default settings; docs/how-to/storage.md has the sources.
+    /// How long a death can stall this storage with its default settings; docs/how-to/storage.md has the
+    /// sources.
     package var stall: TimeSpan {
         switch self {
         case .cephFS: .seconds(68)

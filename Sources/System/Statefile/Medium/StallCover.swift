@@ -8,7 +8,7 @@ package struct StallCover: Sendable, CustomStringConvertible {
     private let majorityLease: TimeSpan
     private let hostCount: Int
 
-    /// `majorityLease` is the Tm in force, which is zero if the lease is off.
+    /// `majorityLease` is the majority lease Tm in force, which is zero if the lease is off.
     ///
     /// `extra` is what the storage's settings add to its usual stall; it may be negative.
     package init(
@@ -27,7 +27,7 @@ package struct StallCover: Sendable, CustomStringConvertible {
     /// Whether the hosts that survive one host's failure are a majority ([LEASE-Q]).
     private var hasMajority: Bool { hostCount >= 3 }
 
-    /// The stall that [LEASE-S] covers: G - 2r.
+    /// The stall that [LEASE-S] covers: the grace period minus two round intervals (G - 2r).
     private var tolerance: TimeSpan {
         Timing(choice).stallWithoutMajority
     }

@@ -145,7 +145,7 @@ package struct DeviceFacts: BitwiseCopyable, Equatable, Sendable {
     package var isDirect = true
     /// Whether a lower layer may resend a write, so that it lands twice ([DEAD-1]).
     package var mayRepeatWrites = false
-    /// The cluster storage below it; nil if none was recognised.
+    /// The cluster storage below the device; nil if none was recognised.
     package var clusterStorage: ClusterStorage?
 
     package init(kind: TransportKind) { self.kind = kind }

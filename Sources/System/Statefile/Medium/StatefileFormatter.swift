@@ -9,9 +9,10 @@ package struct StatefilePlan: Sendable {
     package var hostNames: [String]
     /// The timing of the pool.
     package var timing: TimingChoice
-    /// The largest D of the pool; nil for the D that the timing gives.
+    /// The largest certainly-dead time D of the pool; nil for the D that the timing gives.
     package var largestD: TimeSpan?
-    /// The largest Tm of the pool; not used if the pool configuration, which states it, is on the statefile.
+    /// The largest majority lease Tm of the pool; not used if the pool configuration, which states it, is on
+    /// the statefile.
     package var majorityLease = Timing.standardMajorityLease
     /// The identity; nil for a random one.
     package var generation: PoolGeneration?

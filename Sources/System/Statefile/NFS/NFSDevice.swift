@@ -23,7 +23,7 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
     private let createByteCount: Int?
     private let figures: PathFigures
     let clock = BootClock()
-    /// The time of each request of the rounds; a new session needs a dozen of them.
+    /// The timeout of each request in a round; a new session needs a dozen requests.
     private let requestTimeout: TimeSpan
     private var progress = NFSOpening.Progress()
     var session: NFSSession?

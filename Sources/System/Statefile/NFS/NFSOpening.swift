@@ -38,7 +38,8 @@ struct NFSOpening {
             progress = Progress()
             return mounted
         } catch {
-            // After any answer but silence, the server may have other ports and handles.
+            // Start over after any error but a timeout, because the server may have other ports and handles
+            // now.
             if case .timedOut = error {} else { progress = Progress() }
             throw error
         }

@@ -40,7 +40,7 @@ package struct NFSSession: ~Copyable {
         readLimit = mounted.readLimit
         writeLimit = mounted.writeLimit
         connection = consume mounted.connection
-        // FSINFO.
+        // The opening has sent one request, FSINFO.
         requestCount = 1
     }
 

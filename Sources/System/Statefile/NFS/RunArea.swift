@@ -24,7 +24,7 @@ struct RunArea: RunFileContent {
         return isNewer
     }
 
-    /// What puts the records that `known` lacks into a file, in order.
+    /// The writes, in order, that put the records which `known` lacks into a file.
     ///
     /// A head follows its segments. Only the newest record needs them: it is the one that readers use, and
     /// the pages of older ones may have been used again.

@@ -26,6 +26,6 @@ struct RunNumberFile: Sendable {
         return pairs["run"].flatMap { UInt64($0) } ?? 0
     }
 
-    /// Writes and syncs the number; a run whose disk refuses that is like one that has lost the file.
+    /// Writes and syncs the number; a failure is ignored, and has the same effect as a lost file.
     func keep(_ run: UInt64) { try? file.write([("run", "\(run)")]) }
 }

@@ -103,7 +103,8 @@ final class RADOSClient {
         pending = nil
         guard answer.errorKind != 0 else { return answer.value }
         let kind = CephError.Kind(rawValue: answer.errorKind) ?? .failed
-        // A client keeps its first capabilities, its pool and its entry in the blocklist.
+        // Replace the client after these errors: it would keep its first capabilities, its pool and its entry
+        // in the blocklist.
         isSpent =
             verb == .open || verb == .create || kind == .blocklisted
             || kind == .forbidden && verb != .takeOver

@@ -13,7 +13,7 @@ package struct RADOSDevice: FlatStatefileDevice, ~Copyable {
     private enum TakeOver { case notWanted, wanted, registered, done }
 
     private let address: RADOSAddress
-    /// The purpose and the host whose blocks it writes; nil for a tool.
+    /// The purpose and the host whose blocks this device writes; nil for a tool.
     private let writer: String?
     private let isForRecords: Bool
     private let figures: PathFigures
@@ -197,7 +197,8 @@ package struct RADOSDevice: FlatStatefileDevice, ~Copyable {
                 done = part.upperBound
             }
         } catch {
-            // Even an error may answer the repetition of a write that has landed.
+            // Count the write as abandoned even after an error, which may answer a repeat of a write that
+            // landed.
             if isIssued { givenUpCount &+= 1 }
             throw fail(error)
         }
