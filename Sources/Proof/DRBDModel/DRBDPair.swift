@@ -62,13 +62,13 @@ package struct DRBDPair: Hashable, Sendable {
         (self[own], sides[own].isPermitted) = (MirrorDevice(), false)
     }
 
-    /// No handler hears of this.
+    /// Detaches the disk of one side; DRBD calls no fence handler for this.
     package mutating func dropDisk(_ own: Int) {
         guard self[own].disk != .diskless else { return }
         let knowsPeerIsOld = self[own].isAhead && self[own].peerDisk != .diskless
         sides[own].stored = self[own].disk == .upToDate && !knowsPeerIsOld ? .consistent : self[own].disk
         self[own].disk = .diskless
-        // The manager takes it down before a peer connects.
+        // The manager takes the link down before a peer connects.
         if self[own].link == .connecting { self[own].link = .off }
         if self[own].link == .off { self[own].peerDisk = .unknown }
         exchangeStates()
@@ -79,7 +79,7 @@ package struct DRBDPair: Hashable, Sendable {
         sides[own] = Side(device: self[own], isPermitted: sides[own].isPermitted, hasAllWrites: false)
     }
 
-    /// `drbdsetup disconnect` on the secondary of a primary; no handler hears of this either.
+    /// `drbdsetup disconnect` on the secondary of a primary; DRBD calls no fence handler for this.
     package mutating func leave(_ own: Int) {
         guard isLinked, self[own].isInSync, self[own].isPeerPrimary, !self[own].isPrimary else { return }
         (self[own].disk, sides[1 - own].isNewer) = (.outdated, true)

@@ -1,4 +1,5 @@
-/// The searches of the core: D at its exact bound, D one tick below, and each deliberate mistake.
+/// The searches of the core: the certainly-dead time D at its exact bound, D one tick below, and each
+/// deliberate mistake.
 package enum CoreCases {
     /// The searches that finish in seconds.
     package static var quick: [ExplorerCase] {

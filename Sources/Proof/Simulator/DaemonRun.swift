@@ -51,7 +51,7 @@ final class DaemonRun {
     /// What the monitor said last, and what the engine was told.
     var gateHolds: Bool?
     var shownGate: Bool?
-    /// The end of the fence loop's word while that is no lease ([GATE-6]).
+    /// The instant in the fence loop's lease word while it only keeps the gate open ([GATE-6]).
     var openUntil: MonotonicInstant?
     /// An operator or a change of the configuration has asked for a restart.
     var isRestartPlanned = false
@@ -144,7 +144,7 @@ final class DaemonRun {
 struct ThreadStanding: BitwiseCopyable, Sendable {
     /// When the thread's next turn is due, in simulated nanoseconds; that event is in the queue.
     var dueAt: Int64?
-    /// A turn came due while it was frozen.
+    /// A turn came due while the thread was frozen.
     var isDue = false
     /// Until when the thread is frozen, in simulated nanoseconds.
     var frozenUntil: Int64 = 0
@@ -171,11 +171,11 @@ struct StorageStanding: BitwiseCopyable, Sendable {
     var needsSession = false
     /// A request of the new session gets no answer in time.
     var missesDeadline = false
-    /// A round was requested while it was frozen.
+    /// A round was requested while the thread was frozen.
     var isDue = false
     /// Whether the I/O succeeded, if it completed while the thread was frozen.
     var waitingAnswer: Bool?
-    /// The deadline came while it was frozen.
+    /// The deadline came while the thread was frozen.
     var hasWaitingDeadline = false
     /// Until when the thread is frozen, in simulated nanoseconds.
     var frozenUntil: Int64 = 0

@@ -22,7 +22,7 @@ enum SimulatedEventKind: UInt8, BitwiseCopyable, Sendable {
     case daemonStarts
     /// A freeze ends.
     case thaws
-    /// A write to the host's own file is done.
+    /// A write to the host's incarnation file is done.
     case persistDone
     /// The persister reports a failed write.
     case persistFailed

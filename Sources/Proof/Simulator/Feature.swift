@@ -62,7 +62,7 @@ extension World {
             hosts.contains { $0.hypervisor?.running.contains { $0.guest.state == .leaving } == true }
         case .disabled: hosts.contains { $0.phase == .disabled }
         case .fenceAgent: !fencing.switchedOff.isEmpty && isAtWork(.failover)
-        // Each take-over is marked.
+        // These features are counted by `mark` when they occur.
         case .lockRelease, .byHand, .mirror, .unseen: false
         case .array: hosts.allSatisfy { $0.path != .healthy }
         case .portal: hosts.contains { $0.isUp && $0.portals.dead != 0 }

@@ -49,7 +49,7 @@ package enum Happening: BitwiseCopyable, Sendable {
     case peerSlotStale(HostIndex)
     /// A peer's slot changes again.
     case peerSlotFresh(HostIndex)
-    /// No good round for Ts.
+    /// No good round for the storage timeout Ts.
     case storageLost
     /// Good rounds again.
     case storageBack
@@ -85,9 +85,9 @@ package enum Happening: BitwiseCopyable, Sendable {
     case persisted(PersistedIncarnation, succeeded: Bool)
     /// Another life with this number writes the host's row.
     case otherLife(IncarnationNumber)
-    /// A clone of it gets power.
+    /// A clone of the host gets power.
     case cloned(reachesOnlyStorage: Bool)
-    /// A clone of it is switched off.
+    /// A clone of the host is switched off.
     case cloneRemoved
     /// The end of the former life does not count towards a hold-out, because the whole pool went down.
     case formerEndForgiven

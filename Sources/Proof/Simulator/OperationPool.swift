@@ -28,7 +28,7 @@ struct StorageOperation: BitwiseCopyable, Sendable {
     var isDelayed = false
     /// The operation tears: a part of it reaches the medium, the rest later or never.
     var tears = false
-    /// The array has forgotten it during a restore, or its client is blocklisted.
+    /// The array has forgotten the operation during a restore, or its client is blocklisted.
     var isDropped = false
     var isInUse = true
 

@@ -151,7 +151,9 @@ extension World {
         host.dangerous != nil || host.guests != 0 || host.hypervisor?.hung.places.isEmpty == false
     }
 
-    /// Without a lease no VM starts, so a host that has none is no danger until its next lease ([GATE-6]).
+    /// Notes that the gate stays open without a lease ([GATE-6]).
+    ///
+    /// No VM starts without a lease, so a host without VMs is no danger until its next lease.
     func noteOpenGate(_ host: SimulatedHost, until end: MonotonicInstant) {
         host.run?.openUntil = end
         if guestsSeen(on: host).isEmpty { host.dangerous = nil }

@@ -34,7 +34,7 @@ struct SimulatedWatchdog: BitwiseCopyable, Sendable {
     var deadline: Int64 = 0
     /// When the watchdog really resets: the deadline and the driver's delay.
     var firesAt: Int64 = 0
-    /// An event for it is in the queue.
+    /// An event for the watchdog is in the queue.
     var isScheduled = false
     /// Generation of that event.
     var epoch: UInt32 = 0
@@ -58,7 +58,7 @@ final class SimulatedHost {
     /// The daemon that runs here, frozen or not.
     var run: DaemonRun?
     var watchdog = SimulatedWatchdog()
-    /// Nil if this boot cannot have one.
+    /// The host's gate; nil if this boot cannot have one.
     var gate: SimulatedGate?
     /// What becomes of the host's I/O: the state of its cable, or a stall if the host reaches no portal.
     var path = PathState.healthy
@@ -76,7 +76,7 @@ final class SimulatedHost {
     var file: PersistedIncarnation?
     /// The file was written on this machine, not copied to it.
     var isFileOwn = true
-    /// In a world without managers, it is known to run no VM of the pool ([LEAVE-5]).
+    /// In a world without managers, the host is known to run no VM of the pool ([LEAVE-5]).
     var isEmptied = false
     var isFileSpoilt = false
     var persistFails = false
@@ -124,7 +124,7 @@ final class SimulatedHost {
     var managerRun: UInt32 = 0
     /// What the host's daemon has woken its manager for.
     var wakeUp: Set<Int>?
-    /// By the instant at which they land; a path that answers with errors leaves thousands.
+    /// Late writes to the record area, by landing time; a path that answers with errors leaves thousands.
     var lateRecordWrites: [Int64: [RecordWrite]] = [:]
     /// The end of a suspend or pause, in nanoseconds of the world.
     var asleepUntil: Int64 = 0
@@ -135,7 +135,7 @@ final class SimulatedHost {
     var selfFencesInRow: UInt8 = 0
     var triggers: [Interruption] = []
 
-    // What the oracles know of it.
+    // What the oracles know of the host.
     var number = IncarnationNumber.none
     /// The number under which this boot has held a lease and may still run guests.
     var dangerous: IncarnationNumber?

@@ -5,7 +5,7 @@ extension World {
     /// 400 days, in nanoseconds.
     static let longUptime: Int64 = 400 * 24 * 3600 * 1_000_000_000
 
-    /// Writes the statefile and own files as if every host had had many lives and then left cleanly.
+    /// Writes the statefile and incarnation files as if every host had had many lives and then left cleanly.
     func ageCounters() {
         let epoch = Epoch(UInt64(2 + random.below(400)))
         var view = View.zero

@@ -5,8 +5,8 @@ package import PoolModel
 extension World {
     /// Starts a machine under the name of `host`, which may still be running.
     ///
-    /// With a cloned disk, it has the host's own file. Without a network, it reaches only the statefile. With
-    /// a network, it shares the host's address, and each datagram reaches one of the two.
+    /// With a cloned disk, it has the host's incarnation file. Without a network, it reaches only the
+    /// statefile. With a network, it shares the host's address, and each datagram reaches one of the two.
     package func startClone(of host: Int, withFile: Bool = true, reachesOnlyStorage: Bool = false) {
         guard hosts.count + clones.count < Int(UInt8.max) else { return }
         let original = hosts[host]

@@ -12,7 +12,7 @@ extension World {
         }
         if !shared.isDeviceOpen { checkOpening(host) }
         host.watchdog.timeout = host.watchdogReadBack ?? timeout
-        // The event of a longer timeout would come too late.
+        // Drop the queued expiry, which would come too late if the former timeout was longer.
         (host.watchdog.epoch, host.watchdog.isScheduled) = (host.watchdog.epoch &+ 1, false)
         host.watchdog.isArmed = true
         shared.isDeviceOpen = true

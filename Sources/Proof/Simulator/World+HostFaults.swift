@@ -43,13 +43,13 @@ extension World {
 
     // MARK: Own file
 
-    /// The next write of this host's own file fails.
+    /// The next write of this host's incarnation file fails.
     package func failNextPersist(_ host: Int) {
         hosts[host].persistFails = true
         note(.fault(.persistFails, nil), on: hosts[host])
     }
 
-    /// Sets whether every write of this host's own file fails, as on a full disk.
+    /// Sets whether every write of this host's incarnation file fails, as on a full disk.
     package func failPersists(_ host: Int, _ fail: Bool = true) {
         hosts[host].persistsFail = fail
         note(.fault(.persistFails, nil), on: hosts[host])
@@ -61,7 +61,7 @@ extension World {
         note(.fault(.ownFileSpoilt, nil), on: hosts[host])
     }
 
-    /// The state directory of this host is gone: its own file is missing, until it is written again.
+    /// The state directory of this host is gone: its incarnation file is missing, until it is written again.
     package func loseOwnFile(_ host: Int) {
         hosts[host].file = nil
         note(.fault(.ownFileLost, nil), on: hosts[host])
@@ -82,7 +82,7 @@ extension World {
         hosts[host].isEmptied = !running
         guard hosts[host].isUp else { return }
         if running { hosts[host].guests |= 1 << 63 } else { killGuests(hosts[host]) }
-        // A host with an armed watchdog has a lease, and may run others at any time.
+        // A host with an armed watchdog has a lease, and may run other guests at any time.
         if !running, !hosts[host].watchdog.isArmed { hosts[host].dangerous = nil }
         reportGuests(hosts[host])
         settle(hosts[host])

@@ -59,7 +59,8 @@ extension World {
         if view.epoch < host.view.epoch { broken("SAFE-3", "\(host.index) went back to view \(epoch)") }
         for row in 0..<settings.hostCount {
             let entry = view.entries[HostIndex(row)]
-            // An admitted number implies that all lower ones are dead. An absent row includes its own.
+            // An admitted number implies that all lower ones are dead. In an absent row, so is the number
+            // itself.
             let dead =
                 entry.standing == .absent
                 ? entry.number : IncarnationNumber(max(entry.number.rawValue, 1) - 1)

@@ -92,7 +92,8 @@ extension World {
         guard host.tombstone != number else { return }
         host.tombstone = number
         var guests = host.guests
-        // A start by hand can also overtake it there. `checkCopies` judges those guests ([LEAVE-2]).
+        // A start by hand can also overtake the tombstone in such a pool. `checkCopies` judges those guests
+        // ([LEAVE-2]).
         for domain in host.hypervisor?.running ?? []
         where domain.guest.orderID == nil && host.view.state == .disabled {
             guests &= ~(1 << UInt64(domain.vm))

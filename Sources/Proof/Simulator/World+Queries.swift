@@ -71,7 +71,7 @@ extension World {
     /// The number that the host works under.
     package func number(of host: Int) -> IncarnationNumber { hosts[host].number }
 
-    /// What the host's own file says.
+    /// What the host's incarnation file says.
     package func file(of host: Int) -> PersistedIncarnation? { hosts[host].file }
 
     /// The slot of the host on the disk.

@@ -23,13 +23,13 @@ package struct StorageManners: Sendable {
     package var latestRepeat = TimeSpan.seconds(3)
     /// The unit of every write: 512 or 4096 bytes.
     package var blockBytes = 512
-    /// Over how many portals a host reaches it: 1 to 4.
+    /// Over how many portals a host reaches the storage: 1 to 4.
     package var portals = 1
     /// The storage is RADOS: a run blocklists its predecessors instead of waiting for their writes.
     package var blocklists = false
-    /// The kernel reaches it, as with a LUN or a mount, so a closed gate cuts it.
+    /// The kernel reaches the storage, as with a LUN or a mount, so a closed gate cuts it.
     package var isBehindKernel = false
-    /// How long the monitors may take for that.
+    /// How long the monitors may take to blocklist a client.
     package var latestBlocklisting = TimeSpan.seconds(10)
     /// False breaks the rule: the run does not wait for the map, and the OSD learns of the entry too late.
     package var awaitsMap = true
@@ -111,7 +111,7 @@ package struct WorldSettings: Sendable {
     package var hostCount: Int
     /// The times of the protocol.
     package var timing: Timing
-    /// Tm of every host; 0 turns [LEASE-Q] off.
+    /// The majority lease Tm of every host; 0 turns [LEASE-Q] off.
     package var majorityLease = Timing.standardMajorityLease
     /// How many of the hosts `holdfast pool create` makes a pool of; nil gives a fixed host table.
     package var founders: Int?
@@ -137,7 +137,8 @@ package struct WorldSettings: Sendable {
             + (hosts.gated.isEmpty ? .zero : Timing.standardReturnWait)
     }
 
-    /// What planned restarts add to that: one that has failed, and the turns of the others ([RESTART-2]).
+    /// What planned restarts add to `convergenceBound`: one failed restart, and the turns of the others
+    /// ([RESTART-2]).
     package var restartBound: TimeSpan {
         Timing.standardRestartAllowance * 2 + (hosts.plannedRestartTime?.upperBound ?? .zero) * hostCount
     }

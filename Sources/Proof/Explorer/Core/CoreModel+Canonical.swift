@@ -30,7 +30,7 @@ extension CoreModel {
         if state.voucherLate.showsRemoval == 0 { state.voucherLate = .nothing }
     }
 
-    /// Drops the terms of E that precede the first sight of the victim's slot.
+    /// Drops the terms of the evidence time E that precede the first sight of the victim's slot.
     ///
     /// Such terms never matter, because that instant only moves forward.
     private func forgetTerms(_ state: inout CoreState) {
@@ -42,7 +42,7 @@ extension CoreModel {
         // certifier act sooner, so it hides no violation.
         if plan.isReduced, state.promise >= state.seenAge, state.pendingGrant == 0 { state.promise = oldest }
         if state.gapEnd >= state.seenAge { state.gapEnd = oldest }
-        // The voucher's term is at most G after the first sight of its slot.
+        // The voucher's term is at most the grace period G after the first sight of its slot.
         if state.voucherSeenAge >= state.seenAge + UInt8(plan.grace) { state.voucherSeenAge = oldest }
     }
 
@@ -60,7 +60,7 @@ extension CoreModel {
             (state.good, state.isVouchOnDisk, state.inQuarantine) = (0, 0, 0)
         }
         if state.departure > 0 {
-            // The term of E is final, so later writes of the voucher do not matter.
+            // The term of the evidence time E is final, so later writes of the voucher do not matter.
             (state.voucherRound, state.voucherRoundHasLanded) = (0, 0)
             (state.voucherWrite, state.voucherLate) = (.nothing, .nothing)
             state.voucherDisk = VoucherContent(rank: 0, showsRemoval: 1)

@@ -80,7 +80,8 @@ extension CoreModel {
         add(.readCompletes, after)
     }
 
-    /// M, for a certifier that hears of the voucher's adoption at once, because that certifies earliest.
+    /// The majority's end M, for a certifier that hears of the voucher's adoption at once, because that
+    /// certifies earliest.
     private mutating func majorityEnd(_ memory: CertifierMemory, _ state: CoreState) -> MonotonicInstant {
         guard plan.majorityLease > 0 else { return .distantFuture }
         let isHeard = state.voucherAdopted == 1

@@ -23,7 +23,7 @@ extension CoreModel {
 
     private mutating func moveGrant(_ state: CoreState) {
         if state.pendingGrant > 0 {
-            // H12: the grant combines a new sequence with the time of an old check.
+            // Protocol hole H12: the grant combines a new sequence with the time of an old check.
             guard state.heard < UInt8(plan.grace), state.hasGranted == 0 else { return }
             var after = state
             promise(&after)

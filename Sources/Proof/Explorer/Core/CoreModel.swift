@@ -129,7 +129,7 @@ struct CoreModel {
     /// Drops everything that is too old to matter.
     private func expire(_ state: inout CoreState) {
         let grace = UInt8(plan.grace)
-        // Neither a write nor an echoed heartbeat gives a lease once it is older than G.
+        // Neither a write nor an echoed heartbeat gives a lease once it is older than the grace period G.
         if state.round > grace { giveUpRound(&state) }
         if state.voucherRound > UInt8(plan.storageTimeout) { giveUpVoucherRound(&state) }
         if state.grant > grace {
@@ -138,7 +138,7 @@ struct CoreModel {
         if state.allLost > grace { state.allLost = 0 }
         // The certifier's read fails sooner or later; another one follows.
         if state.read > UInt8(plan.longestRead) { dropRead(&state) }
-        // A program that stops for W is reset by its own watchdog.
+        // A program that stops for the watchdog timeout W is reset by its own watchdog.
         if state.pendingGrant > UInt8(plan.watchdog) { state.pendingGrant = 0 }
     }
 

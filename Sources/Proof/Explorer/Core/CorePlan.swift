@@ -20,13 +20,14 @@ package struct CoreSlips: OptionSet, Hashable, Sendable {
     package static let grantDatedWhenSent = CoreSlips(rawValue: 1 << 1)
     /// A certificate counts a read by its completion, not by its issue ([DEAD-1]).
     package static let readIssuedEarlier = CoreSlips(rawValue: 1 << 2)
-    /// E is only the certifier's own sight of the victim's slot, as in the first draft of the protocol.
+    /// The evidence time E is only the certifier's own sight of the victim's slot, as in the first draft of
+    /// the protocol.
     package static let literalEvidence = CoreSlips(rawValue: 1 << 3)
     /// A voucher grants although its own storage is lost ([LEASE-M]).
     package static let grantWithoutStorage = CoreSlips(rawValue: 1 << 4)
-    /// H2: the voucher's term counts only while its slot shows the vouch ([DEAD-1] (c)).
+    /// Protocol hole H2: the voucher's term counts only while its slot shows the vouch ([DEAD-1] (c)).
     package static let voucherTermDropped = CoreSlips(rawValue: 1 << 5)
-    /// H12: the voucher checks first and fills the newest evidence in afterwards ([TIME-4]).
+    /// Protocol hole H12: the voucher checks first and fills the newest evidence in afterwards ([TIME-4]).
     package static let checkBeforeEvidence = CoreSlips(rawValue: 1 << 6)
     /// A restarted voucher does not count its start as a promise ([DEAD-1] (c)).
     package static let startIsNoPromise = CoreSlips(rawValue: 1 << 7)
@@ -36,7 +37,7 @@ package struct CoreSlips: OptionSet, Hashable, Sendable {
     package static let quarantineSkipped = CoreSlips(rawValue: 1 << 9)
     /// A voucher grants without having its vouch on disk ([LEASE-M]).
     package static let vouchNotOnDisk = CoreSlips(rawValue: 1 << 10)
-    /// The certifier waits one tick less than Tm for a silent majority ([DEAD-1] (d)).
+    /// The certifier waits one tick less than the majority lease Tm for a silent majority ([DEAD-1] (d)).
     package static let majorityWaitShort = CoreSlips(rawValue: 1 << 11)
     /// A voucher that is heard in the new view counts as having stopped long ago ([DEAD-1] (d)).
     package static let stopUndated = CoreSlips(rawValue: 1 << 12)
@@ -52,7 +53,7 @@ package struct CorePlan: Hashable, Sendable {
     package var bound: Int
     /// Tm: how long the victim may outlive its other leases on the voucher's all-lost echoes ([LEASE-Q]).
     package var majorityLease = 0
-    /// Ts of the voucher; G is the most that the rules allow.
+    /// The voucher's storage timeout Ts; the rules allow at most the grace period G.
     package var storageTimeout: Int
     /// The timeout of the certifier's reads, in ticks.
     package var longestRead = 2
@@ -66,13 +67,16 @@ package struct CorePlan: Hashable, Sendable {
     package var lateWrites = true
     /// Whether writes may land twice.
     package var repeats = WriteRepeats.never
-    /// The setting `pathMayRepeatWrites`: E is not before the certifier learnt of the removal.
+    /// The setting `pathMayRepeatWrites`: the evidence time E is not before the certifier learnt of the
+    /// removal.
     package var pathMayRepeatWrites = false
     /// The victim's rounds stop counting once the removal is published ([LEASE-S]).
     ///
     /// If false, the victim ignores views.
     package var victimReadsViews = false
-    /// E counts the end of the certifier's last gap over Ts; D has to cover Ts then.
+    /// The evidence time E counts the end of the certifier's last gap longer than the storage timeout Ts.
+    ///
+    /// The wait D then has to cover Ts.
     package var countsGaps = false
     /// The victim may stop between the check of its lease and the feed.
     package var stopsBeforeFeed = true
@@ -91,7 +95,7 @@ package struct CorePlan: Hashable, Sendable {
         storageTimeout = grace
     }
 
-    /// The smallest safe D, in whole ticks.
+    /// The smallest safe certainly-dead time D, in whole ticks.
     ///
     /// The last successful check is at G - 1. The stall after it lasts at most W - 1, and the feed lasts W.
     /// The victim is therefore dead at G + 2W - 2, or at G + W - 1 without the stall. Add Ts if gaps count.
@@ -99,7 +103,7 @@ package struct CorePlan: Hashable, Sendable {
         stopsBeforeFeed ? grace + 2 * watchdog - 2 : grace + watchdog - 1
     }
 
-    /// This plan with another D.
+    /// This plan with another certainly-dead time D.
     package func with(bound: Int) -> CorePlan {
         var plan = self
         plan.bound = bound

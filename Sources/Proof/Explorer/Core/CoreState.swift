@@ -24,9 +24,9 @@ struct CoreState: BitwiseCopyable {
     // The victim
     /// Ticks until the lease ends; 0: it is over permanently.
     var lease: UInt8 = 0
-    /// Ticks until Tm after the end of its other leases.
+    /// Ticks until the majority lease Tm ends, which counts from the end of the victim's other leases.
     var limit: UInt8 = 0
-    /// Ticks until the watchdog resets it; at least 1, because a branch ends when the victim dies.
+    /// Ticks until the watchdog resets the victim; at least 1, because a branch ends when the victim dies.
     var dog: UInt8 = 0
     /// 0, or 1 + the age of a check that passed and whose feed is still to come.
     var check: UInt8 = 0
@@ -64,7 +64,7 @@ struct CoreState: BitwiseCopyable {
     var voucherRound: UInt8 = 0
     /// The write of the voucher's round in flight is on the disk.
     var voucherRoundHasLanded: UInt8 = 0
-    /// H12 only: 0, or 1 + the age of a check whose grant is still to be filled in.
+    /// Only for protocol hole H12: 0, or 1 + the age of a check whose grant is still to be filled in.
     var pendingGrant: UInt8 = 0
 
     // The voucher's slot
@@ -84,17 +84,17 @@ struct CoreState: BitwiseCopyable {
     var allLost: UInt8 = 0
 
     // The certifier
-    /// Ticks since it first saw the current content of the victim's slot.
+    /// Ticks since the certifier first saw the current content of the victim's slot.
     var seenAge: UInt8 = 0
     /// Ticks since the certifier first saw the current content of the voucher's slot.
     var voucherSeenAge: UInt8 = 0
-    /// 0, or 1 + the age of the voucher's term of E.
+    /// 0, or 1 + the age of the voucher's term of the evidence time E.
     var departure: UInt8 = 0
-    /// 0, or 1 + the age of M.
+    /// 0, or 1 + the age of the majority's end M.
     var majorityEnd: UInt8 = 0
     /// Age of the certifier's own newest promise.
     var ownPromise: UInt8 = 0
-    /// 0, or 1 + how long ago it adopted the removal.
+    /// 0, or 1 + how long ago the certifier adopted the removal.
     var removal: UInt8 = 0
     /// 0, or 1 + the age of the read in flight.
     var read: UInt8 = 0

@@ -17,7 +17,7 @@ struct StateStore {
 
     var count: Int { keys.count }
 
-    /// How many bytes it holds.
+    /// How many bytes the store holds.
     var bytes: Int { keys.capacity * 24 + parents.capacity * 4 + table.capacity * 8 }
 
     /// Adds a state; returns false if it was already known.

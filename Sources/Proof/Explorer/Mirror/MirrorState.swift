@@ -35,7 +35,7 @@ struct MirrorState: Hashable {
         /// What the host's area says, and what it has last read in the other.
         var area = MirrorClaim.shared
         var peerClaim = MirrorClaim.shared
-        /// The manager has decided on it, and the handler may not see that yet.
+        /// The manager has permitted the fence handler to succeed; the handler may not see that yet.
         var isPermitted = false
         var use = MirrorRule.Use.nothing
         var isFresh = true
@@ -69,7 +69,7 @@ struct MirrorState: Hashable {
         )
     }
 
-    /// The two hosts are alike, so the search takes a state and its reflection for one.
+    /// Hashes a state and its mirror image alike, because the two hosts are interchangeable.
     func hash(into hasher: inout Hasher) {
         let (one, other) = (key(0), key(1))
         hasher.combine(min(one, other))
@@ -162,7 +162,7 @@ struct MirrorState: Hashable {
         return true
     }
 
-    /// `Ownership` and fencing let the VM run on one host at most.
+    /// Takes a step of the VM, assuming that `Ownership` and fencing let it run on one host at most.
     private mutating func run(_ step: Step, _ own: Int, _ mutation: Mutation) -> Bool {
         let former = hosts[own].use
         switch (step, former, hosts[1 - own].use) {

@@ -17,7 +17,7 @@ extension OwnershipState {
     /// Returns false if the step is not possible now.
     mutating func take(_ step: OwnershipStep, on host: Int, _ mutation: Mutation) -> Bool {
         guard hosts[host].isOn != (step == .powerOn) else { return false }
-        // Two hosts that nothing tells apart have the same futures.
+        // Skip host 2 while it is identical to host 1, because both have the same futures.
         if host == 2, record.newestNumber == 0, record.orderToken == Record().orderToken,
             hosts[1] == hosts[2], hosts[2] == Machine()
         {
@@ -69,7 +69,7 @@ extension OwnershipState {
             observe(host, mutation)
             guard hosts[host].claim == nil else { return false }
             hosts[host].claim = step == .start ? .start : step == .clone ? .rival : .arrival
-            // Nobody sees a claim before it is written, so that happens at once unless it is admitted first.
+            // Write the claim at once, unless it is admitted first, because nobody sees an unwritten claim.
             var hasty = self
             if hasty.decide(host, mutation) { self = hasty } else { write(host, mutation) }
         case .migrateOut where machine.guest != nil && !machine.isMisdescribed:
@@ -168,7 +168,8 @@ extension OwnershipState {
         let (carried, disk) = (hosts[source].stored, newest.disk)
         (hosts[host].stored, hosts[host].hasReceivedCopy) = (carried, true)
         if step == .beginAndUndefineSource { hosts[source].stored = nil }
-        // A stored definition with an old disk is for [OWN-5], and an overwritten edit the operator's act.
+        // Leave out a stored definition with an old disk, which [OWN-5] covers, and an overwritten edit,
+        // which is the operator's own act.
         return carried?.disk == disk && (isEditKept || hosts.contains { $0.stored?.edit == newest.edit })
     }
 
@@ -213,7 +214,7 @@ extension OwnershipState {
         if !keepsCopy { hosts[host].stored = definition }
     }
 
-    /// The VM needs the place of a copy.
+    /// Sets aside the host's copy of the definition, because the VM needs its place.
     private mutating func saveCopy(_ host: Int) {
         if hosts[host].stored.take()?.edit == newest.edit { isEditKept = true }
     }

@@ -29,7 +29,7 @@ struct OwnershipState: Hashable {
         /// The host's guest writes another disk than `definition` has.
         var hasOutdatedDisk = false
         var hasCarriedOut = false
-        /// The first arrival elsewhere that is newer than this report; it stands for the beats.
+        /// The first arrival elsewhere that is newer than this report; it stands for the managers' beats.
         var outdatedBy: UInt8?
     }
 

@@ -51,7 +51,7 @@ enum Deviation: Hashable, Sendable {
     case resetFails(HostIndex)
     /// The watchdog cannot be opened.
     case watchdogFails(HostIndex)
-    /// The host's own file cannot be written.
+    /// The host's incarnation file cannot be written.
     case fileFails(HostIndex)
     /// The host puts a decided configuration in force a step later.
     case configurationLate(HostIndex)

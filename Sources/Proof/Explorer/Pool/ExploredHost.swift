@@ -1,7 +1,8 @@
 import LivesetEngine
 import PoolModel
 
-/// A host's state apart from its engine: hardware, own file, storage loop, fence loop and oracle data.
+/// A host's state apart from its engine: hardware, incarnation file, storage loop, fence loop and oracle
+/// data.
 struct ExploredHost: Sendable {
     let row: HostIndex
 
@@ -14,7 +15,7 @@ struct ExploredHost: Sendable {
     var cableIsOut = false
     /// The host can neither stop its VMs nor reset itself.
     var resetFails = false
-    /// When the watchdog resets it; nil while that is not armed.
+    /// When the watchdog resets the host; nil while the watchdog is not armed.
     var resetsAt: MonotonicInstant?
     /// The timeout that the watchdog was last given.
     var watchdog = PoolTimes.timing.watchdog

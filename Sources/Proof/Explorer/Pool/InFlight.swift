@@ -31,7 +31,7 @@ struct RoundUnderWay: Sendable {
         let succeeded: Bool
         let slots: [SlotReading]
         let ballots: [BallotReading]
-        /// When the engine gets it.
+        /// When the engine gets the result.
         let endsAt: MonotonicInstant
     }
     let order: RoundOrder

@@ -24,7 +24,8 @@ extension Pool {
         state.hosts[row].adopted = view.epoch
         for other in state.hosts.indices where other != row {
             let entry = view.entries[HostIndex(other)]
-            // An admitted number implies that all lower ones are dead. An absent row includes its own.
+            // An admitted number implies that all lower ones are dead. In an absent row, so is the number
+            // itself.
             let isAbsent = entry.standing == .absent
             let dead = isAbsent ? entry.number : IncarnationNumber(max(entry.number.rawValue, 1) - 1)
             checkDead(HostIndex(other), upTo: dead, says: HostIndex(row))
@@ -85,7 +86,8 @@ extension Pool {
 
     // MARK: SAFE-4
 
-    /// Checks that a lease has an armed watchdog, is at most G long, and is not for a dead incarnation.
+    /// Checks that a lease has an armed watchdog, lasts at most the grace period G, and is not for a dead
+    /// incarnation.
     func checkRenewal(_ row: Int, until end: MonotonicInstant) {
         let host = state.hosts[row]
         if host.resetsAt == nil {
@@ -100,7 +102,7 @@ extension Pool {
         }
     }
 
-    /// [TIME-1]: the last feed reaches 2W beyond the lease at most.
+    /// [TIME-1]: the last feed reaches two watchdog timeouts beyond the lease at most.
     func checkFeed(_ row: Int) {
         let reach = now + state.hosts[row].watchdog - state.hosts[row].lease
         if reach > state.hosts[row].watchdog * 2 {

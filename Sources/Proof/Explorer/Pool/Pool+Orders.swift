@@ -42,7 +42,9 @@ extension Pool {
         return true
     }
 
-    /// Without a lease no VM starts, so a host that has none is no danger until its next lease.
+    /// Keeps the gate open without a lease.
+    ///
+    /// No VM starts without a lease, so a host without VMs is no danger until its next lease.
     private func keepGateOpen(_ row: Int, until end: MonotonicInstant) {
         guard state.hosts[row].firesAt == nil else { return }
         state.hosts[row].lease = end

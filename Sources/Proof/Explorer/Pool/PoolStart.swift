@@ -53,7 +53,8 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
         Int(pool.horizon.nanoseconds / PoolTimes.step.nanoseconds) + 3
     }
 
-    /// Whether a pool of this size can reach the state; one host of two lives on vouches only for L.
+    /// Whether a pool of this size can reach the state; one host of two lives on vouches only for the
+    /// path-loss limit L.
     package func exists(hosts: Int) -> Bool {
         ![.vouched, .stalled, .isolatedStalled, .divided, .growing, .shrinking].contains(self) || hosts > 2
     }

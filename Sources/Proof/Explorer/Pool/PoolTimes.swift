@@ -24,18 +24,21 @@ enum PoolTimes {
     /// The timeout for *enabling*, kept short so that `horizon` is short.
     static let enableTimeout = TimeSpan.seconds(30)
 
-    /// L, a little more than the time in which a partition settles.
+    /// The path-loss limit L, a little more than the time in which a partition settles.
     static let channelLimit = TimeSpan.seconds(20)
 
     /// The time A for a planned restart.
     ///
-    /// The long W exceeds D, so that a certificate that does not wait for it comes too early.
+    /// The long watchdog timeout exceeds the certainly-dead time D, so that a certificate that does not wait
+    /// for it comes too early.
     static let restartAllowance = TimeSpan.seconds(30)
 
     /// Long enough for a host to form a pool around the isolated ones.
     static let isolationLimit = TimeSpan.seconds(60)
 
-    /// Tm exceeds D, so that a certificate that does not wait for it comes too early.
+    /// The majority lease Tm.
+    ///
+    /// It exceeds the certainly-dead time D, so that a certificate that does not wait for it comes too early.
     static func majorityLease(hosts: Int) -> TimeSpan { hosts > 2 ? .seconds(34) : .zero }
 
     /// An upper bound for every age that a rule compares.

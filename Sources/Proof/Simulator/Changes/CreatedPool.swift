@@ -27,7 +27,7 @@ package final class CreatedPool {
     package enum Flaw: CaseIterable, Sendable {
         /// A rotation forgets the records that carry the old key.
         case keepsNoRecords
-        /// A host uses its own D as the largest.
+        /// A host uses its own certainly-dead time D as the largest.
         case ignoresLargestD
         /// A host keeps the addresses that it started with.
         case keepsOldAddresses
@@ -46,7 +46,7 @@ package final class CreatedPool {
     var formatCount = 0
     /// The note of a machine that asks to join.
     var joining: ChangeNote?
-    /// Until then the operator who created the pool keeps asking to enable it.
+    /// Whether the pool was ever active; until then its operator keeps asking to enable it.
     var hasBeenActive = false
     /// Changes have their own random numbers, so that they do not shift those of the engines.
     var random: SeededRandom

@@ -18,7 +18,7 @@ final class SimulatedChangePort: ChangePort {
     private(set) var inUse: PoolConfiguration
     private var proposals: [UInt32: PoolConfiguration] = [:]
 
-    // Of the daemon's run
+    // The state of the daemon's run
     private(set) var loop: ChangeLoop?
     /// The configuration with which the run started.
     private(set) var running: PoolConfiguration
@@ -52,7 +52,8 @@ final class SimulatedChangePort: ChangePort {
         let mutation = host.settings.mutation
         if mutation.abandonmentForgotten, !holdsNumber { memory.order = nil }
         if let order = memory.pending(for: inUse) {
-            // On one address, a host that has missed a later attempt needs no word from its peers.
+            // All attempts use one address here, so a host that has missed one need not hear of it from
+            // peers.
             if case .found(let newer) = fetched, newer.recoveryCount >= order.count {
                 (inUse, proposals) = (newer, [:])
             }

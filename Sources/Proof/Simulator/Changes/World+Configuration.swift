@@ -37,7 +37,8 @@ extension World {
         }
     }
 
-    /// [CONF-3]: no member has a D or a Tm above another member's largest one.
+    /// [CONF-3]: no member has a certainly-dead time D or a majority lease Tm above another member's largest
+    /// one.
     func checkTimes(_ pool: CreatedPool) {
         let runs = hosts.filter { $0.phase == .member }.compactMap { $0.changes?.running }
         if let longest = runs.map(\.settings.majorityLease).max(),

@@ -38,7 +38,7 @@ struct RecoveryRun {
 
 /// A model of `pool recover` that makes the new statefile at the address of the former one.
 extension World {
-    /// Does nothing in a pool with a fixed host table.
+    /// Applies the fault; does nothing in a pool with a fixed host table.
     package func strike(_ fault: StatefileFault) {
         guard let pool else { return }
         switch fault {
@@ -46,7 +46,8 @@ extension World {
             pool.isStatefileLost = fault == .lose
             for host in hosts + clones { setPath(host, host.cable) }
         case .restoreCold:
-            // Every host has seen a newer view than the snapshot's (docs/reference/assumptions.md).
+            // Restore only if every host has seen a newer view than the snapshot's
+            // (docs/reference/assumptions.md).
             guard let epoch = snapshot?.newest.map(\.newest.decided.epoch).max(),
                 hosts.allSatisfy({ $0.changes.map { $0.memory.epoch > epoch.rawValue } ?? true })
             else {
@@ -112,7 +113,7 @@ extension World {
         }
         if isDone, step == .release {
             guard run.formats else { return }
-            // A real statefile has a new generation, under which no late write counts.
+            // Wait until no write can land. On a real statefile, the new generation makes late writes void.
             let isQuiet = !operations.indices.contains { operations[$0].mayLand }
             if isQuiet, run.host.cable == .healthy { return format(run, answers, pool) }
         } else if isDone, let next = RecoveryOrder.Step(rawValue: step.rawValue + 1) {

@@ -8,7 +8,8 @@ struct HungGuestWrites {
     fileprivate(set) var places: [Int: LateWriteRisk] = [:]
     /// The guests that have ended, and that the driver still lists.
     fileprivate var held: [(vm: Int, guest: Guest, end: GuestEnd)] = []
-    /// A guest of this boot has ended without the proof, so the manager may reset the host.
+    /// A guest of this boot has ended without proof that its writes are over, so the manager may reset the
+    /// host.
     private(set) var excusesReset = false
 
     var guests: [Guest] { held.map(\.guest) }

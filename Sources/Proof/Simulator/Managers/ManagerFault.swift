@@ -34,7 +34,7 @@ package enum ManagerFault: String, CaseIterable, Sendable {
     case cancelDiskMoves = "cancel disk moves on"
     /// Racks, a promise, and random rules and sizes for the host's VMs and some others.
     case addRules = "add rules for vms of"
-    /// Takes all that back, for every host.
+    /// Undoes `addRules`, for every host.
     case removeRules = "remove rules for vms of"
     case beginMaintenance = "begin maintenance of"
     case endMaintenance = "end maintenance of"
@@ -56,7 +56,7 @@ package enum ManagerFault: String, CaseIterable, Sendable {
 }
 
 extension World {
-    /// Does nothing in a world without VMs.
+    /// Applies the fault; does nothing in a world without VMs.
     package func strike(_ fault: ManagerFault, on row: Int) {
         guard hasManagers else { return }
         let host = hosts[row]

@@ -17,7 +17,7 @@ extension SimulatedHypervisor {
     }
     func checkSource(of uuid: String, at address: String, request: String) -> SourceVerdict { .unreachable }
     func unpause(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant) {}
-    /// The migration always ends first.
+    /// Does nothing, because the migration always ends first.
     func cancelMigration(_ uuid: String, to address: String?) {}
     func askGuestAgent(_ uuid: String) -> MonotonicInstant? { nil }
 

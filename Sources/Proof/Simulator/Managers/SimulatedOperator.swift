@@ -24,7 +24,7 @@ struct OperatorIntents {
     var override: (host: SimulatedHost, name: String)?
     var requestCount = 0
     var isRegistered = false
-    /// Otherwise the operator removes every rule.
+    /// Whether the operator wants placement rules; if not, it removes every rule.
     var hasRules = false
     var promise: SeenPromise?
 }

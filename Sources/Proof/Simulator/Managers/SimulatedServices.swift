@@ -97,12 +97,14 @@ final class SimulatedServices: WorkPort, AlertPort, ServiceSharedPort {
 }
 
 extension World {
-    /// Without these features the services would decide nothing that an oracle checks.
+    /// Whether the world runs the service loop; without these features it would decide nothing that an oracle
+    /// checks.
     var hasServices: Bool {
         settings.hosts.hasFenceAgents || settings.hosts.hasNFSLocks || settings.hosts.hasRBDDisks
     }
 
-    /// The service loop has its own thread, so it also turns while the manager's loop hangs.
+    /// Runs a turn of the service loop, which has its own thread, so it also turns while the manager's loop
+    /// hangs.
     func serviceTurn(_ event: WorldEvent, on host: SimulatedHost) {
         guard event.run == host.managerRun, let services = host.manager?.services else { return }
         var next = host.asleepUntil

@@ -9,7 +9,7 @@ struct TrueAccount {
         let vm: String
         let cause: VMOutage.Cause
         let host: SimulatedHost
-        /// The host's life, manager and daemon when it began.
+        /// The host's life, manager and daemon when the outage began.
         let life: UInt32
         let runs: [UInt32]
         let began: Double
@@ -115,6 +115,8 @@ extension World {
         }
     }
 
+    /// Whether the history must have this outage.
+    ///
     /// Only a VM's host sees a stall, and keeps the stall in memory until the host reaches the statefile.
     private func mustBeKnown(_ outage: TrueAccount.Outage) -> Bool {
         guard outage.cause == .isolated || outage.cause == .diskLost else { return true }

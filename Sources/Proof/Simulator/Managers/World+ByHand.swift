@@ -18,7 +18,7 @@ package enum HandAction: String, CaseIterable, Sendable {
     case beginCopy = "begin to copy disks of vms on"
     case copyDisk = "move disks of vms on"
     case forgetSnapshot = "interrupt snapshots of vms on"
-    /// The operator stops them. Before it starts them again, it edits them or moves them, often while a
+    /// The operator stops the VMs. Before it starts them again, it edits them or moves them, often while a
     /// manager hangs.
     case replaceDisk = "give new disks to vms on"
     case clone = "start clones of vms on"
@@ -29,7 +29,7 @@ package enum HandAction: String, CaseIterable, Sendable {
 }
 
 extension World {
-    /// Does nothing in a world without VMs.
+    /// Carries out the action; does nothing in a world without VMs.
     package func work(_ action: HandAction, on row: Int) {
         guard let hypervisor = hosts[row].hypervisor, !hypervisor.isDown, !isOverriding else { return }
         requests.isAtWork = true
@@ -113,6 +113,8 @@ extension World {
         if place.host !== master, managerRandom.oneIn(2) { place.host.manager?.isStopped = true }
     }
 
+    /// Whether the VM counts as part of the pool on this host.
+    ///
     /// Holdfast promises nothing for a VM that is released, or on a host that has not learnt of it.
     func isInPool(_ name: String, on host: SimulatedHost) -> Bool {
         !truth[name].isReleased && isInstalled(host) && host.libvirt.guarded.contains(name)
@@ -161,7 +163,7 @@ extension World {
         guard !requests.isAtWork,
             known.isTouched || isOrphan || vm.holds.contains(.definitionUnknown(cause: .stateLost))
         else { return false }
-        // The operator shuts it down there.
+        // The operator shuts the VM down outside the pool.
         truth[vm.name].outside = nil
         if vm.hasLeft, vm.startOrders.first?.isRunning == true { return true }
         guard !vm.holds.isEmpty, vm.startOrders.isEmpty, runsNowhere(vm.name) else { return false }

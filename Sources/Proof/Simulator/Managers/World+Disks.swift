@@ -21,13 +21,13 @@ struct VMTruth {
     /// The VM was released, so the operator leaves it alone from then on.
     var isReleased = false
 
-    /// An operator has worked on it by hand.
+    /// An operator has worked on the VM by hand.
     var isTouched = false
-    /// The hypervisor that ran it last; nil once that boot is over.
+    /// The hypervisor that ran the VM last; nil once that boot is over.
     weak var witness: SimulatedHypervisor?
-    /// The operator is going to give it a new disk, once it is off.
+    /// The operator is going to give the VM a new disk, once it is off.
     var wantsNewDisk = false
-    /// The lives of the hosts on which the operator has done that, until it runs again.
+    /// The lives of the hosts on which the operator has replaced the disk, until the VM runs again.
     var awaited: [(host: SimulatedHost, number: IncarnationNumber)] = []
     var isDepartureReported = false
     /// The disks that a report has shown while the guest had them open.

@@ -142,7 +142,7 @@ extension World {
         if areCut { silenceNetwork(of: row) } else { healNetwork(of: row) }
     }
 
-    /// An agent that spared the machine which has the host's life would lie, so it ends the clones too.
+    /// Switches off a host and its clones; an agent that spared the machine with the host's life would lie.
     private func switchOff(_ row: Int) {
         removeClones(of: HostSet(HostIndex(row)))
         guard hosts[row].hasPower else { return }
@@ -157,7 +157,7 @@ extension World {
         }
     }
 
-    /// A switch does not help a host whose plug is pulled.
+    /// Switches a host on, unless its plug is pulled.
     private func switchOn(_ row: Int) {
         if fencing.switchedOff.removeValue(forKey: row) != nil { givePower(hosts[row]) }
     }

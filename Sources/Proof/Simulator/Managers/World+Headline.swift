@@ -18,7 +18,9 @@ struct OutageTimes {
 
 /// The oracle for `holdfast status`: no host says "Protected" during an outage that it could notice.
 extension World {
-    /// A silent manager is noticed last, and an idle one of the world reads seldom.
+    /// How long a host may take to notice an outage.
+    ///
+    /// A silent manager takes longest to notice, and an idle simulated manager reads seldom.
     private var noticeTime: Int64 { (ManagerReport.silence + .seconds(15)).nanoseconds }
 
     func checkHeadline(on host: SimulatedHost) {

@@ -80,7 +80,8 @@ extension World {
         }
     }
 
-    /// A migrated guest corrupts its disk if the VM has run anywhere since its memory was copied.
+    /// Checks that the VM has not run since a migrated guest's memory was copied, which would corrupt its
+    /// disk.
     func checkMemory(of domain: SimulatedHypervisor.Domain, on host: SimulatedHost) {
         guard domain.memoryOfRun != vmRuns[domain.vm] else { return }
         broken(

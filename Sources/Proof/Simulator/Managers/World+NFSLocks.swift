@@ -34,7 +34,7 @@ extension World {
     /// The lock of a running copy is left out, so that it hides no bug.
     func isLocked(_ order: GuestSpec) -> Bool { vmNames.firstIndex(of: order.name).map(hasStaleLock) == true }
 
-    /// The server drops them when a client of that name mounts again.
+    /// Drops a host's stale locks, as the server does when a client of that name mounts again.
     func dropStaleLocks(of row: Int) {
         fencing.staleLocks = fencing.staleLocks.filter { $0.value.row != row }
     }

@@ -23,7 +23,7 @@ extension World {
 
     /// What the libvirt driver does before it asks for a permit.
     func checkWatchers(for order: GuestSpec, on host: SimulatedHost) throws(HypervisorError) {
-        // Otherwise the monitors are away.
+        // One time in five, Ceph's monitors are away and nothing is blocklisted.
         if !order.formerClients.ended.isEmpty, !managerRandom.oneIn(5) {
             blocklist(order.formerClients.ended, by: host)
         }

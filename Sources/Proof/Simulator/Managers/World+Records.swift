@@ -25,7 +25,7 @@ extension World {
         return areas
     }
 
-    /// Nil for a write of segments.
+    /// The sequence of the head that `write` stores; nil for a write of segments.
     func sequence(of write: RecordWrite, _ host: SimulatedHost) -> UInt64? {
         let (codec, bytes) = (RecordPages.codec, write.bytes)
         let copy =
@@ -53,7 +53,7 @@ extension World {
     /// A manager that starts now must find in the bytes exactly what was stored.
     func checkArea(of host: SimulatedHost) {
         let row = host.index.row
-        // A restore may have taken away what a late head lists.
+        // Skip a restored statefile: the restore may have taken away what a late head lists.
         guard case .payload(let sequence, var stored) = disk(of: host).areas[row], !disk(of: host).wasRestored
         else { return }
         let reader = recordAreas(of: host, over: SimulatedRecordDevice(of: host, in: self))

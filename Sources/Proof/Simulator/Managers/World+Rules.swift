@@ -76,7 +76,7 @@ extension World {
         checkPromise(view, record, liveset)
     }
 
-    /// Written without the planner's own `PlacementRules`.
+    /// Checks a start order against the required rules, without using the planner's own `PlacementRules`.
     private func check(_ order: StartOrder, of vm: String, _ record: PoolRecord, _ liveset: LivesetSnapshot) {
         func rack(_ row: Int) -> String? { record.settings.hosts?[liveset.name(row)]?.rack }
         let rules = record.settings.rules?.filter(\.isRequired) ?? []

@@ -2,7 +2,7 @@
     package import PoolModel
 
     extension Mutant {
-        /// The clause that it breaks.
+        /// The clause that the mutant breaks.
         package var clause: String {
             switch self {
             case .finishedOrderRepeated, .orderOfAnotherHost, .permitSkipped, .ownReportForgotten: "ACT-1"

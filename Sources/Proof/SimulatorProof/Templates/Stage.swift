@@ -44,7 +44,7 @@ package final class Stage {
         let world = World(settings)
         for host in 0..<hosts {
             world.configure(host) {
-                // The shortest wait, G, keeps the templates short.
+                // Zero gives the shortest limit, the grace period G, which keeps the templates short.
                 $0.channelLimit = .zero
                 configure(&$0)
                 $0.mutation = mutation
@@ -54,7 +54,8 @@ package final class Stage {
         return world
     }
 
-    /// Runs a new pool until it is whole, netOK everywhere and older than D; returns nil on failure.
+    /// Runs a new pool until it is whole, netOK everywhere and older than the certainly-dead time D; returns
+    /// nil on failure.
     package func pool(
         hosts: Int,
         _ choice: TimingChoice = .fast,

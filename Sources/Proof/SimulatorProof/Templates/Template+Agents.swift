@@ -119,7 +119,7 @@ extension Template {
             world.reboot((master + 2) % 3)
             world.run(atMost: world.convergenceBound) { isAccusing($0) }
             stage.expect(isAccusing(world), "the lie is alerted", in: world)
-            // A simulated manager sleeps for up to 5 s before it reports that, and so does the master's.
+            // A simulated manager sleeps for up to 5 s before it reports the lie, and so does the master's.
             world.run(for: .seconds(12))
             world.cutStorage(of: victim)
             world.silenceNetwork(of: victim)

@@ -114,7 +114,7 @@ extension Template {
         },
     ]
 
-    /// Injects a fault that interrupts heartbeats for less than Tn.
+    /// Injects a fault that interrupts heartbeats for less than the network timeout Tn.
     ///
     /// Without heartbeats, the hosts could not detect the copies.
     private static func strike(_ host: Int, _ world: World, _ stage: Stage) {

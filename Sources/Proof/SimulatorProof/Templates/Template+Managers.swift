@@ -12,7 +12,7 @@ extension Template {
             stage in
             let made = stage.pool(hosts: 3, .fast) {
                 $0.hosts.guests = 6
-                // Only such a world runs the services, whose facts carry the missing disks.
+                // NFS locks make the world run the services, whose facts carry the missing disks.
                 $0.hosts.hasNFSLocks = true
             }
             guard let world = made else { return }

@@ -80,7 +80,7 @@ extension Template {
             world.cutStorage(of: 2)
             let disarms = world.run(atMost: .seconds(20)) { $0.phase(of: 2) == .disabled }
             stage.expect(disarms, "the host without storage disarms", in: world)
-            // After these reboots, no host is left that could decide without it.
+            // After these reboots, no host is left that could decide without host 2.
             if stage.chance.oneIn(2) { for host in 0..<2 { world.reboot(host) } }
             world.failPersists(1, false)
             world.run(for: .seconds(20))

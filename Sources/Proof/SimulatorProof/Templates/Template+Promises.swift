@@ -77,7 +77,7 @@ extension Template {
         },
         Template("only-grant", "the certifier is the only one with storage, and two live on its grants") {
             stage in
-            // The wait for a majority would hide a wrong E.
+            // Turn the majority lease off: its wait would hide a wrong evidence time E.
             guard let world = stage.pool(hosts: 3, .fast, { $0.majorityLease = .zero }) else { return }
             world.breakSysrq(2)
             world.cutStorage(of: 1)

@@ -24,7 +24,7 @@ extension Template {
             let starts = world.guestStartCount
             world.strike(.recover)
             world.run(for: world.convergenceBound)
-            // Nobody knows with which disks the third one ran last ([REC-3]).
+            // The third VM stays off: nobody knows with which disks it ran last ([REC-3]).
             stage.expect(world.guestStartCount == starts + 2, "the VMs of the two others run", in: world)
             world.powerOn(victim)
             recover(world, stage)

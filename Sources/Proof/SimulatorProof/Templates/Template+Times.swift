@@ -14,7 +14,7 @@ extension Template {
                 ($0.hosts.keepsDescriptor, $0.hosts.provesGuestStop) = (true, false)
             }
             guard let world = pool else { return }
-            // The others start after the victim, so they know only its new D.
+            // The others start after the victim, so they know only its new certainly-dead time D.
             for host in [1, 0, 2] { restart(host, with: .fast, world) }
             guard stage.expect(world.isWhole && world.fenceCount == 0, "all go on", in: world) else { return }
             world.breakSysrq(1)
@@ -34,12 +34,14 @@ extension Template {
                 $0.timing = Timing(.fast)
             }
             guard let world = pool else { return }
-            // A host that saw the victim join assumes the pool's largest D for it. A restart forgets that.
+            // A host that saw the victim join assumes the pool's largest certainly-dead time D for it. A
+            // restart forgets that.
             restart(0, with: .fast, world)
             world.breakSysrq(1)
             world.setWatchdogLateness(1, .full)
             world.cutStorage(of: 1)
-            // Enough other hosts hear host 1 and vouch for it; host 0 never hears of the larger D.
+            // Enough other hosts hear host 1 and vouch for it; host 0 never hears of the larger
+            // certainly-dead time D.
             world.cutLinks(between: 0, and: 1)
             restart(1, with: .standard, world, for: stage.chance.span(.seconds(1), .seconds(3)))
             isolate(1, world)

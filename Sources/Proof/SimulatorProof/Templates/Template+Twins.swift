@@ -176,7 +176,7 @@ extension Template {
         _ prepare: @escaping @Sendable (World) -> Void
     ) -> Template {
         Template(name, summary) { stage in
-            // The wait for a majority would hide a missing wait for the other leases.
+            // Turn the majority lease off: its wait would hide a missing wait for the other leases.
             guard let world = stage.pool(hosts: 3, .fast, { $0.majorityLease = .zero }) else { return }
             world.setGuests(0, running: true)
             world.cutStorage(of: 0)

@@ -39,7 +39,8 @@ extension Template {
             guard stage.keeps(world), world.view(of: 0).epoch == epoch else { return }
             world.cutStorage(of: 0)
             world.freeze(0, for: timing.grace * 2, [.engine, .storage])
-            // Host 0's watchdog may be late, within its promise: then the stop is as long as W.
+            // Host 0's watchdog may be late, within its promise: then the stop is as long as the watchdog
+            // timeout W.
             stopBeforeFeed(0, world, for: timing.watchdog - .milliseconds(10))
             world.run(for: timing.certainlyDead * 2)
             stage.expect(world.actingMaster == 1, "the new master acts in the end", in: world)

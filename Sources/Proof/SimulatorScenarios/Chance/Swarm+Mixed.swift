@@ -13,7 +13,8 @@ extension Swarm.Plan {
 extension Swarm {
     /// Adds an operator who looks after the repaired pool, and returns by when it has to be whole.
     static func lookAfter(_ scenario: inout Scenario, from mended: TimeSpan) -> TimeSpan {
-        // As in other swarms, two bounds for what only an operator can end, and one for the rest.
+        // As in other swarms, allow two convergence bounds for what only an operator can end, and one for the
+        // rest.
         var length = scenario.slowestSettings.convergenceBound * 3 + scenario.slowestSettings.restartBound
         if scenario.acts.contains(where: { if case .changePool = $0.act { true } else { false } }) {
             length = length + ChangeLoop.stepLimit

@@ -137,7 +137,7 @@ package enum Swarm {
         return scenario
     }
 
-    /// The ratio of this profile's D to that of `fast`.
+    /// The ratio of this profile's certainly-dead time D to that of `fast`.
     static func stretch(_ choice: TimingChoice) -> Double {
         Timing(choice).certainlyDead.inSeconds / Timing(.fast).certainlyDead.inSeconds
     }

@@ -48,9 +48,9 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case spoiltBlock
     /// A watchdog cannot be opened, fed or stopped, or resets late.
     case watchdog
-    /// An own file cannot be written or read.
+    /// An incarnation file cannot be written or read.
     case ownFile
-    /// An own file is gone, or a slot is torn, when a daemon or a host restarts.
+    /// An incarnation file is gone, or a slot is torn, when a daemon or a host restarts.
     case lostTraces
     /// A machine with the same name starts.
     case clone

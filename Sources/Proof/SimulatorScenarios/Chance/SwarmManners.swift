@@ -101,7 +101,7 @@ struct SwarmManners {
         if !plan.without.contains(.nfsLocks), plan.seed % 3 == 0 { add("rbd-disks {yesno}", .phrase("yes")) }
     }
 
-    /// Mostly a short Tm, so that runs reach its end.
+    /// Mostly a short majority lease Tm, so that runs reach its end.
     private mutating func majorityLease() {
         var chance = SeededRandom(seed: plan.seed ^ 0x4D41_4A4F_5249_5459)
         guard !chance.oneIn(3) else { return }

@@ -146,7 +146,7 @@ package struct Shrinker {
         for place in smallest.settings.indices.reversed() where runs < limit {
             var candidate = smallest
             candidate.settings.remove(at: place)
-            // An act may need the setting.
+            // Keep the setting if an act needs it.
             guard (try? Scenario(text: candidate.text, file: "smaller")) != nil else { continue }
             take(candidate, "setting dropped")
         }

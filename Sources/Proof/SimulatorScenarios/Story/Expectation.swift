@@ -11,11 +11,11 @@ package enum FenceReason: Hashable, Sendable {
 
 /// What keeps a host alive that lost its storage.
 package enum Lifeline: Equatable, Sendable {
-    /// [LEASE-M].
+    /// A peer vouches for the host ([LEASE-M]).
     case vouches
-    /// [LEASE-A].
+    /// All members have lost their storage ([LEASE-A]).
     case allLost
-    /// [LEASE-Q].
+    /// The host is part of a majority ([LEASE-Q]).
     case majority
 }
 
@@ -71,8 +71,8 @@ package enum StateClaim: Equatable, Sendable {
     case waits(HostSet, JoinObstacle)
     /// No daemon of the pool counts any of these hosts as possibly alive.
     case inNoLiveset(HostSet)
-    /// Like `inNoLiveset`, except for a host that was lost in a planned restart, whose D is longer
-    /// ([RESTART-2]).
+    /// Like `inNoLiveset`, except for a host that was lost in a planned restart, whose certainly-dead time D
+    /// is longer ([RESTART-2]).
     case inNoLivesetUnlessRestarting(HostSet)
     /// Every protected VM runs somewhere.
     case vmsRun

@@ -170,7 +170,7 @@ package struct Setting: Equatable, Sendable {
         policy("isolation-limit {span}") { $0.isolationLimit = $1.span(0) },
         policy("times {profile}") { settings, fields in
             let times = Timing(fields.value(0, Words.profile))
-            // A daemon does not start with a D above the pool's largest.
+            // A daemon does not start with a certainly-dead time D above the pool's largest.
             if times.certainlyDead <= settings.largestD { settings.timing = times }
         },
         host("enable-timeout {span}") { $0.enableTimeout = $1.span(0) },
