@@ -18,7 +18,7 @@ package final class AlignedBlocks {
 
     deinit { unsafe free(memory) }
 
-    /// Reads all of it from `offset`; returns zero or the error number.
+    /// Reads the whole buffer from `offset`; returns zero or the error number.
     package func read(from file: LabDescriptor, at offset: Int64) -> Int32 {
         // SAFETY: the memory holds `count` bytes and lives as long as this object.
         let got = unsafe pread(file.number, memory, count, off_t(offset))

@@ -21,7 +21,7 @@ package struct CheckReport: Codable, Sendable {
     /// This is false if no VM ever wrote.
     package var isInDoubt: Bool { !findings.isEmpty || unreadableLineCount > 0 }
 
-    /// Which of the given VMs that never wrote.
+    /// Those of the given VMs that never wrote.
     package func silent(of vms: [String]) -> [String] {
         vms.filter { vm in !runs.contains { $0.vm == vm } }
     }
@@ -64,7 +64,7 @@ package final class Checker {
 
     /// The verdict on everything that was written so far.
     package func report() -> CheckReport {
-        // Long logs take time to read, and only a VM's newest writes are kept for the comparison.
+        // Read the logs before the disks too: long logs take time, and only a VM's newest writes are kept.
         readOn()
         let takenAt = LabClock.now
         let disks = FileTree.names(in: paths.guestDisks).map {

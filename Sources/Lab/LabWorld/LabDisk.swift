@@ -29,7 +29,7 @@ package final class LabDisk: FuseFiles {
 
     /// The name of the service behind the NBD servers.
     ///
-    /// Only a record shows there which host has sent it.
+    /// In that service, only the record itself shows which host has sent a write.
     static let array = "array"
 
     private let host: String

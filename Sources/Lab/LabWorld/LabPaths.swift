@@ -26,11 +26,11 @@ package struct LabPaths: Sendable {
 
     /// The file system of the statefile's real server, if there is one.
     package var serverDisk: String { disks + "/server" }
-    /// The folder on it that is exported.
+    /// The folder on `serverDisk` that is exported.
     package var serverFolder: String { serverDisk + "/statefile" }
     /// What the server prints.
     package var serverLog: String { root + "/server.log" }
-    /// The CHAP secrets with which the hosts log in to it.
+    /// The CHAP secrets with which the hosts log in to the server.
     package var chapSecrets: String { root + "/chap" }
     /// The keys and stores of the Ceph cluster, if there is one.
     var ceph: String { root + "/ceph" }

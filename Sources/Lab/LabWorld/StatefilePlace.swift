@@ -32,7 +32,7 @@ struct StatefilePlace {
         }
     }
 
-    /// The further settings that the host needs for it.
+    /// The further settings that the host needs for the statefile.
     var settings: [String: String] {
         switch plan.statefile {
         case .file, .block: ["statefile.late-write-wait": lateWriteWait]

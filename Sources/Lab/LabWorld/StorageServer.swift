@@ -12,7 +12,7 @@ final class StorageServer {
     private let storage: StorageNetwork
     /// The active faults.
     private(set) var faults: Set<ServerFault> = []
-    /// The hosts that it refuses.
+    /// The hosts that the server refuses.
     private var refused: Set<Int> = []
     private var service: Int32?
     private var portmapper: Int32?
@@ -61,7 +61,7 @@ final class StorageServer {
 
     /// Mounts a disk in memory.
     ///
-    /// nfs-ganesha 6.5 exports no tmpfs, so it gets an ext4 image that lies in one.
+    /// nfs-ganesha 6.5 exports no tmpfs, so it gets an ext4 image that lies in a tmpfs.
     private func mountDisk() throws(LabError) {
         let mount = try Topology.tool("mount", package: "mount")
         let memory = paths.serverDisk + (plan.statefile == .nfs ? "-image" : "")

@@ -55,7 +55,7 @@ extension Supervisor {
     /// Copies the state directory and libvirt's files, as a disk image would.
     private func copyState(of original: LabHost, to clone: LabHost) throws(LabError) {
         var error = ""
-        // A file that is replaced while it is copied fails the copy.
+        // Retry, because a file that is replaced while it is copied fails the copy.
         for _ in 0..<5 {
             for folder in [clone.paths.state, clone.paths.libvirt] { FileTree.removeAll(folder) }
             let folders = [original.paths.state, original.paths.libvirt].filter(FileTree.exists)

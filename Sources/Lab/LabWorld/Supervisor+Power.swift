@@ -87,7 +87,8 @@ extension Supervisor {
             return
         }
         let at = LabClock.now
-        // A power loss closes no connection. Ceph would notice a closed one at once, and spare us the stall.
+        // Cut the cables first, because a real power loss closes no connection. Ceph would notice a closed
+        // connection at once, and would not stall.
         if plan.ceph != nil { topology.disconnect(host.index) }
         host.stop.now()
         _ = host.disk.command("drop")

@@ -144,6 +144,8 @@ struct VMTrail: Sendable {
 
     // MARK: Names
 
+    /// Checks that a record names the right VM and host.
+    ///
     /// A guest may build a record before a live migration and write it afterwards.
     private mutating func checkIdentity(_ write: LoggedWrite) {
         let record = write.record

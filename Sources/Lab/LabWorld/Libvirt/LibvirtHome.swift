@@ -30,9 +30,9 @@ package struct LibvirtHome: Sendable {
         self.port = port
     }
 
-    /// Where this host's manager reaches it.
+    /// Where this host's manager reaches this libvirtd.
     package var uri: String { "qemu+unix:///system?socket=\(run)/libvirt-sock" }
-    /// Where other hosts' libvirtd reach it.
+    /// Where other hosts' libvirtd reach this libvirtd.
     package var migrationURI: String { "qemu+tcp://\(address):\(port)/system" }
     /// The folder with the pid files of this libvirtd's emulators.
     package var pidFiles: String { run + "/qemu" }
