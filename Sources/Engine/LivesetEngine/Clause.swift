@@ -124,7 +124,7 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case leaseQTaken
     /// The watchdog timeout W that was read back differs from the requested one and is in force.
     case leaseGReadBack
-    /// An inherited watchdog's watchdog timeout W differed from the current timing: it is set again.
+    /// An inherited watchdog's timeout W differed from the current timing: it is set again.
     case leaseGInherited
     /// A vouch was not used: the certainly-dead time D that peers know for this number may be too small.
     case leaseGSmallerD

@@ -2,7 +2,7 @@ import PoolModel
 
 // Checks that all hosts use the same statefile and that it keeps what was written (section 10).
 extension Engine {
-    /// Whether the statefile rolled back within the last the storage timeout Ts ([COPY-2]).
+    /// Whether the statefile rolled back within the last storage timeout Ts ([COPY-2]).
     ///
     /// This host decides nothing during that time, because its peers may still have to rewrite lost records.
     func isRestoring(at now: MonotonicInstant) -> Bool { now - round.wentBackAt <= timing.storageTimeout }

@@ -38,7 +38,7 @@ extension Engine {
         return min(usual, gated) + restartTerm(of: host)
     }
 
-    /// The largest the certainly-dead time D that any life of `host` can have.
+    /// The largest certainly-dead time D that any life of `host` can have.
     func largestD(of host: HostIndex) -> TimeSpan { settings.largestD + restartTerm(of: host) }
 
     /// Whether `host` writes no slot, and its restart may still be under way.

@@ -39,7 +39,8 @@ public struct EngineSettings: BitwiseCopyable, Sendable {
     public var onEvenPartition = EvenPartitionPolicy.hold
     /// How long a storage-lost host is kept before its removal is proposed ([FAULT-4]).
     public var storageLossLimit = TimeSpan.forever
-    /// L: how long a host may lack its heartbeats, or one host of two its storage ([FAULT-2], [FAULT-4]).
+    /// The path-loss limit L: how long a host may lack its heartbeats, or one host of two its storage
+    /// ([FAULT-2], [FAULT-4]).
     public var channelLimit = Timing.standardChannelLimit
     /// A: what a planned restart of the daemon adds to the watchdog timeout W; the same on all hosts
     /// ([RESTART-1]).

@@ -30,13 +30,13 @@ public struct Mutation: BitwiseCopyable, Sendable {
     public enum Mutant: String, BitwiseCopyable, CaseIterable, Sendable {
         // MARK: Certificates
 
-        /// [TIME-1] the certainly-dead time D includes W/2 instead of 2W.
+        /// [TIME-1] The certainly-dead time D includes W/2 instead of 2W.
         case deadAfterGraceAndHalfW
-        /// [TIME-1] the certainly-dead time D includes W instead of 2W (hole H1).
+        /// [TIME-1] The certainly-dead time D includes W instead of 2W (hole H1).
         case deadAfterGraceAndW
         /// [DEAD-1] A certificate counts the completion of its read, not the issue.
         case readIssuedTooEarly
-        /// [DEAD-1] the evidence time E has no term for the promises of others: (c) is dropped (hole H2).
+        /// [DEAD-1] The evidence time E has no term for the promises of others: (c) is dropped (hole H2).
         case vouchersIgnored
         /// [DEAD-1] (c) takes the age in a slot that was not written in a view without the victim (hole H2).
         case departureUnseen
@@ -44,13 +44,13 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case agesUnstated
         /// [DEAD-1] A run does not count its own start as a grant to everyone.
         case ownStartNoGrant
-        /// [DEAD-1] the evidence time E has no term for the certifier's own promises.
+        /// [DEAD-1] The evidence time E has no term for the certifier's own promises.
         case ownPromiseIgnored
-        /// [DEAD-1] the evidence time E has no term for the certifier's start.
+        /// [DEAD-1] The evidence time E has no term for the certifier's start.
         case certifierStartIgnored
-        /// [DEAD-1] the evidence time E has no term for the certifier's first adoption (hole H3).
+        /// [DEAD-1] The evidence time E has no term for the certifier's first adoption (hole H3).
         case certifierAdoptionIgnored
-        /// [DEAD-1] the evidence time E has no term for gaps between the certifier's rounds.
+        /// [DEAD-1] The evidence time E has no term for gaps between the certifier's rounds.
         case gapIgnored
         /// [DEAD-1] A path that writes twice is treated as one that does not (hole H4).
         case repeatsIgnored
@@ -290,7 +290,7 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case returnWithoutViews
         /// [GATE-4] A gated member is certified before its removal is published.
         case certifiedBeforeRemoval
-        /// [GATE-4] the certainly-dead time D of a gated host is one round too short.
+        /// [GATE-4] The certainly-dead time D of a gated host is one round too short.
         case gatedDeadEarly
         /// [GATE-5] A host that returns from isolation does not wait for the others.
         case returnersNotAwaited

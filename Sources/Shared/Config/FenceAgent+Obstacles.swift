@@ -50,7 +50,8 @@ extension FenceAgent {
         }
     }
 
-    /// Whether this option runs another program; agents hand the values of some options to a shell.
+    /// Whether this option would run a program outside the agents' folder; agents hand the values of some
+    /// options to a shell.
     private func runsOtherProgram(_ key: String, _ folder: String) -> Bool {
         let word = key.replacing("-", with: "_").lowercased()
         guard word.hasSuffix("script") || word.hasSuffix("_path") && word != "api_path" else {

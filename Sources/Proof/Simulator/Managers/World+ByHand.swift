@@ -18,8 +18,7 @@ package enum HandAction: String, CaseIterable, Sendable {
     case beginCopy = "begin to copy disks of vms on"
     case copyDisk = "move disks of vms on"
     case forgetSnapshot = "interrupt snapshots of vms on"
-    /// The operator stops the VMs. Before it starts them again, it edits them or moves them, often while a
-    /// manager hangs.
+    /// The operator stops the VMs, edits or moves them, often while a manager hangs, and starts them again.
     case replaceDisk = "give new disks to vms on"
     case clone = "start clones of vms on"
     /// The VMs are protected again when the operator next looks.
