@@ -169,7 +169,7 @@ package enum CertificateWord: String, Codable, Sendable, CaseIterable {
         case .confirmedOff: "a fence agent or the storage target confirmed that it is off"
         case .operatorConfirmed: "an operator confirmed it"
         case .carriedByView: "a later view no longer lists it, and that view's proposer had certified it"
-        case .newerIncarnation: "a newer life of it was admitted and does not run this VM"
+        case .newerIncarnation: "the host has joined again, and does not run this VM"
         }
     }
 

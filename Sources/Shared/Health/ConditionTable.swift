@@ -631,7 +631,7 @@ extension Condition.Kind {
             .warning,
             "the bond {bond} uses slow LACP",
             consequence:
-                "A member that stops forwarding is used for up to 90 s, and the VMs on it wait that long.",
+                "A link that stops forwarding is used for up to 90 s, and the VMs on it wait that long.",
             remedy: "Set lacp_rate=fast on the bond and on the switch."
         ),
         Self(
@@ -682,7 +682,7 @@ extension Condition.Kind {
         Self(
             .delayNotMeasured,
             .warning,
-            "its daemon has reported the time of no {what}",
+            "its daemon has not yet timed any {what}",
             consequence: "It is not known whether the timing profile fits this host.",
             remedy: "Run 'holdfast pool check' again once all hosts are armed."
         ),
@@ -787,7 +787,7 @@ extension Condition.Kind {
             .virtualHost,
             .warning,
             "{host} is itself a virtual machine: {evidence}",
-            consequence: "Its clock does not count a pause, so its VMs may then run twice.",
+            consequence: "If the host is paused, its clock misses that time, and its VMs may run twice.",
             remedy:
                 "Do not pause it, restore it from a snapshot with memory, or migrate it with a stop of more than "
                 + "{limit}."

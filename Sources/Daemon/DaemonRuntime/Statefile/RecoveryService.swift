@@ -117,7 +117,7 @@ final class RecoveryService: Sendable {
     private func obstacle(_ probe: String?, holdsNumber: Bool) -> String? {
         if let probe, !probe.isEmpty { return String(probe.prefix(300)) }
         return shared.guests.mayRun && !holdsNumber
-            ? "it runs VMs that the pool has not started in this membership; stop them" : nil
+            ? "it is outside the pool, and still runs VMs; stop them" : nil
     }
 
     private func take(_ order: RecoveryOrder) {

@@ -8,8 +8,9 @@ package struct MirrorSide: Codable, Hashable, Sendable {
     /// The statefile generation for which the claim was written; on another statefile the claim may be old.
     var generation = ""
     package var device = MirrorDevice()
-    /// The stage of which the host has done its part, or with `failure` has tried to.
+    /// The stage of which the host has done its part.
     var finished: DiskMirror.Stage?
+    /// The stage in which an action has ended with `failure`.
     var refused: DiskMirror.Stage?
     /// The id of the operator's choice that the host has followed.
     var choice: UInt32?

@@ -221,7 +221,9 @@ package final class PoolDirectory {
         }
         // Without a valid ballot record in each row, no host could read the ballots afterwards.
         guard Set(dump.ballots.compactMap { $0.record?.owner }).count == header.geometry.hostCount else {
-            throw ChangeRefusal("a row has no readable ballot record")
+            throw ChangeRefusal(
+                "a host's part of the statefile is unreadable; run 'holdfast statefile check'"
+            )
         }
         return census.digests.sorted().map { String($0, radix: 16) }
     }

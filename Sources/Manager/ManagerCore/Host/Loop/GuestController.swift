@@ -421,8 +421,10 @@ final class GuestController: LoopPart {
             // Without the statefile the reports are old, but vouches show that the peers still have storage.
             guard liveset.isVouched else { return false }
             liveset.storageLive = Set(liveset.members.keys)
-            for row in reports.keys { reports[row]?.epoch = liveset.epoch }
-            for (row, gaps) in lasting.gaps { reports[row]?.facts?.gaps = gaps }
+            for row in reports.keys {
+                reports[row]?.epoch = liveset.epoch
+                reports[row]?.facts?.gaps?.storages.removeAll { !lasting.contains($0, on: row) }
+            }
         }
         var barred = [liveset.own: "has lost the disk"]
         for (row, report) in reports where report.facts?.gaps?.storages.contains(disk) != false {

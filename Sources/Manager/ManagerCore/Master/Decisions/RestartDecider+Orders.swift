@@ -50,8 +50,7 @@ extension RestartDecider {
         for missing in plan.unplaced {
             ordering.reasons[missing.name] = missing.sentence
         }
-        // With failures to tolerate, wait for all members' reports: a plan for the first few could spoil
-        // that.
+        // Wait for all members' reports: a plan over only the first few could leave no room for a failure.
         let isAfterShutdown = transaction.record.maintenance?.contains { $0.endingBoot != nil } == true
         // Also wait briefly if many VMs start, so that the first hosts to report do not get them all.
         let isMany = ready.count > transaction.record.settings.parallelStarts && !transaction.input.isForecast

@@ -75,13 +75,15 @@ extension ChooseCopyRequest: MasterRequest {
             return "\(mirror.device) is \(status.state) now; see 'holdfast mirror list'"
         }
         // Ask whether the peer reports: a host in maintenance is no member, but still has its copy.
-        let reports =
-            transaction.input.liveset.hosts.firstIndex(of: peer).map(transaction.input.silent.contains)
-            == false
-        guard !choice.discardsOther, reports, status.obstacle(on: peer) == nil else { return nil }
+        let (liveset, silent) = (transaction.input.liveset, transaction.input.silent)
+        let lives = liveset.hosts.firstIndex(of: peer).map {
+            !silent.contains($0) || liveset.members[$0] != nil || liveset.heardOutside.contains($0)
+        }
+        guard !choice.discardsOther, lives == true, status.obstacle(on: peer) == nil else { return nil }
         return "\(peer) has a current copy of \(mirror.device), and "
             + (transaction.isAway(named: peer)
-                ? "still reports; bring that host back into the pool" : "can start the VM")
+                ? "may still run; repair that host, or switch it off and ask again after half a minute"
+                : "can start the VM")
     }
 
     func acceptance(_ transaction: RecordTransaction) -> String {
