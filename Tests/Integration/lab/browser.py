@@ -4,12 +4,14 @@ Cockpit needs accounts, and looks for pages and programs in fixed places. The ca
 namespace with its own /etc, /home and /usr/local/bin, and changes nothing on the machine. Cockpit listens on loopback only.
 """
 
+import os
 import secrets
 import shutil
+import signal
 import socket
 import subprocess
 import tempfile
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from selenium import webdriver
@@ -54,7 +56,18 @@ def private_machine(programs, run_directory):
             run("userdel", name, check=False)
             run("useradd", "--no-log-init", "--create-home", "--base-dir", work / "home", "--shell", "/bin/sh", *groups, name)
             run("chpasswd", input=f"{name}:{PASSWORD}\n")
-        yield work
+        try:
+            yield work
+        finally:
+            end_sessions(work)
+
+
+def end_sessions(work):
+    """Without logind, the dbus-daemon and the ssh-agent of a login outlive Cockpit."""
+    for file in Path("/proc").glob("[0-9]*/environ"):
+        with suppress(OSError):
+            if f"HOME={work}/home/".encode() in file.read_bytes():
+                os.kill(int(file.parent.name), signal.SIGTERM)
 
 
 class Browser:
