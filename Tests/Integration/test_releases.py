@@ -1,4 +1,4 @@
-"""This version refuses the pool of 2.0.0, and takes its export (docs/how-to/upgrade.md).
+"""This version takes over the pools of 3.x. Of 2.0.0 it takes only the export (docs/how-to/upgrade.md).
 
 An archive in releases/ holds a lab pool that has lost power: its statefile and its hosts' files, with keys that guard nothing else.
 Never change one. To add that of a new release, run this file as root, with the folder of its programs as the argument.
@@ -78,6 +78,22 @@ def test_the_statefile_of_version_2_is_refused(pool):
     expect_refusal(pool)
     run("cmp", pool.work / "statefile", pool.root / "disks/statefile")
     assert not any(guest.emulators() for guest in pool.guests_by_name.values())
+
+
+@pytest.mark.pool(kind=KeptPool, statefile="file", why="the archive holds a file")
+@pytest.mark.parametrize("version", ["3.0.0"])
+def test_the_pool_of_a_release_is_taken_over(pool, version):
+    restore(pool, version)
+    db, web, spare = pool.guests_by_name.values()
+    for guest in db, web:
+        # Without its host's copy of the record, a VM waits for the operator's word on its disks.
+        within(120, "it waits", lambda: "needs the operator" in pool.vm(guest.name)["note"])
+        pool.holdfast("vm", "start", guest.name, "--force")
+        guest.counts_on(180)
+    expect_kept(json.loads((pool.work / "export.json").read_text()), pool.backup())
+    assert any(outage["cause"] == "crashed" for outage in pool.ask("history", "--since", "2026-12-31")["outages"])
+    pool.holdfast("vm", "start", "spare", on="lab2")
+    spare.counts_on()
 
 
 def keep_release(programs):
