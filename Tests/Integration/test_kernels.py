@@ -42,6 +42,8 @@ class Drill:
         self.pool, self.hosts = pool, [kind(pool, f"host{number + 1}", number + 1, **hardware) for number in range(count)]
         make_pool(self.hosts, place, " ".join([*SETTINGS, *settings]))
         within(300, "the pool is whole", self.is_whole, every=3)
+        # Each trial resets the host of the VM, and after three the pool would blame the VM.
+        self.hosts[0].shell("holdfast pool set host-crash-window=off")
         # On user-mode Linux, the daemon sets a shorter timeout than the profile's.
         self.by_watchdog = min(WATCHDOG, self.hosts[0].report()["fencing"]["timeoutMilliseconds"] / 1000) + FEED + SLACK
         self.guest = LoggedGuest(pool, "web", ADDRESS).protect(self.hosts[1])

@@ -193,8 +193,8 @@ struct RestartDeciderTests {
         #expect(
             pool.record.vm("db")?.note
                 == "is down because its start failed on lab1: exit status 1; "
-                + "needs 100 MiB; lab1: its start failed there and is retried later, lab2: its start failed"
-                + " there and is retried later"
+                + "needs 100 MiB; lab1: its start failed there, so the next try waits, lab2: its start failed"
+                + " there, so the next try waits"
         )
         pool.seconds += 5
         pool.decide(&decider)

@@ -142,7 +142,7 @@ extension RestartDecider {
         for host in pacing.barredHosts(vm.name, now: transaction.input.now) {
             barred[host] =
                 transaction.fitness.obstacle(vm, on: host)
-                ?? "its start failed there and is retried later"
+                ?? "its start failed there, so the next try waits"
         }
         let isFree = !transaction.record.prefersHosts(vm.name)
         var preferred: Int?
