@@ -3,8 +3,8 @@
 
 usage: Benchmarks/cost.py [--part hosts|vms|libvirt|thousand|largest]... [--plot FILE.svg] [NAME=]PROGRAMS...      (root)
 
-The profile is `default`, and ratios refer to the first build. `libvirt` and `thousand` have real libvirt and QEMU. In the other parts,
-the VMs are sleeping processes, and the statefile is on a real tgt. The last build's lab runs all hosts. `thousand` and `largest` run only
+The profile is `default`, and ratios refer to the first build. In `libvirt` and `thousand`, the VMs have disks. In the other parts,
+they have none, and the statefile is on a real tgt. The last build's lab runs all hosts. `thousand` and `largest` run only
 for the last build, and only on request.
 """
 
