@@ -29,6 +29,7 @@ struct MirrorTests {
         for host in 0..<2 {
             try report(host, "Connected ro:Secondary/Secondary ds:UpToDate/UpToDate C r-----")
         }
+        pool.reports[0]?.hypervisor?.mirrors?[path]?.finished = .creating
         pool.decide(&decider)
     }
 
@@ -40,6 +41,18 @@ struct MirrorTests {
         )
         report.mirrors = [path: side]
         pool.reports[host]?.hypervisor = report
+    }
+
+    @Test("a new mirror is not ready on its first connection, also after a restart of the manager")
+    mutating func firstConnection() throws {
+        pool.record.updateMirror(path) { $0.stage = .creating }
+        pool.reports[0]?.hypervisor?.mirrors?[path]?.finished = nil
+        pool.decide(&decider)
+        let mirror = try status.mirror
+        var side = try #require(status.sides["lab1"])
+        let rule = MirrorRule(mirror, on: "lab1", own: side, peer: side)
+        #expect(mirror.stage == .creating)
+        #expect(side.actions(for: mirror, on: "lab1", rule, guest: nil) == [.skipFirstSync])
     }
 
     @Test("only its two hosts can start the VM")
@@ -80,10 +93,10 @@ struct MirrorTests {
     mutating func choice() throws {
         try report(0, "Unconfigured", .sole)
         try report(1, "WFConnection ro:Secondary/Unknown ds:UpToDate/DUnknown C r-----")
-        _ = pool.ask(
-            ChooseCopyRequest([path: .init(id: 1, host: "lab2", discardsOther: false)]),
-            with: &decider
-        )
+        let choice = ChooseCopyRequest([path: .init(id: 1, host: "lab2", discardsOther: false)])
+        #expect(pool.ask(choice, with: &decider)?.text.contains("has not opened it yet") == true)
+        pool.reports[0]?.hypervisor?.mirrors?[path]?.failure = "I/O error"
+        _ = pool.ask(choice, with: &decider)
         for host in [1, 0] {
             #expect(try status.soleHost == "lab2")
             pool.reports[host]?.hypervisor?.mirrors?[path]?.choice = 1

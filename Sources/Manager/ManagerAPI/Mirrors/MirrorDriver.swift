@@ -30,7 +30,7 @@ package enum MirrorAction: Hashable, Sendable {
     case demote
     /// Fails all waiting writes without touching the volume, and takes the device down once it is closed.
     case abandon
-    /// Declares two blank volumes equal.
+    /// Declares two blank volumes equal, and then breaks the link once.
     case skipFirstSync
     /// Makes a copy that may be old the current one.
     case force
@@ -83,6 +83,10 @@ package struct MirrorDevice: Codable, Hashable, Sendable {
     package init() {}
 
     package var isInSync: Bool { link == .connected && disk == .upToDate && peerDisk == .upToDate }
+
+    package var isBlankOnBothSides: Bool {
+        link == .connected && disk == .inconsistent && peerDisk == .inconsistent
+    }
 
     /// DRBD itself knows that only this copy is current.
     package var isAhead: Bool {

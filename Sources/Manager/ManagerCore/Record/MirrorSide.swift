@@ -20,6 +20,9 @@ package struct MirrorSide: Codable, Hashable, Sendable {
     var equalAt: Int64?
     var usedAt: Int64?
 
+    /// Whether the host has neither attached its volume nor failed to.
+    var isAttaching: Bool { [.diskless, .unknown].contains(device.disk) && failure == nil }
+
     /// Takes a new state of the device; the former one held until `wallSeconds`.
     mutating func follow(_ new: MirrorDevice, at wallSeconds: Int64?) {
         equalAt = new.isInSync ? nil : device.isInSync ? wallSeconds : equalAt

@@ -186,7 +186,7 @@ package struct DRBDResource: Sendable {
     }
 
     package func skipFirstSync() throws {
-        try setup("new-current-uuid", minor, "--clear-bitmap")
+        if try device()?.isBlankOnBothSides == true { try setup("new-current-uuid", minor, "--clear-bitmap") }
         // Disconnect, because a resync on this connection would end in a false split brain
         // (findings/drbd-skipped-sync-splits.sh).
         try setup("disconnect", with: link)

@@ -60,7 +60,7 @@ final class MirrorController: LoopPart {
             let status = MirrorStatus(mirror, reports: view.reports, hosts: view.hosts)
             return status.obstacle(on: settings.host).map { "this host \($0)" }
                 ?? hypervisor.mirrors?[mirror.path]?.failure
-                ?? "its mirror of \(mirror.device) is being opened"
+                ?? "its mirror of \(mirror.device) is being opened" + (isByHand ? "; try again" : "")
         }
         return nil
     }

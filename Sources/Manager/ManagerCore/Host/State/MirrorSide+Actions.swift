@@ -17,8 +17,7 @@ extension MirrorSide {
         switch mirror.stage {
         case .creating where device.disk == .diskless: return [.attach(mayCreate: true)]
         case .creating
-        where host == mirror.origin && device.link == .connected && device.disk == .inconsistent
-            && device.peerDisk == .inconsistent:
+        where host == mirror.origin && (device.isBlankOnBothSides || device.isInSync && finished == nil):
             return [.skipFirstSync]
         case .extending(let bytes) where finished == nil: return rule.actions + [.extend(bytes: bytes)]
         case .resizing
@@ -43,7 +42,7 @@ extension MirrorSide {
 extension MirrorAction {
     var endsStage: Bool {
         switch self {
-        case .extend, .resize, .remove: true
+        case .skipFirstSync, .extend, .resize, .remove: true
         default: false
         }
     }

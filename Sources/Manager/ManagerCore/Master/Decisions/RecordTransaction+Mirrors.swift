@@ -9,6 +9,13 @@ extension RecordTransaction {
     /// Whether a host of this name is missing from the pool, or sends no reports.
     func isAway(named host: String) -> Bool { input.liveset.hosts.firstIndex(of: host).map(isAway) ?? true }
 
+    /// Whether a host gives any sign of life; a host in maintenance does, although it is no member.
+    func isAlive(named host: String) -> Bool {
+        guard let row = input.liveset.hosts.firstIndex(of: host) else { return false }
+        return !input.silent.contains(row) || input.liveset.members[row] != nil
+            || input.liveset.heardOutside.contains(row)
+    }
+
     mutating func advanceMirrors() {
         for mirror in record.mirrors ?? [] {
             let next = advanced(mirror)
@@ -25,7 +32,9 @@ extension RecordTransaction {
         mirror.bytes = sides.values.compactMap(\.device.bytes).reduce(mirror.bytes, max)
         switch mirror.stage {
         case .ready: break
-        case .creating: if sides.values.count(where: \.device.isInSync) == 2 { mirror.stage = .ready }
+        case .creating:
+            // Wait for the origin's last action, which breaks the first connection on purpose.
+            if finished > 0, sides.values.count(where: \.device.isInSync) == 2 { mirror.stage = .ready }
         case .extending(let bytes):
             if let refusal = refusal(ofStage: mirror) {
                 (mirror.stage, mirror.growthFailure) = (.ready, refusal)

@@ -74,12 +74,12 @@ extension ChooseCopyRequest: MasterRequest {
         guard status.state == (choice.discardsOther ? .split : .degraded) else {
             return "\(mirror.device) is \(status.state) now; see 'holdfast mirror list'"
         }
-        // Ask whether the peer reports: a host in maintenance is no member, but still has its copy.
-        let (liveset, silent) = (transaction.input.liveset, transaction.input.silent)
-        let lives = liveset.hosts.firstIndex(of: peer).map {
-            !silent.contains($0) || liveset.members[$0] != nil || liveset.heardOutside.contains($0)
+        guard !choice.discardsOther, transaction.isAlive(named: peer) else { return nil }
+        guard status.sides[peer]?.isAttaching == false else {
+            return "\(peer) may have a newer copy of \(mirror.device), and has not opened it yet;"
+                + " ask again after half a minute, and switch that host off if this lasts"
         }
-        guard !choice.discardsOther, lives == true, status.obstacle(on: peer) == nil else { return nil }
+        guard status.obstacle(on: peer) == nil else { return nil }
         return "\(peer) has a current copy of \(mirror.device), and "
             + (transaction.isAway(named: peer)
                 ? "may still run; repair that host, or switch it off and ask again after half a minute"
