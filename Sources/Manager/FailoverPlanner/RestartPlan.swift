@@ -32,13 +32,17 @@ package struct UnplacedVM: Hashable, Sendable {
         self.refusals = refusals
     }
 
+    /// The first word of each `sentence`, by which the simulator recognises it in the pool record.
+    package static let firstWord = "needs"
+
     /// The whole reason: `needs 512 MiB; lab2 has 300 MiB free, lab3: its start failed there a moment ago`.
     package var sentence: String {
         guard !refusals.isEmpty else {
-            return "needs \(memoryMiB) MiB; no host can take VMs at the moment"
+            return "\(Self.firstWord) \(memoryMiB) MiB; no host can take VMs at the moment"
         }
         let group = mates.isEmpty ? "" : " together with \(mates.joined(separator: ", "))"
-        return "needs \(memoryMiB) MiB\(group); " + refusals.map(\.sentence).joined(separator: ", ")
+        return "\(Self.firstWord) \(memoryMiB) MiB\(group); "
+            + refusals.map(\.sentence).joined(separator: ", ")
     }
 }
 

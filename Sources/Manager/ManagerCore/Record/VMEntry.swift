@@ -27,6 +27,8 @@ package struct VMEntry: Hashable, Sendable {
     package var failures = 0
     /// Why the VM is where it is, or why it does not run: a sentence of the master.
     package var note = ""
+    /// What `note` says while a start is put off after failures; the simulator accepts no other delay.
+    package static let backOffWords = "the next try waits"
     package var situation = VMSituation.plain
     /// Nil unless the VM's last run has ended with a death of its host that nothing explains.
     package var suspicion: Suspicion?

@@ -136,7 +136,7 @@ extension World {
         let record = newestRecord
         for (index, name) in vmNames.enumerated() {
             guard let vm = record?.vm(name) else { return "\(name) is not in the pool record" }
-            if vm.needsStart, vm.failures > 1, vm.note.contains("wait") { continue }
+            if vm.needsStart, vm.failures > 1, vm.note.contains(VMEntry.backOffWords) { continue }
             guard let host = (hosts + clones).first(where: { $0.guests & (1 << UInt64(index)) != 0 }) else {
                 return "\(name) runs nowhere; the record says: \(vm.note)"
             }

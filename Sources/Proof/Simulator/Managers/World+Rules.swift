@@ -127,7 +127,8 @@ extension World {
                 requests.promise = promise
 
                 for vm in record.vms
-                where vm.needsStart && !promise.bound.contains(vm.name) && vm.note.hasPrefix("needs ")
+                where vm.needsStart && !promise.bound.contains(vm.name)
+                    && vm.note.hasPrefix(UnplacedVM.firstWord)
                     && vm.holds.isEmpty
                 {
                     broken(

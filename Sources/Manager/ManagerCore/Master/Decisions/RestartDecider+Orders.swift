@@ -39,7 +39,7 @@ extension RestartDecider {
         let held = waiting.filter { pacing.mustWait($0.name, now: now) }
         for vm in held {
             ordering.reasons[vm.name] =
-                "it ended quickly \(vm.failures) times in a row; the next try waits"
+                "it ended quickly \(vm.failures) times in a row; \(VMEntry.backOffWords)"
             if vm.spec.priority == .restart { ordering.expected.append(need(of: vm, transaction)) }
         }
         var ready = waiting.filter { !pacing.mustWait($0.name, now: now) }
@@ -142,7 +142,7 @@ extension RestartDecider {
         for host in pacing.barredHosts(vm.name, now: transaction.input.now) {
             barred[host] =
                 transaction.fitness.obstacle(vm, on: host)
-                ?? "its start failed there, so the next try waits"
+                ?? "its start failed there, so \(VMEntry.backOffWords)"
         }
         let isFree = !transaction.record.prefersHosts(vm.name)
         var preferred: Int?
