@@ -46,7 +46,7 @@ private func drained(_ queue: LogQueue) -> String {
         for text in ["a", "b", "a", "b", "a", "c"] {
             queue.push(LogLine(priority: 3, level: level, message: text, fields: [:], wallNanoseconds: 0))
         }
-        #expect(drained(queue).contains("two lines were repeated 3 more times") == (level == "error"))
+        #expect(drained(queue).contains("two lines was repeated 3 more times") == (level == "error"))
     }
 
     @Test func closingWaitsForTheLastLine() throws {

@@ -69,11 +69,11 @@ package final class LogQueue: Sendable {
 
     private static func summary(of state: State, before line: LogLine) -> LogLine? {
         guard let last = state.last, state.repeats > 0 else { return nil }
-        let subject = state.repeatsBoth ? "two lines were" : "line was"
+        let subject = state.repeatsBoth ? "one of the previous two lines" : "the previous line"
         return LogLine(
             priority: last.priority,
             level: last.level,
-            message: "the previous \(subject) repeated \(state.repeats) more times",
+            message: "\(subject) was repeated \(state.repeats) more times",
             fields: last.fields,
             wallNanoseconds: line.wallNanoseconds
         )
