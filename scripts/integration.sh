@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the integration suite on the release build: labs side by side, and then the emulated machines, one case at a time.
+# Runs the integration suite on the release build: labs side by side, and then the emulated machines, three cases at a time.
 #
 # usage: scripts/integration.sh soak|"not soak" MARKERS [OPTION OF PYTEST...]      (make integration, make soak)
 # Exit status: 0 a case ran, and none failed; otherwise 1.
@@ -23,5 +23,5 @@ group() {
 }
 
 group labs "${LANES:-12}" "not kernel"
-group kernels 1 kernel
+group kernels 3 kernel
 [[ $results =~ ^0+$ ]]

@@ -104,11 +104,12 @@ package struct HostInit {
     private mutating func ended(_ pid: Int32, _ end: ProcessEnd) {
         guard let service = running.removeValue(forKey: pid) else { return }
         note("\(service.name) ended: \(end)")
-        restart(service)
+        // A removed host exits with 78 each time. Five tries a second would cost more than the rest of the lab.
+        restart(service, afterMilliseconds: end == .exited(78) ? 3000 : nil)
     }
 
-    private mutating func restart(_ service: HostService) {
-        due.append((LabClock.now + Int64(boot.restartMilliseconds) * LabClock.millisecond, service))
+    private mutating func restart(_ service: HostService, afterMilliseconds delay: Int? = nil) {
+        due.append((LabClock.now + Int64(delay ?? boot.restartMilliseconds) * LabClock.millisecond, service))
     }
 
     private func note(_ text: String) {
