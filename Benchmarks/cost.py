@@ -92,6 +92,10 @@ class FullHost(MixedBuilds, EmptyPool):
     ticks = 120
     defaults = {**EmptyPool.defaults, "hosts": 2}
 
+    def is_whole(self):
+        """It asks only what every build can answer."""
+        return all(map(self.is_well, self.hosts))
+
     def fill(self, running, stopped):
         """Returns the seconds that virsh needs for the starts."""
         for number in range(running + stopped):

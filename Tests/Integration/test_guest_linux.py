@@ -22,7 +22,7 @@ SCRIPT = """mount -t ext4 /dev/vdb /mnt && { echo 'PRAGMA journal_mode=WAL; PRAG
 
 def test_no_commit_is_lost(pool, pytestconfig):
     """The client is the file behind the guest's serial port. No lock keeps a second emulator off the disk."""
-    disk, notes = pool.shared / "root.img", pool.work / "client"
+    disk, notes = pool.shared / "root.img", pool.shared / "client"
     run("mkfs.ext4", "-q", disk, "64M")
     initrd = make_initrd(pool.work, SCRIPT, "virtio_blk ext4", ["/usr/bin/sqlite3"], "sqlite3")
     kernel, initrd = (shutil.copy(path, pool.shared) for path in (linux_kernel(), initrd))

@@ -29,10 +29,11 @@ def pytest_runtest_protocol(item, nextitem):
         nextitem.stash[INHERITS_LAB] = True
     if INHERITS_LAB in item.stash or int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw")) < FREE_LANES:
         return
-    deadline = time.monotonic() + PATIENCE
     # One lane looks at a time, so each sees what the one before it has begun.
     with open(__file__) as turn:
         fcntl.flock(turn, fcntl.LOCK_EX)
+        # Count from here, or all waiting lanes would lose their patience at once.
+        deadline = time.monotonic() + PATIENCE
         while time.monotonic() < deadline:
             before = spare_seconds()
             time.sleep(SECONDS)

@@ -65,14 +65,15 @@ class LibvirtLab(Lab):
             print(*(self.holdfast(*words, check=False).stdout for words in (["status"], ["vm", "list"])))
         super().keep_logs()
 
-    def emulators(self):
-        """The name, UUID, host and process of each guest's emulator, oldest first."""
+    def emulators(self, of_trials=False):
+        """The name, UUID, host and process of each guest's emulator, oldest first; or else those of the trial starts."""
         return [(re.match("guest=(.*),debug", words[words.index("-name") + 1])[1], words[words.index("-uuid") + 1], host, pid)
-                for host, pid, words in self.running("qemu-system-x86_64") if "-uuid" in words]
+                for host, pid, words in self.running("qemu-system-x86_64")
+                if "-uuid" in words and words[words.index("-name") + 1].startswith("guest=holdfast-stand-in,") == of_trials]
 
     def guests(self):
         """The host and the process of each VM's newest emulator. A host behind its gate may still have an older one."""
-        return {name: (host, pid) for name, _, host, pid in self.emulators() if name != "holdfast-stand-in"}
+        return {name: (host, pid) for name, _, host, pid in self.emulators()}
 
     def expect_untouched(self, before, besides=()):
         """`before` is a former answer of `guests`. The VMs of the hosts in `besides` may have restarted."""
