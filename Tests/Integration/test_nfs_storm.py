@@ -72,7 +72,7 @@ def test_storm(pool, pytestconfig):
     def check():
         # An agent that is still at work may switch a host off once more.
         within(240, "every host has power and is a member",
-               lambda: pool.fault("heal") or all(pool.finds_hosts_well(host) for host in pool.hosts))
+               lambda: pool.fault("heal") or pool.readmit() or all(pool.finds_hosts_well(host) for host in pool.hosts))
         pool.heal()
         for guest in guests.values():
             guest.counts_on()

@@ -323,6 +323,9 @@ class Lab:
         return all(map(self.finds_hosts_well, self.hosts))
 
     def is_whole(self):
+        # A host that stays out cannot tell whether the VMs run.
+        if self.options.get("readmits"):
+            self.readmit()
         expect(self.all_vms_run(), "every VM runs")
         return self.are_hosts_whole() and self.all_vms_run()
 

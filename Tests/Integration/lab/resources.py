@@ -137,10 +137,10 @@ def serial_server(guest):
     return flaws
 
 
-def file_user(devices="", top="", make=lambda path: path.write_bytes(b"x" * 512)):
+def file_user(devices="", top="", make=lambda path: path.write_bytes(b"x" * 512), is_shared=False):
     """A resource that is one file in a folder of the host; `{}` stands for its path."""
     def resource(guest):
-        folder, flaws = new_folder(guest.pool, guest.pool.work)
+        folder, flaws = new_folder(guest.pool, None if is_shared else guest.pool.work)
         make(folder / "file")
         add(guest, devices.format(folder / "file"), top.format(folder / "file"))
         return flaws
@@ -188,7 +188,8 @@ def linked_clone(guest, bases={}):
 RESOURCES = {
     **{one.__name__: one for one in (argument, transient_disk, folder_on_shared_storage, linked_clone)},
     **{one.__name__: one for one in (disk, overlay, volume, encrypted_disk, bridge, network, console, serial_server)},
-    "serial log": file_user("<serial type='file'><source path='{}'/></serial>"),
+    # Lab hosts would all see one local log, with the labels that a dead host's libvirt has left on it.
+    "serial log": file_user("<serial type='file'><source path='{}'/></serial>", is_shared=True),
     "serial pipe": file_user("<serial type='pipe'><source path='{}'/></serial>", make=os.mkfifo),
     "serial client": file_user("<serial type='unix'><source mode='connect' path='{}'/></serial>", make=listen),
     "channel": file_user("<channel type='unix'><source mode='bind' path='{}'/><target type='virtio' name='a'/></channel>", make=str),

@@ -9,7 +9,7 @@ package enum HostNeed: Hashable, Sendable {
     /// A folder in which the emulator makes a file or socket.
     case folder(String)
     /// One file, or two with the endings `.in` and `.out`.
-    case pipe(String)
+    case pipe(String, isRelabeled: Bool)
     case emulator(String)
     /// A program that libvirt looks for by its name.
     case program(String)
@@ -139,7 +139,8 @@ extension DomainXML {
             guard let source = end["source"], let path = source.attributes["path"] else { continue }
             let listens = ["bind", "server"].contains(source.attributes["mode"])
             switch end.attributes["type"] {
-            case "pipe": pipes.append(.pipe(path))
+            case "pipe":
+                pipes.append(.pipe(path, isRelabeled: !source.forbidsRelabeling && !tree.forbidsRelabeling))
             case "file": made.append(path)
             case "unix" where listens, "vhostuser" where listens: made.append(path)
             case "unix" where source["reconnect"]?.attributes["enabled"] == "yes": break

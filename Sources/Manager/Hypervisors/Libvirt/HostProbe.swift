@@ -68,8 +68,7 @@ struct HostProbe: Sendable {
             let denial = HostProbe.denial(of: path, .write)?.name
             if denial == "EROFS" { return Outcome(obstacle: "has \(path) on a read-only file system") }
             return lacking(denial == "ENOENT", "does not reach \(path)")
-        case .pipe(let path):
-            return lacking([path, path + ".in"].allSatisfy(DiskImages.isMissing), "does not reach \(path)")
+        case .pipe(let path, let isRelabeled): return pipe(path, isRelabeled: isRelabeled)
         case .tapName(let name):
             return lacking(HostProbe.obstacle(ofLink: name) == nil, "has an interface \(name) already")
         // libvirt's validation checks the emulator, so only its modification time is noted here.
@@ -129,6 +128,15 @@ struct HostProbe: Sendable {
             (try? SmallFile.read($0, limit: 1 << 20)).map(X509Certificate.hasExpired) == true
         }
         return expired.map { "has an expired certificate for consoles, \($0)" }
+    }
+
+    private func pipe(_ path: String, isRelabeled: Bool) -> Outcome {
+        guard ![path, path + ".in"].allSatisfy(DiskImages.isMissing) else {
+            return Outcome(obstacle: "does not reach \(path)")
+        }
+        // libvirt writes the former owner into an attribute (findings/serial-pipe-needs-a-writable-folder.sh).
+        let isWritten = isRelabeled && changesOwners && settings["remember_owner"] != "0"
+        return isWritten ? outcome(of: .folder(DiskImages.folder(of: path))) : Outcome()
     }
 
     private func disk(_ path: String, isWritten: Bool, isRelabeled: Bool) -> Outcome {
