@@ -361,8 +361,10 @@ def test_making_a_pool(new_pool, section, loses_power):
             job.kill()
             pool.power_off(host)
             pool.power_on(host)
+            # The statefile may be formatted by now, and its key lost. The refusal and the manual then ask for --force.
+            force = ["--force"] * ("pool create" in command and not pool.configuration(host).exists())
             # The step may be done already, so a refusal is no failure.
-            any(time.sleep(20) or succeeds(pool.begin(words())) for _ in range(3))
+            any(time.sleep(20) or succeeds(pool.begin([*words(), *force])) for _ in range(3))
         else:
             expect(succeeds(job), f"'{command}' succeeds")
     pool.hosts = sorted({host for _, host, _ in steps})

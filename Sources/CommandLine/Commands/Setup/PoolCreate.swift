@@ -184,7 +184,8 @@ struct PoolCreate: ParsableCommand {
             throw CommandFailure(
                 .notWritten,
                 "\(source) already holds a statefile; nothing was written. To add this host to that pool, run"
-                    + " 'holdfast pool tokens new' on one of its hosts. To destroy the pool, pass --force. To keep"
+                    + " 'holdfast pool tokens new' on one of its hosts. To destroy the pool, or to repeat"
+                    + " an interrupted 'pool create', pass --force. To keep"
                     + " a pool whose statefile is damaged or restored, run 'holdfast pool recover'"
             )
         }
