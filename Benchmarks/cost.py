@@ -5,7 +5,7 @@ usage: Benchmarks/cost.py [--part hosts|vms|libvirt|thousand|largest]... [--plot
 
 The profile is `default`, and ratios refer to the first build. In `libvirt` and `thousand`, the VMs have disks. In the other parts,
 they have none, and the statefile is on a real tgt. The last build's lab runs all hosts. `thousand` and `largest` run only
-for the last build, and only on request.
+for the last build, and only on request. Put the libvirt hook of an earlier build beside its programs, as `hook`.
 """
 
 import argparse
@@ -91,6 +91,12 @@ class FullHost(MixedBuilds, EmptyPool):
     """Two hosts, of which lab1 has all VMs. The guests write only every 7 s."""
     ticks = 120
     defaults = {**EmptyPool.defaults, "hosts": 2}
+
+    def make(self):
+        if (own := Path(self.product, "hook")).exists():
+            for host in self.machines:
+                self.hook(host).write_text(own.read_text())
+        super().make()
 
     def is_whole(self):
         """It asks only what every build can answer."""

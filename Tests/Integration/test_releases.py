@@ -122,10 +122,6 @@ if __name__ == "__main__":
 
 
 class FormerPool(MixedBuilds, EmptyPool):
-    def setup(self, host):
-        """The default of 2.0.0 is a folder of this machine."""
-        return [*super().setup(host), f"--set=manager.guest-directory={self.root / host}/state/guests"]
-
     def stop_services(self, programs):
         """The lab has no systemctl. Its services now wait until a command has replaced their file, and then run `programs`."""
         for name in "holdfastd", "holdfast-manager":

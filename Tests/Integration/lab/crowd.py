@@ -35,6 +35,11 @@ class MixedBuilds:
             self.install(lab, "*holdfast-lab*")
             self.install(self.product, "holdfast", "holdfastd", "holdfast-manager")
 
+    def setup(self, host):
+        """Before version 3, the guests' folder does not follow the state folder, and would be one of this machine."""
+        is_old = self.product and re.search(r"\d+", run(Path(self.product, "holdfast"), "--version").stdout)[0] in ("1", "2")
+        return super().setup(host) + [f"--set=manager.guest-directory={self.root / host}/state/guests"] * bool(is_old)
+
     def install(self, folder, *patterns):
         for program in (program for pattern in patterns for program in Path(folder).resolve().glob(pattern)):
             (self.work / program.name).unlink(missing_ok=True)
