@@ -61,6 +61,9 @@ def strike(pool, chance, kind):
         pool.away.add(host)
     within(120, f"{name} runs again", lambda: pool.guests().get(name, (host, pid))[1] != pid)
     pool.heal()
+    # The checker knows a run only by its writes.
+    for guest in pool.lab_vms.values():
+        guest.counts_on()
 
 
 @pytest.mark.parametrize("faults, migrations", [(3, 6), pytest.param(40, 1000, marks=pytest.mark.soak)])

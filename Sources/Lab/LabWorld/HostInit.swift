@@ -104,7 +104,7 @@ package struct HostInit {
     private mutating func ended(_ pid: Int32, _ end: ProcessEnd) {
         guard let service = running.removeValue(forKey: pid) else { return }
         note("\(service.name) ended: \(end)")
-        // A removed host exits with 78 each time. Five tries a second would cost more than the rest of the lab.
+        // A removed host exits with 78 each time. Five tries a second would cost more than a whole lab.
         restart(service, afterMilliseconds: end == .exited(78) ? 3000 : nil)
     }
 

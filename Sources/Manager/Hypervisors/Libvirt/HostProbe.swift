@@ -134,7 +134,7 @@ struct HostProbe: Sendable {
         guard ![path, path + ".in"].allSatisfy(DiskImages.isMissing) else {
             return Outcome(obstacle: "does not reach \(path)")
         }
-        // libvirt writes the former owner into an attribute (findings/serial-pipe-needs-a-writable-folder.sh).
+        // libvirt notes the owner in an attribute (findings/serial-pipe-needs-a-writable-folder.sh).
         let isWritten = isRelabeled && changesOwners && settings["remember_owner"] != "0"
         return isWritten ? outcome(of: .folder(DiskImages.folder(of: path))) : Outcome()
     }
