@@ -30,10 +30,6 @@ from pacemaker import start_cluster
 
 
 class Holdfast(GatedCable):
-    def is_whole(self):
-        """It asks only what every build can answer."""
-        return all(len(self.status(host)["members"]) == 3 for host in self.hosts) and len(self.guests()) == 1
-
     def settle(self):
         self.heal()
         self.move("vm-db", "lab3")

@@ -12,7 +12,7 @@ TREE = Path(__file__).resolve().parents[2]
 PROGRAMS = os.environ.get("HOLDFAST_PROGRAMS")
 # The site's files that lie outside of docs/, each with its name in the site.
 OUTSIDE = {"README.md": "index.md"} | {name: name for name in [
-    "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "Benchmarks/README.md", "Benchmarks/RESULTS.md", "Benchmarks/cost.svg",
+    "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "Benchmarks/README.md", "Benchmarks/RESULTS.md",
     "Benchmarks/outages.svg", "Tests/Scenarios/README.md", "findings/README.md"]}
 SOURCES = {name: source for source, name in OUTSIDE.items()}
 LINK = re.compile(r"\[([^][]*)\]\(([^)#:\s]+)(#[^)\s]*)?\)")
