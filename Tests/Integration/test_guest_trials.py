@@ -42,6 +42,36 @@ def test_stand_ins(pool):
     pool.set(f"guest-state-directory={pool.shared}")
 
     def stand_ins():
+        return "holdfast-stand-in" in pool.virsh("lab2", "list", "--all")
+
+    variables = pool.shared / "vars.fd"
+    rich = Guest(pool, "rich", f"""<interface type='ethernet'><mac address='52:54:00:12:34:56'/><model type='virtio'/></interface>
+        <graphics type='vnc' port='5977' autoport='no'/><tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>
+        <serial type='file'><source path='{pool.shared}/serial.log'/></serial>
+        <channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>""",
+                 system=UEFI.format(variables), machine="q35", memory=64)
+    rich.enter()
+    outcome = trial(pool, "rich")
+    print(f"  {outcome}")
+    expect(outcome["result"] == "proved" and outcome["untried"] == ["its console port"], f"it is proved: {outcome}")
+    text = seen.read_text()
+    expect(not any(str(part) in text for part in (pool.shared, rich.uuid, "12:34:56", "5977")), f"nothing is shared: {text}")
+    expect(all(part in text for part in ("<link state='down'/>", "OVMF_CODE_4M", "tpm-crb", "pc-q35-")), f"the rest is the same: {text}")
+    state = pool.root / "lab2/libvirt/lib"
+    expect(not variables.exists() and not stand_ins() and not [*state.glob("swtpm/*"), *state.glob("qemu/*stand-in*")], "nothing is left")
+    mode.write_text("refuse")
+    expect(trial(pool, "rich")["result"] == "not-tried", "a hook's refusal is no verdict on the VM")
+    proved = within(10, "vm list has the proof", lambda: rich.entry.get("provedOn")) and rich.entry["provedOn"]
+    expect(abs(proved["lab2"] - time.time()) < 180 and re.search(r"lab2 20\d\d-", pool.holdfast("vm", "list").stdout), "with its time")
+
+    def linger():
+        mode.write_text("linger")
+        seen.unlink()
+        asking = pool.spawn(*pool.command("lab1", "vm", "test-failover", "rich", "--host", "lab2"))
+        within(30, "a stand-in exists", seen.exists, every=0.1)
+        return asking
+
+    def has_emulator():
         return bool(pool.emulators(of_trials=True))
 
     real = Guest(pool, "real")
