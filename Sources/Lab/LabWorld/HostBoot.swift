@@ -6,6 +6,8 @@ package struct HostService: Codable, Sendable, Equatable {
     package var arguments: [String]
     /// A file without which it is not started, as with systemd's ConditionPathExists.
     package var condition: String?
+    /// The delay before the program is restarted, as with systemd's RestartSec.
+    package var restartMilliseconds = 200
 
     package init(name: String, path: String, arguments: [String], condition: String? = nil) {
         self.name = name
@@ -35,6 +37,4 @@ package struct HostBoot: Codable, Sendable, Equatable {
     package var services: [HostService]
     /// The library that shows the programs the host's own boot clock.
     package var clockLibrary: String
-    /// The delay before a program that exited is restarted.
-    package var restartMilliseconds: Int
 }

@@ -105,11 +105,11 @@ package struct HostInit {
         guard let service = running.removeValue(forKey: pid) else { return }
         note("\(service.name) ended: \(end)")
         // A removed host exits with 78 each time. Five tries a second would cost more than a whole lab.
-        restart(service, afterMilliseconds: end == .exited(78) ? 3000 : nil)
+        restart(service, afterMilliseconds: end == .exited(78) ? 3000 : service.restartMilliseconds)
     }
 
-    private mutating func restart(_ service: HostService, afterMilliseconds delay: Int? = nil) {
-        due.append((LabClock.now + Int64(delay ?? boot.restartMilliseconds) * LabClock.millisecond, service))
+    private mutating func restart(_ service: HostService, afterMilliseconds delay: Int = 200) {
+        due.append((LabClock.now + Int64(delay) * LabClock.millisecond, service))
     }
 
     private func note(_ text: String) {

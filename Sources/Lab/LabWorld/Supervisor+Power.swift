@@ -41,8 +41,7 @@ extension Supervisor {
             networkNamespace: topology.plan.namespace(host.index),
             machinePidNamespace: FileTree.link("/proc/self/ns/pid") ?? "",
             services: (LabCeph(plan)?.services(host: host.index) ?? []) + services(of: host),
-            clockLibrary: plan.binaries + "/" + SkewedClock.library,
-            restartMilliseconds: 200
+            clockLibrary: plan.binaries + "/" + SkewedClock.library
         )
         try FileTree.write(LabJSON.pretty(boot) + "\n", to: host.paths.boot)
         var start = ProgramStart(plan.binaries + "/holdfast-lab-host", ["launch", host.paths.root])
@@ -71,6 +70,7 @@ extension Supervisor {
         }
         let home = libvirt(of: host)
         var manager = product[1]
+        manager.restartMilliseconds = 1000
         (manager.path, manager.arguments) = home.beside([manager.path] + manager.arguments)
         return [
             HostService(name: "libvirtd", path: home.command.path, arguments: home.command.arguments),

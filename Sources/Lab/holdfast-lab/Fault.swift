@@ -231,7 +231,7 @@ struct KillDaemon: ParsableCommand {
 
 struct KillManager: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Kill holdfast-manager; it is restarted 200 ms later."
+        abstract: "Kill holdfast-manager; it is restarted a second later."
     )
     @OptionGroup var host: HostChoice
     func run() throws { try host.apply { .kill(hosts: $0, program: "holdfast-manager") } }
