@@ -39,6 +39,9 @@ def test_writes_of_the_kernel_wait_behind_the_gate(pool, kernel):
     expect("passed" in old.shell("holdfast gate test --yes"), "the gate's own test passes")
     assert boots_of_writers(disks, 180) == [1, 1]
 
+    # The gate must close in time although other work fills the processor.
+    old.shell("""for _ in {1..30}; do setsid -f busybox sh -c 'sleep 5; until [ -e /run/calm ]; do :; done'; done;
+        setsid -f busybox sh -c 'sleep 20; : >/run/calm'""")
     for state, pause in ("down", 40), ("up", 0):
         for host in hosts:
             host.cable(state)

@@ -1,12 +1,11 @@
-"""Cases with disks that are not plain files: NBD, volumes of storage pools, NFS and LVM."""
+"""Cases with disks that are not plain files: NBD, volumes of storage pools and NFS."""
 
-import os
 import subprocess
 import time
 
 import pytest
 
-from lab import TREE, expect, run, within
+from lab import expect, run, within
 from lab.commands import shared_mount
 from lab.guest import FileGuest
 from lab.pool import EmptyPool
@@ -103,24 +102,3 @@ def test_nfs_lock(pool):
     delay = time.monotonic() - locked
     print(f"  the server let go {locked - died:.0f} s after the client's death; the guest wrote {delay:.1f} s later")
     expect(delay <= 5 and guest.entry["failures"] == 0, "it writes within 5 s, and no failure is counted")
-
-
-@pytest.mark.kernel
-def test_lvm_overlays(pool):
-    """The search for overlays works in a real volume group. VolumeGroupTests runs it in a Linux VM, without a pool."""
-    quick = TREE / f"{os.environ.get('SCRATCH', '.build')}-quick/release"
-    run(TREE / "scripts/quick.sh", "build", "--build-tests", timeout=None)
-    tests, = quick.resolve().glob("*.xctest")
-    script = f"""set -e; export DM_DISABLE_UDEV=1
-        echo 'activation {{ monitoring = 0 }}' >/etc/lvm/lvm.conf
-        lvm vgcreate my-vg /dev/vda
-        for name in db db_top web web_top idle idle_top; do lvm lvcreate -L 4m -n $name my-vg; done
-        for base in /dev/my-vg/db /dev/mapper/my--vg-web /dev/my-vg/idle; do
-            qemu-img create -q -f qcow2 -F raw -b $base ${{base}}_top
-        done
-        lvm lvchange -an my-vg/idle_top
-        HOLDFAST_TEST_LVM=1 {tests} --testing-library swift-testing --filter VolumeGroupTests | cat; sleep 1"""
-    initrd = make_initrd(pool.work, script, "virtio_blk dm-mod", ["/sbin/lvm", "/usr/bin/qemu-img", tests],
-                         packages="lvm2 libdevmapper-event1.02.1")
-    run("truncate", "-s", "64M", pool.work / "lun")
-    Linux(pool, initrd, "-drive", f"file={pool.work}/lun,format=raw,if=virtio").prints('volume group" passed')

@@ -71,6 +71,26 @@ def test_stale_volumes(pool):
     b.shell(f"{b.probe} contract /dev/ubda FileBackend /dev/ubdz")
 
 
+def test_overlays_in_a_volume_group(pool):
+    """An active overlay is found under either name of its base, and is the same disk under both."""
+    run("truncate", "-s", "64M", pool.work / "a.img", pool.work / "b.img")
+    host, prefixes = Host(pool, "a", 1, is_locked=False), ("/dev/my-vg/", "/dev/mapper/my--vg-")
+    host.shell("lvm vgcreate my-vg /dev/ubda")
+    for name, prefix in zip(("db", "web", "idle"), prefixes * 2):
+        host.shell(f"""lvm lvcreate -y -L 4M -n {name} my-vg && lvm lvcreate -y -L 4M -n {name}_top my-vg
+            && qemu-img create -f qcow2 -F raw -b {prefix}{name} {prefix}{name}_top && sync""")
+    host.shell("lvm lvchange -an my-vg/idle_top")
+
+    def overlays(name):
+        return [host.shell(f"{host.probe} overlays {prefix}{name}").split() for prefix in prefixes]
+
+    for name in "db", "web":
+        found = overlays(name)
+        assert found == [[f"{prefix}{name}_top", found[0][1]] for prefix in prefixes]
+        assert overlays(f"{name}_top") == [[], []]
+    assert overlays("idle") == [[], []]
+
+
 def test_under_lvmlockd(pool):
     """Both hosts can hold a volume, as a migration needs. One that another host holds alone is refused with the reason."""
     a, b = two_hosts(pool, is_locked=True)

@@ -11,6 +11,7 @@ import StorageAccess
 ///     take-over SERVER MINOR CLIENT   has the server drop a client
 ///     notify SERVER NAME ADDRESS      sends the restart notice of NFSv3
 ///     refresh PATH FORMAT             makes the logical volumes of a disk current, and prints its chain
+///     overlays PATH                   prints the path and the key of each overlay of a disk
 ///     passage PLACE                   prints whether writes to it pass the gate
 ///     contract PLACE KIND GONE        runs `DiskContract`
 @main
@@ -35,6 +36,10 @@ enum StorageProbeMain {
             { nil }
         case ("refresh", 3):
             return try DiskChain.activate(words[1], isQCOW2: words[2] == "qcow2").joined(separator: " ")
+        case ("overlays", 2):
+            guard !DiskImages.isMissing(words[1]) else { throw FencingError("the disk is missing") }
+            return DiskImages.overlays(of: words[1]).map { "\($0.path) \(DiskFile.Key($0.status))" }
+                .joined(separator: "\n")
         case ("passage", 2): return "\(DiskPlace(words[1])?.passage ?? .unknown)"
         case ("contract", 4):
             let broken = try DiskContract.violations(of: words[1], kind: words[2], gone: words[3])

@@ -6,6 +6,7 @@
 #include <grp.h>
 #include <pthread.h>
 #include <pwd.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -182,6 +183,8 @@ int32_t hf_spawn_process(const struct hf_spawn *spawn, int *pidfd) {
         return -error;
     }
     if (child == 0) run_child(spawn, report[1]);
+    /* The parent does this, because the child may wait long for its first turn. */
+    if (spawn->urgent) sched_setscheduler(child, SCHED_RR, &(struct sched_param){.sched_priority = 1});
     close(report[1]);
     int error = 0;
     ssize_t got;

@@ -16,7 +16,7 @@ package struct ChildProcess: ~Copyable, Sendable {
     /// Starts a program; nil for a stream means /dev/null, nil for `environment` the parent's.
     ///
     /// `cgroup` is the cgroup v2 directory to start it in. Up to two `extras` become the descriptors 3 and 4;
-    /// all others are closed in the child.
+    /// all others are closed in the child. An urgent child runs before all ordinary processes, if permitted.
     /// Throws if the program cannot be executed. The corresponding C functions are `fork` and `execve`.
     package static func start(
         _ path: String,
@@ -27,6 +27,7 @@ package struct ChildProcess: ~Copyable, Sendable {
         errors: Int32? = nil,
         cgroup: String? = nil,
         inNewSession: Bool = true,
+        isUrgent: Bool = false,
         extras: [Int32] = [],
         as account: Account? = nil
     ) throws(SystemError) -> ChildProcess {
@@ -51,6 +52,7 @@ package struct ChildProcess: ~Copyable, Sendable {
                 standard_error: errors ?? -1,
                 cgroup: group,
                 new_session: inNewSession,
+                urgent: isUrgent,
                 extra: (extras.first ?? -1, extras.dropFirst().first ?? -1),
                 changes_user: account != nil,
                 user: account?.user ?? 0,

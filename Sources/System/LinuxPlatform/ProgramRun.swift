@@ -24,6 +24,7 @@ package struct ProgramRun: Sendable {
         files: [[UInt8]] = [],
         environment: [String] = [],
         as account: Account? = nil,
+        isUrgent: Bool = false,
         deadline: MonotonicInstant,
         isWanted: () -> Bool = { true },
         tail: ((String) -> Void)? = nil
@@ -44,6 +45,7 @@ package struct ProgramRun: Sendable {
             input: sources[0],
             output: sink.number,
             errors: sink.number,
+            isUrgent: isUrgent,
             extras: Array(sources.dropFirst()),
             as: account
         )

@@ -58,7 +58,9 @@ package enum GateSeal {
         let run: ProgramRun
         do {
             let deadline = BootClock().now() + .seconds(10)
-            run = try ProgramRun(program, options + ["--file", "-"], input: rules, deadline: deadline)
+            let arguments = options + ["--file", "-"]
+            // A late seal resets the host, and guests whose disks hang may fill its processors.
+            run = try ProgramRun(program, arguments, input: rules, isUrgent: true, deadline: deadline)
         } catch { throw Failure(description: error.description) }
         guard run.ending != .exited(status: 0) else { return }
         throw Failure(description: "nft: \(run.output.split(separator: "\n").first ?? "no answer")")

@@ -29,6 +29,14 @@ extension Bridge {
         case .fencing where parts.engine.status.read().map { $0.peers[$0.own].mayWithdraw } == true:
             break
         case .fencing:
+            if from == .isolated, parts.gate?.sealedAt == .distantPast {
+                log.note(
+                    .gate,
+                    .error,
+                    "this host cannot wait behind its gate: nft was late or failed, a port still holds packets,"
+                        + " or a barrier was removed, as by a reload of the firewall [GATE-2]"
+                )
+            }
             log.note(
                 .selfFence,
                 .critical,
