@@ -40,6 +40,7 @@ def test_writes_of_the_kernel_wait_behind_the_gate(pool, kernel):
     assert boots_of_writers(disks, 180) == [1, 1]
 
     # The gate must close in time although other work fills the processor.
+    # With autogroups, all these loops would share one turn. Their parent has priority, so that it starts them all at once.
     old.shell("""echo 0 >/proc/sys/kernel/sched_autogroup_enabled;
         setsid -f chrt --reset-on-fork 1 bash -c 'sleep 4; for _ in {1..40}; do while ((SECONDS < 14)); do :; done & done'""")
     for state, pause in ("down", 40), ("up", 0):
