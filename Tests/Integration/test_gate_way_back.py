@@ -217,6 +217,16 @@ def test_an_isolated_host_says_why_and_can_be_reset(pool):
     within(10, "it resets", lambda: pool.resets() == ["lab2"])
 
 
+def test_a_reload_of_the_firewall_ends_the_wait(pool):
+    nft = *pool.on_network("lab2"), "nft"
+    isolate(pool)
+    within(5, "the seal is set", lambda: "holdfast" in run(*nft, "list tables").stdout)
+    pool.may_reset("lab2")
+    run(*nft, "flush ruleset")
+    within(20, "it resets", lambda: pool.resets() == ["lab2"])
+    assert "its nftables rules were removed; do not reload the firewall" in pool.log("lab2")
+
+
 def test_no_promise_without_the_word_of_a_manager(pool):
     """The view keeps the mark, but the new daemon would not wait behind its gate."""
     manager = pool.pid("lab2", "holdfast-manager")

@@ -22,6 +22,15 @@ package protocol GateBarriers: GatePort {
     func arePortsDrained() -> Bool
 }
 
+/// Why a host may not wait behind its closed gate.
+package enum GateFlaw: Sendable {
+    case sealRemoved, filterRemoved
+    /// A barrier could not be set.
+    case refused(GateObstacle)
+    /// A port still holds a packet from before the gate closed.
+    case notDrained
+}
+
 /// Puts a host's gate in place, watches it, and removes it when no peer relies on it ([GATE-1], [GATE-2]).
 ///
 /// The daemon and the simulator run this type. The monitor never moves the deadline: only the fence loop does
@@ -31,10 +40,12 @@ package struct GateMonitor {
     package private(set) var holds: Bool?
     /// Why the gate is not in force.
     package private(set) var obstacle: GateObstacle?
+    /// What the last turn found wrong with the closed gate.
+    package private(set) var flaw: GateFlaw?
     /// Whether the seal is set; nil until the first look, because a former run may have left a seal.
     private var isSealed: Bool?
     /// A barrier has been missing since the gate closed, so this host must reset.
-    private var isBreached = false
+    private var breach: GateFlaw?
     private var failure: (obstacle: GateObstacle, at: MonotonicInstant)?
 
     /// How long the monitor waits before it retries a barrier that the kernel has refused.
@@ -62,7 +73,8 @@ package struct GateMonitor {
         do throws(GateObstacle) {
             try keep(barriers, isWanted: isDue, isClosed: isClosed, now: now)
         } catch {
-            (failure, isBreached, barriers.sealedAt) = ((error, now), isClosed, .distantPast)
+            breach = isClosed ? .refused(error) : nil
+            (failure, flaw, barriers.sealedAt) = ((error, now), breach, .distantPast)
         }
         // Remove the filter once a disarm has opened the gate for ever. The seal was removed above.
         if barriers.isInPlace, !isClosed, barriers.deadline == .distantFuture { barriers.uncover() }
@@ -85,7 +97,7 @@ package struct GateMonitor {
         let wasSealed = isSealed ?? barriers.hasSeal
         isSealed = wasSealed
         guard isClosed else {
-            (isBreached, barriers.sealedAt) = (false, .distantPast)
+            (breach, flaw, barriers.sealedAt) = (nil, nil, .distantPast)
             // Complete the filter before removing the seal, because the lease may end again meanwhile.
             if barriers.isInPlace || isWanted { _ = try barriers.cover() }
             // Look for the seal each time, because a firewall's saved rules can bring it back.
@@ -94,11 +106,13 @@ package struct GateMonitor {
         }
         let isWhole = Result { () throws(GateObstacle) in try barriers.cover() }
         if !barriers.hasSeal {
-            (isBreached, isSealed) = (isBreached || wasSealed, true)
+            if wasSealed { breach = breach ?? .sealRemoved }
+            isSealed = true
             try barriers.seal()
         }
-        if try !isWhole.get() { isBreached = true }
-        barriers.sealedAt = !isBreached && barriers.arePortsDrained() ? now : .distantPast
+        if try !isWhole.get() { breach = breach ?? .filterRemoved }
+        flaw = breach ?? (barriers.arePortsDrained() ? nil : .notDrained)
+        barriers.sealedAt = flaw == nil ? now : .distantPast
     }
 
     private mutating func judge(_ barriers: some GateBarriers, _ passage: GatePassage, passesHeartbeats: Bool)
@@ -109,7 +123,7 @@ package struct GateMonitor {
             let isUnproved = barriers.isInPlace && !passesHeartbeats
             obstacle = failure?.obstacle ?? (isUnproved ? GateObstacle(.markUnseen) : nil)
         }
-        let isInForce = obstacle == nil && barriers.isInPlace && !isBreached
+        let isInForce = obstacle == nil && barriers.isInPlace && breach == nil
         holds = passage == .unknown && isInForce ? nil : isInForce
     }
 }

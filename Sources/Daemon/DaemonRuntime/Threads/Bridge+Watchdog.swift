@@ -1,6 +1,7 @@
 import Config
 import Control
 import DaemonAPI
+import DaemonRules
 import LinuxPlatform
 import LivesetEngine
 import NodeRuntime
@@ -30,12 +31,7 @@ extension Bridge {
             break
         case .fencing:
             if from == .isolated, parts.gate?.sealedAt == .distantPast {
-                log.note(
-                    .gate,
-                    .error,
-                    "this host cannot wait behind its gate: nft was late or failed, a port still holds packets,"
-                        + " or a barrier was removed, as by a reload of the firewall [GATE-2]"
-                )
+                log.note(.gate, .error, "this host cannot wait behind its gate: \(gateFlawWords) [GATE-2]")
             }
             log.note(
                 .selfFence,
@@ -51,6 +47,17 @@ extension Bridge {
                 "fencing is disarmed, but the watchdog \(path) cannot be stopped (nowayout): it is fed without a"
                     + " lease, by this daemon, and by a process that it leaves behind when it is stopped"
             )
+        }
+    }
+
+    private var gateFlawWords: String {
+        switch shared.gateFlaw {
+        case .sealRemoved:
+            "its nftables rules were removed; do not reload the firewall of a host that is cut off"
+        case .filterRemoved: "a port has lost its filter; do not change the ports of a host that is cut off"
+        case .refused(let obstacle): "\(obstacle); after the reset, run 'holdfast gate test'"
+        case .notDrained: "a port still holds packets; look for a slow queue with 'tc -s qdisc'"
+        case nil: "its nftables rules were not set in time; check this host's load and its system disk"
         }
     }
 

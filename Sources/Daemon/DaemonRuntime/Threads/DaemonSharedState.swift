@@ -71,6 +71,7 @@ final class DaemonSharedState: Sendable {
         var gateHolds: Bool?
         var shownGate: Bool?
         var gateObstacle: GateObstacle?
+        var gateFlaw: GateFlaw?
 
         var allWarnings: [Condition] { warnings + PassingWarnings.allCases.flatMap { passing[$0] ?? [] } }
     }
@@ -183,7 +184,11 @@ final class DaemonSharedState: Sendable {
     var guests: GuestLedger { state.withLock { $0.guests } }
 
     func note(gateHolds: Bool?) { state.withLock { $0.gateHolds = gateHolds } }
-    func note(gateObstacle: GateObstacle?) { state.withLock { $0.gateObstacle = gateObstacle } }
+    func note(_ monitor: GateMonitor) {
+        state.withLock { ($0.gateObstacle, $0.gateFlaw) = (monitor.obstacle, monitor.flaw) }
+    }
+
+    var gateFlaw: GateFlaw? { state.withLock { $0.gateFlaw } }
 
     /// Tells the engine what is known of guests and their gate, unless it knows; false if its inbox is full.
     ///

@@ -55,7 +55,7 @@ struct GateThread {
             !shared.showGuests(to: parts.engineClient) || !parts.engineClient.refreshStatus()
                 || parts.engine.status.read()?.mayBeGated != false
         }
-        shared.note(gateObstacle: monitor.obstacle)
+        shared.note(monitor)
         report()
         wakeGuests(since: max(gate.unsealedAt, status?.returnedAt ?? .distantPast))
         return shared.settings.fencing.usesGate || gate.isInPlace ? next : .distantFuture
