@@ -183,6 +183,23 @@ struct OverviewTests {
         #expect(!row.contains("member") && !row.contains("ok"))
     }
 
+    @Test("a host that has seen the reset dates a lost disk as the ledger does")
+    mutating func lostDisk() throws {
+        let event = try #require(pool.events.last)
+        func instant(_ seconds: Int64) -> Int64 {
+            event.atNanoseconds + (seconds * 1000 - event.wallMilliseconds) * 1_000_000
+        }
+        let began = TimeRange(38_740, 38_742)
+        var outage = VMOutage(number: 1, vm: "web", cause: .hostFailed, host: "lab3", began: began)
+        outage.hostOffAt = 38_792
+        var loss = LossReport()
+        (loss.index, loss.fence, loss.lastSignAtNanoseconds) = (2, .guestDiskLost, instant(38_780))
+        (loss.noticedAtNanoseconds, loss.certifiedAtNanoseconds) = (instant(38_785), instant(38_792))
+        (pool.ledger, pool.losses) = (LedgerReport(), [loss])
+        pool.ledger?.outages = [outage]
+        #expect(overview.incident?.hasPrefix("At \(clock(38_741)), lab3 lost the storage of a VM") == true)
+    }
+
     @Test("a killed emulator is an incident")
     mutating func crash() {
         var outage = VMOutage(

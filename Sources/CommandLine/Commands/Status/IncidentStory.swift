@@ -107,6 +107,8 @@ struct IncidentStory {
             losses[index].offAt = offAt
             losses[index].cause = HostFailure.Cause(seen)
             losses[index].hasStayedUp = seen.hasStayedUp
+            // The ledger has the time when the disk was lost, which is long before the silence.
+            if losses[index].cause == .guestDiskLost, losses[index].silentAt != nil { continue }
             // Date the silence only if there was one; a host that was fenced or rebooted quickly had none.
             if seen.lastSignAtNanoseconds < seen.noticedAtNanoseconds {
                 losses[index].silentAt = wall(seen.lastSignAtNanoseconds)
