@@ -38,8 +38,8 @@ enum StorageProbeMain {
             return try DiskChain.activate(words[1], isQCOW2: words[2] == "qcow2").joined(separator: " ")
         case ("overlays", 2):
             guard !DiskImages.isMissing(words[1]) else { throw FencingError("the disk is missing") }
-            return DiskImages.overlays(of: words[1]).map { "\($0.path) \(DiskFile.Key($0.status))" }
-                .joined(separator: "\n")
+            return DiskImages.overlays(of: words[1]).compactMap { DiskFile($0.path, use: .read) }
+                .map { "\($0.path) \($0.key)" }.joined(separator: "\n")
         case ("passage", 2): return "\(DiskPlace(words[1])?.passage ?? .unknown)"
         case ("contract", 4):
             let broken = try DiskContract.violations(of: words[1], kind: words[2], gone: words[3])

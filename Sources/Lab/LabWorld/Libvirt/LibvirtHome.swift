@@ -117,8 +117,7 @@ package struct LibvirtHome: Sendable {
         """
         # Written by the lab: libvirtd of \(host) in its own folders.
         set -e
-        mount --make-rprivate /
-        lay() { mkdir -p "$2"; mount --bind "$1" "$2"; }
+        lay() { mount --mkdir --bind "$1" "$2"; }
         lay '\(run)' /run/libvirt
         lay '\(state)/lib' /var/lib/libvirt
         lay '\(state)/etc' /etc/libvirt
