@@ -14,7 +14,7 @@ M ?=
 K ?=
 ARGS ?=
 # How many labs run side by side.
-export LANES ?= 12
+export LANES ?= 16
 # What `make packages` builds. xcp is the RPM for XCP-ng and XenServer, and source the source RPM for EL 9 and 10.
 KINDS ?= $(shell packaging/this-release.sh)
 # With "no", it packs the programs of the last build.

@@ -23,5 +23,5 @@ group() {
 }
 
 group kernels 3 kernel
-group labs "${LANES:-12}" "not kernel"
+group labs "${LANES:-16}" "not kernel"
 [[ $results =~ ^0+$ ]]

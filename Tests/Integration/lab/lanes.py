@@ -14,6 +14,8 @@ FREE_LANES = 3
 # Any other lane begins a case when that many processors have been spare for that many seconds, or when its patience ends.
 SPARE, SECONDS, PATIENCE = 0.5, 3, 600
 INHERITS_LAB = pytest.StashKey()
+# The lanes of the long cases on real kernels. A pool under QEMU needs more than a processor, so two of them would slow each other.
+QEMU_LANE, SOFTDOG_LANE, MIRROR_LANE = map(pytest.mark.xdist_group, ("qemu", "softdog", "mirrors"))
 
 
 def spare_seconds():
@@ -21,6 +23,11 @@ def spare_seconds():
     with open("/proc/stat") as file:
         _, _, nice, _, idle, waiting, *_ = file.readline().split()
     return (int(nice) + int(idle) + int(waiting)) / os.sysconf("SC_CLK_TCK")
+
+
+def pytest_collection_modifyitems(items):
+    """A group keeps one lane busy for long. If it began late, the other lanes would end long before it."""
+    items.sort(key=lambda item: not item.get_closest_marker("xdist_group"))
 
 
 @pytest.hookimpl(tryfirst=True)
