@@ -5,7 +5,7 @@
 # HOLDFAST_TEST_UNTIL (seconds since 1970) is when the run must end. A step that has not ended by then fails.
 # HOLDFAST_TEST_ONLY (a regular expression) selects steps by name.
 
-steps_names=() steps_minutes=() steps_commands=() steps_places=() steps_spare=() steps_stage=0 steps_lane=0
+steps_names=() steps_minutes=() steps_commands=() steps_yields=() steps_places=() steps_spare=() steps_stage=0 steps_lane=0
 steps_logs=${SCRATCH:-.build}-logs/$(basename "$0" .sh)
 rm -rf "$steps_logs" && mkdir -p "$steps_logs" || exit 1
 : >"$steps_logs/summary"
@@ -15,7 +15,7 @@ rm -rf "$steps_logs" && mkdir -p "$steps_logs" || exit 1
 step() {
     [[ $2 =~ ${HOLDFAST_TEST_ONLY:-} ]] || return 0
     steps_minutes+=($(($1 * ${steps_yield:-1}))) steps_names+=("$2")
-    steps_commands+=("${steps_yield:+nice -n 19 }$(printf '%q ' "${@:3}")")
+    steps_commands+=("$(printf '%q ' "${@:3}")") steps_yields+=("${steps_yield:-}")
     steps_places+=("$steps_stage $steps_lane")
 }
 
@@ -59,14 +59,16 @@ steps_wait() {
 
 # steps_run INDEX: runs one step, and records its result.
 steps_run() {
-    local name=${steps_names[$1]} limit=$((steps_minutes[$1] * 60)) began=$SECONDS status=0 pid log left
+    local name=${steps_names[$1]} limit=$((steps_minutes[$1] * 60)) began=$SECONDS status=0 pid log left yield=()
     log=$steps_logs/$(($1 + 1))-$(printf %s "$name" | tr -cs 'A-Za-z0-9' -).log
     left=$((${HOLDFAST_TEST_UNTIL:-9999999999} - $(date +%s)))
     local needed=${steps_spare[${steps_places[$1]% *}]:-}
     if [ -n "$needed" ] && [ "$left" -lt "$needed" ]; then skip "$name" "this run has no time left for it"; return; fi
     [ "$left" -gt 0 ] || { echo "FAILED   $name: this run has no time left" >>"$steps_logs/summary"; return; }
     steps_say "step $(($1 + 1)) of ${#steps_names[@]}: $name"
-    timeout --kill-after=40 $((left < limit ? left : limit)) bash -c "${steps_commands[$1]}" </dev/null >"$log" 2>&1 &
+    # With autogroups, `nice` counts only within a session.
+    [ -z "${steps_yields[$1]}" ] || yield=(setsid sh -c 'echo 19 2>/dev/null >/proc/self/autogroup; exec nice -n 19 "$@"' sh)
+    "${yield[@]}" timeout --kill-after=40 $((left < limit ? left : limit)) bash -c "${steps_commands[$1]}" </dev/null >"$log" 2>&1 &
     pid=$!
     # `timeout` has a process group of its own, which Ctrl-C does not reach.
     trap 'kill "$pid"; wait "$pid"; exit 130' INT TERM

@@ -1,29 +1,31 @@
 #!/usr/bin/env bash
 # The tests that `make test-all` runs after those of `make test`.
-# The lab uses the quick build. The simulator uses the optimised build that has the mutants, with none switched on.
+# The lab and the simulator use the release build.
 #
 # usage: scripts/test-more.sh      (after make test; scripts/steps.sh explains how to select steps)
-#   PROGRAMS   a folder with programs for the lab, instead of the quick build
 # Exit status: 0 nothing failed (skipped steps are named, with the reason); 1 something failed.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 . scripts/steps.sh
 . scripts/suites.sh
 scratch=${SCRATCH:-.build}
-programs=$(realpath -ms "${PROGRAMS:-$scratch-quick/release}")
-optimised=$scratch-mutants/release
-swarm=("$optimised/holdfast-sim" swarm --hosts 1..5 --found "$optimised")
-suite=(Tests/Integration --programs="$programs")
-build=(env HOLDFAST_MUTANTS=1 scripts/swift.sh build "$scratch-mutants" --product)
+programs=$(realpath -ms "$scratch/release")
+swarm=("$programs/holdfast-sim" swarm --hosts 1..5 --found "$programs")
+required=(Tests/Integration --programs="$programs" --bundle="$scratch/xcp" --without=Tests/Integration/left-out.txt
+    -m "not (soak or kernel or packages or ceph or page or quick)")
+PATH=$PATH:$(realpath -m "$scratch/sushy/bin")
 
-# These steps have no deadlines. They get the processor time that the labs leave, so their limits are six times as long.
-steps_yield=6
-step 10 "optimised simulator" "${build[@]}" holdfast-sim
+step 45 "release build" make tools HOLDFAST_SKIP_DEPS=1
+meanwhile
+step 20 "what the required cases need" scripts/prepare-cases.sh ci
+
+afterwards
+# These steps have no deadlines. They get the processor time that the labs leave, so their limits are 15 times as long.
+steps_yield=15
 step 4 "swarm of work by hand" "${swarm[@]}" --managers --seeds 1..60 --hosts 3..3 --profile fast --faults byHand
 step 3 "swarm of single deaths, for what-if" "${swarm[@]}" --managers --seeds 1..24 --hosts 3..5 --profile fast --faults rules
 step 3 "swarm of moved disks" "${swarm[@]}" --managers --seeds 1..30 --hosts 2..3 --profile fast --faults diskMove storage manager
 step 4 "swarm of mirrors" "${swarm[@]}" --managers --seeds 1..30 --hosts 2..3 --profile fast --faults mirror storage manager power
-step 10 "every mutant is caught" scripts/mutants.sh "$scratch"
 step 4 "swarm, seeds 1 to 400" "${swarm[@]}" --seeds 1..400
 step 3 "swarm with gates and each kind of statefile" "${swarm[@]}" --seeds 1001..1300
 step 4 "the same with managers" "${swarm[@]}" --managers --seeds 1001..1030
@@ -36,36 +38,30 @@ step 4 "swarm of managers' faults" "${swarm[@]}" --managers --seeds 1..100 --hos
 # A fresh seed that fails is left as a scenario in the build folder.
 fresh=$(($(date +%s) * 1000))
 step 3 "swarm, 200 fresh seeds" "${swarm[@]}" --seeds "$fresh..$((fresh + 199))"
-step 5 "storms under a model of XAPI" "$optimised/holdfast-sim" xapi --count 20
+step 5 "storms under a model of XAPI" "$programs/holdfast-sim" xapi --count 20
 step 4 "swarm of all features, which reaches every clause" "${swarm[@]}" --managers --seeds 1..50 --coverage
-step 7 "complete search within small bounds" "$optimised/holdfast-sim" exhaust --quick --minutes 15
-step 4 "optimised allocation check" "${build[@]}" holdfast-alloc-check
-step 2 "no allocation in an engine turn" "$optimised/holdfast-alloc-check"
+step 7 "complete search within small bounds" "$programs/holdfast-sim" exhaust --quick --minutes 15
+step 2 "no allocation in an engine turn" "$programs/holdfast-alloc-check"
+step 4 "the documentation site" scripts/site.sh "$programs"
+step 2 "no mutant in the programs" scripts/mutants.sh --absent-from "$programs"
+step 10 "the rest of the quick build" scripts/quick.sh build --build-tests
 steps_yield=
 
 meanwhile
-step 20 "the rest of the quick build" scripts/quick.sh build --build-tests
-step 20 "what the required cases need" scripts/prepare-cases.sh ci
-required=("${suite[@]}" --without=Tests/Integration/left-out.txt)
-plain="not (soak or kernel or packages or ceph or page or quick)"
-cases 5 "count the cases that CI runs and leaves out" "${required[@]}" -m "$plain" --collect-only
-cases 55 "integration cases" "${required[@]}" -m "$plain" -n 3 --dist loadgroup
-steps_yield=6
-step 4 "the documentation site" scripts/site.sh "$programs"
-step 2 "no mutant in the programs" scripts/mutants.sh --absent-from "$programs"
-steps_yield=
+step 4 "the XCP-ng bundle" packaging/xcp/build.sh "$programs" "$scratch/xcp"
+cases 5 "count the cases that CI runs and leaves out" "${required[@]}" --collect-only
+cases 90 "integration cases" "${required[@]}" -n "${LANES:-16}" --dist loadgroup
 
 afterwards
-# These have deadlines that need a quiet machine.
+steps_yield=3
+step 20 "every mutant is caught" scripts/mutants.sh "$scratch"
+steps_yield=
+meanwhile
+# These have deadlines that labs beside them would break.
 step 15 "the driver on a real libvirtd" scripts/quick.sh test --skip-build --no-parallel --filter '^LibvirtTests\.'
 step 8 "statefile on a real tgt and nfs-ganesha" scripts/quick.sh test --skip-build --filter '^ServersTests\.'
 
 # They repeat much of the simulator's steps, on the slower quick build.
-in_spare_time 40
+in_spare_time 12
 step 40 "long unit tests" scripts/quick.sh test --skip-build --filter '^LongTests\.'
-
-in_spare_time 30
-step 45 "release build" make build HOLDFAST_SKIP_DEPS=1
-step 4 "the XCP-ng bundle" packaging/xcp/build.sh "$scratch/release" "$scratch/xcp"
-cases 5 "the XCP-ng package" Tests/Integration/test_xcp_package.py --programs="$scratch/release" --bundle="$scratch/xcp"
 finish
