@@ -89,11 +89,16 @@ def test_a_power_loss_during_the_copy(pool):
     has_no_leftovers(guest)
 
 
+@pytest.mark.needs("strace")
 def test_a_power_loss_right_after_the_switch(pool):
+    """The old disk is slow to close, so the manager sees libvirt in the middle of the switch."""
     guest = LocalGuest(pool, "db", "lab3")
     pool.virsh("lab3", "start", guest.define("lab3").uuid)
     pool.protect(guest)
     guest.counts_on()
+    slow = pool.begin(["strace", "-f", "-P", "/var/lib/libvirt/own/db.qcow2", "-e", "trace=close", "-e", "inject=close:delay_exit=3s",
+                       "-p", *guest.emulators()])
+    assert "attached" in slow.stdout.readline()
     pool.spawn(*pool.command("lab1", "vm", "move-disk", "db", "--to", pool.shared))
     stored = pool.root / "lab3/libvirt/etc/qemu/db.xml"
     within(60, "libvirt has switched", lambda: "db-vdb" in stored.read_text(), every=0.002)
