@@ -117,9 +117,11 @@ def test_all_four_cables(pool):
         watching = threads.submit(watch, guest, lambda: over)
         try:
             pool.fault("cut-storage", guest.host)
-            time.sleep(10)
+            # The emulator's connection retransmits after about 13 s and 26 s.
+            time.sleep(16)
             pool.heal()
             guest.counts_on()
+            within(20, "the outage has ended", lambda: any("ended" in one for one in outages(pool)))
             cables(pool, "down", *pool.hosts)
             within(60, "its host is isolated", lambda: is_isolated(pool, "lab1"))
             cables(pool, "up", *pool.hosts)

@@ -101,6 +101,7 @@ package final class StorageProbe: Sendable {
     private let wanted = Mutex<Set<String>>([])
     private let examined = Mutex<Set<String>>([])
     private let watched = Mutex<(inUse: Set<String>, samples: Set<String>)>(([], []))
+    private let stalled = Mutex<[String: ClosedRange<MonotonicInstant>]>([:])
     private let diskServers = Mutex<[String: [StorageServerName]]>([:])
     private let resolver = Prober<[String], [StorageServerName]>(name: "hf-servers")
     private let prober = Prober<String, DiskFault>(name: "hf-storages", slack: .seconds(1))
@@ -195,6 +196,27 @@ package final class StorageProbe: Sendable {
             watched.withLock { $0 = (inUse, samples) }
             prober.hurry(samples, isUrgent: false)
         }
-        return MissingStorages(prober.poll(), now: now)
+        var missing = MissingStorages(prober.poll(), now: now)
+        stalled.withLock { former in
+            lazy var waiting = TCPConnection.all(in: TCPConnection.table() ?? "").filter(\.isBackedOff)
+                .compactMap(\.ends?.remote)
+            // A probe makes a new connection. The emulator's own still waits for its next retransmission.
+            for (place, onset) in former where missing.stalled[place] == nil && inUse.contains(place) {
+                guard case .network(let servers) = DiskPlace(place) else { continue }
+                if waiting.contains(where: { end in servers.contains { $0.mayBe(end) } }) {
+                    missing.stalled[place] = onset
+                }
+            }
+            former = missing.stalled
+        }
+        return missing
+    }
+}
+
+extension DiskPlace.Server {
+    /// A name matches every address, because a lookup may block.
+    fileprivate func mayBe(_ address: SocketAddress) -> Bool {
+        port == address.port
+            && SocketAddress("[\(host)]", defaultPort: port)?.mapped ?? address.mapped == address.mapped
     }
 }
