@@ -96,13 +96,17 @@ def test_a_power_loss_right_after_the_switch(pool):
     pool.virsh("lab3", "start", guest.define("lab3").uuid)
     pool.protect(guest)
     guest.counts_on()
-    slow = pool.begin(["strace", "-f", "-P", "/var/lib/libvirt/own/db.qcow2", "-e", "trace=close", "-e", "inject=close:delay_exit=3s",
+    slow = pool.begin(["strace", "-f", "-P", "/var/lib/libvirt/own/db.qcow2", "-e", "trace=close", "-e", "inject=close:delay_exit=5s",
                        "-p", *guest.emulators()])
     assert "attached" in slow.stdout.readline()
     pool.spawn(*pool.command("lab1", "vm", "move-disk", "db", "--to", pool.shared))
     stored = pool.root / "lab3/libvirt/etc/qemu/db.xml"
-    within(60, "libvirt has switched", lambda: "db-vdb" in stored.read_text(), every=0.002)
+    within(60, "libvirt is switching", lambda: "db-vdb" in guest.virsh("dumpxml", "--inactive"), every=0.3)
+    # As any other change on this host would, this makes the manager look.
+    stored.parent.touch()
+    time.sleep(3)
     run("kill", "-STOP", pool.pid("lab3", "holdfast-manager"))
+    within(60, "libvirt has switched", lambda: "db-vdb" in stored.read_text(), every=0.002)
     pool.power_off("lab3")
     guest.count()
     old, guest.disk = guest.content(), copies(guest)[0]

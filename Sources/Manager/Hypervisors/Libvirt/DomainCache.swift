@@ -142,9 +142,9 @@ struct DomainCache {
                 texts = DomainTexts(state: state, live: try connection.text(of: uuid, .live))
             }
             texts.open = emulator?.openDisks(state: texts.state, connection)
-            // In a pivot, libvirt changes the stored disk before the live one. That would look like an edit,
-            // which a restart does not follow (findings/pivot-changes-the-stored-disk-first.sh).
-            let isPivoting = isRunning && texts.state.contains(" ready='pivot'")
+            // After a pivot, libvirt ends the job, changes the stored disk, and only then the live one. That
+            // would look like an edit (findings/pivot-changes-the-stored-disk-first.sh).
+            let isPivoting = isRunning && texts.state.contains(" job=''")
             let isAtOdds = isPivoting || texts.open?.migrationObstacle != nil
             if let defined, !isPivoting || former.stored == nil {
                 let hasHistory = stamp?.hasHistory ?? true || former.stored?.history.isEmpty == false
