@@ -9,7 +9,7 @@ from datetime import datetime
 
 import pytest
 
-from lab import run, within
+from lab import run, wait_for, within
 from lab.cables import cables, is_isolated
 
 
@@ -117,8 +117,7 @@ def test_all_four_cables(pool):
         watching = threads.submit(watch, guest, lambda: over)
         try:
             pool.fault("cut-storage", guest.host)
-            # The emulator's connection retransmits after about 13 s and 26 s.
-            time.sleep(16)
+            time.sleep(10)
             pool.heal()
             guest.counts_on()
             within(20, "the outage has ended", lambda: any("ended" in one for one in outages(pool)))
@@ -143,6 +142,19 @@ def test_all_four_cables(pool):
         assert outage["ended"]["earliest"] - 3 <= ended <= outage["ended"]["latest"] + boot + 3, (outage, began, ended)
         told.remove(outage)
     assert all(one["ended"]["earliest"] - one["began"]["latest"] <= 3 for one in told), "the history has an outage that never was"
+
+
+@pytest.mark.pool(vms=1)
+def test_an_outage_lasts_until_the_emulator_retransmits(pool):
+    """It does so after about 13 s and 26 s."""
+    run(*pool.on_array, "nft", "add table ip cut; add chain ip cut in { type filter hook input priority 0; };"
+        "add rule ip cut in ip saddr 10.77.1.1 ip protocol tcp drop")
+    time.sleep(16)
+    run(*pool.on_array, "nft", "delete table ip cut")
+    pool.lab_vms["vm-db"].counts_on()
+    wrote = time.time()
+    ended, = wait_for(20, "the outage has ended", lambda: [one["ended"] for one in outages(pool) if "ended" in one])
+    assert ended["earliest"] - 3 <= wrote <= ended["latest"] + 3
 
 
 @pytest.mark.pool(vms=1)
