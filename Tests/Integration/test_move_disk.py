@@ -104,6 +104,8 @@ def test_a_power_loss_right_after_the_switch(pool):
     within(60, "libvirt is switching", lambda: "db-vdb" in guest.virsh("dumpxml", "--inactive"), every=0.3)
     # As any other change on this host would, this makes the manager look.
     stored.parent.touch()
+    # Otherwise a neighbour would report the end of the switch.
+    pool.hide_libvirt("lab3")
     time.sleep(3)
     run("kill", "-STOP", pool.pid("lab3", "holdfast-manager"))
     within(60, "libvirt has switched", lambda: "db-vdb" in stored.read_text(), every=0.002)
