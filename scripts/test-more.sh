@@ -44,6 +44,7 @@ step 7 "complete search within small bounds" "$programs/holdfast-sim" exhaust --
 step 2 "no allocation in an engine turn" "$programs/holdfast-alloc-check"
 step 4 "the documentation site" scripts/site.sh "$programs"
 step 2 "no mutant in the programs" scripts/mutants.sh --absent-from "$programs"
+step 10 "every mutant is caught" scripts/mutants.sh "$scratch"
 step 10 "the rest of the quick build" scripts/quick.sh build --build-tests
 steps_yield=
 
@@ -53,15 +54,11 @@ cases 5 "count the cases that CI runs and leaves out" "${required[@]}" --collect
 cases 90 "integration cases" "${required[@]}" -n "${LANES:-16}" --dist loadgroup
 
 afterwards
-steps_yield=3
-step 20 "every mutant is caught" scripts/mutants.sh "$scratch"
-steps_yield=
-meanwhile
-# These have deadlines that labs beside them would break.
+# These have deadlines that need a quiet machine.
 step 15 "the driver on a real libvirtd" scripts/quick.sh test --skip-build --no-parallel --filter '^LibvirtTests\.'
 step 8 "statefile on a real tgt and nfs-ganesha" scripts/quick.sh test --skip-build --filter '^ServersTests\.'
 
 # They repeat much of the simulator's steps, on the slower quick build.
-in_spare_time 12
+in_spare_time 20
 step 40 "long unit tests" scripts/quick.sh test --skip-build --filter '^LongTests\.'
 finish
