@@ -8,10 +8,9 @@ from lab import Broken, expect, run, within
 from lab.boards import ADDRESS
 from lab.counting_guest import counters, make_disk
 from lab.gated_machines import LUN, STORAGE_MODULES, Host, make_pool, serve_lun, wait_for_gates
-from lab.lanes import QEMU_LANE
 from lab.machines import Bench, start_ganesha
 
-pytestmark = [pytest.mark.kernel, QEMU_LANE, pytest.mark.pool(kind=Bench), pytest.mark.needs("tgtd", "debootstrap")]
+pytestmark = [pytest.mark.kernel, pytest.mark.pool(kind=Bench), pytest.mark.needs("tgtd", "debootstrap")]
 
 
 def boots_of_writers(disks, seconds):

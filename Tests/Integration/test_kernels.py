@@ -15,7 +15,6 @@ from lab import expect, happens, run, within
 from lab.boards import ADDRESS
 from lab.counting_guest import LoggedGuest, emulator_of
 from lab.gated_machines import TARGET, Host, UserModeHost, make_pool, serve_lun
-from lab.lanes import QEMU_LANE, SOFTDOG_LANE
 from lab.machines import Bench, folder_in_memory, start_ganesha
 
 pytestmark = [pytest.mark.kernel, pytest.mark.pool(kind=Bench), pytest.mark.needs("debootstrap", "qemu-nbd")]
@@ -262,14 +261,12 @@ def watchdog_test(drill, host):
     assert re.search("last test: .*reset this host after", host.shell("holdfast watchdog info", check=False))
 
 
-@QEMU_LANE
 def test_short(pool):
     """softdog on hosts with the gate."""
     Drill(pool, 2, on_nfs(pool)).play(daemon_killed, memory_exhausted, told_afterwards, watchdog_only, kernel_panic)
 
 
 @pytest.mark.needs("tgtd")
-@SOFTDOG_LANE
 def test_softdog(pool):
     """The statefile is on iSCSI, because the other cases have it on NFS."""
     run("truncate", "-s", "64M", lun := folder_in_memory(pool, "target") / "lun")
@@ -281,12 +278,10 @@ def test_softdog(pool):
                file_system_hung, forced_reboot, watchdog_test)
 
 
-@QEMU_LANE
 def test_watchdog_card(pool):
     """Only the full kernel has a driver for the i6300esb."""
     Drill(pool, 2, on_nfs(pool), kernel="full").play(sysrq, daemon_stopped, cpu_starved, kernel_panic, watchdog_test)
 
 
-@SOFTDOG_LANE
 def test_watchdog_that_cannot_be_stopped(pool):
     Drill(pool, 2, on_nfs(pool), kind=UserModeHost, nowayout=True).play(nowayout, daemon_stopped, sysrq)

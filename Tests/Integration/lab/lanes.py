@@ -14,8 +14,6 @@ FREE_LANES = 3
 # Any other lane begins a case when that many processors have been spare for that many seconds, or when its patience ends.
 SPARE, SECONDS, PATIENCE = 0.5, 3, 600
 INHERITS_LAB = pytest.StashKey()
-# The lanes of the long cases on real kernels. A pool under QEMU needs more than a processor, so two of them would slow each other.
-QEMU_LANE, SOFTDOG_LANE, MIRROR_LANE = map(pytest.mark.xdist_group, ("qemu", "softdog", "mirrors"))
 
 
 def spare_seconds():

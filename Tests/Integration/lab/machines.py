@@ -59,9 +59,7 @@ class Machine:
 
     def power_on(self):
         self.log.write_text("")
-        # Linux shares the processors among sessions. And user-mode Linux signals its whole process group when it ends.
-        self.process = self.pool.spawn(*self.command, stdin=subprocess.PIPE, bufsize=0, start_new_session=True)
-        self.is_ready = False
+        self.process, self.is_ready = self.pool.spawn(*self.command, stdin=subprocess.PIPE, bufsize=0), False
 
     def power_off(self):
         self.process.kill()
@@ -118,8 +116,10 @@ class UserModeMachine(Machine):
                 "initcall_blacklist=harddog_miscdev_init", *self.arguments.split()]
 
     def power_on(self):
-        super().power_on()
-        # It consists of several processes.
+        self.log.write_text("")
+        # It consists of several processes, and signals its whole process group when it ends.
+        self.process = self.pool.spawn(*self.command, stdin=subprocess.PIPE, bufsize=0, start_new_session=True)
+        self.is_ready = False
         self.pool.endings.callback(self.power_off)
 
     def power_off(self):
