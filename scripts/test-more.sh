@@ -50,7 +50,7 @@ steps_yield=
 meanwhile
 step 4 "the XCP-ng bundle" packaging/xcp/build.sh "$programs" "$scratch/xcp"
 cases 5 "count the cases that CI runs and leaves out" "${required[@]}" --collect-only
-cases 90 "integration cases" "${required[@]}" -n "${LANES:-16}" --dist loadgroup
+cases 55 "integration cases" "${required[@]}" -n "${LANES:-16}" --dist loadgroup
 
 afterwards
 # These have deadlines that need a quiet machine.
