@@ -11,6 +11,7 @@ import pytest
 
 from lab import run, wait_for, within
 from lab.cables import cables, is_isolated
+from lab.guest import ARRAY
 
 
 def outages(pool):
@@ -146,10 +147,10 @@ def test_all_four_cables(pool):
 
 @pytest.mark.pool(vms=1)
 def test_an_outage_lasts_until_the_emulator_retransmits(pool):
-    """It does so after about 13 s and 26 s."""
     run(*pool.on_array, "nft", "add table ip cut; add chain ip cut in { type filter hook input priority 0; };"
         "add rule ip cut in ip saddr 10.77.1.1 ip protocol tcp drop")
-    time.sleep(16)
+    within(60, "the next retransmission is at least 10 s away",
+           lambda: re.search(r"timer:\(on,\d\dsec", run(*pool.on_network("lab1"), "ss", "-nto", "state", "established", "dst", ARRAY).stdout))
     run(*pool.on_array, "nft", "delete table ip cut")
     pool.lab_vms["vm-db"].counts_on()
     wrote = time.time()
