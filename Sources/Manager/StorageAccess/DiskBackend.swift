@@ -198,8 +198,7 @@ package final class StorageProbe: Sendable {
         }
         var missing = MissingStorages(prober.poll(), now: now)
         stalled.withLock { former in
-            lazy var waiting = TCPConnection.all(in: TCPConnection.table() ?? "").filter(\.isBackedOff)
-                .compactMap(\.ends?.remote)
+            lazy var waiting = TCPConnection.backedOff().map(\.remote)
             // A probe makes a new connection. The emulator's own still waits for its next retransmission.
             for (place, onset) in former where missing.stalled[place] == nil && inUse.contains(place) {
                 guard case .network(let servers) = DiskPlace(place) else { continue }

@@ -22,6 +22,13 @@ package struct TCPConnection {
         return text
     }
 
+    /// The ends of the connections that wait for their next retransmission.
+    package static func backedOff(in table: String? = table()) -> [(
+        local: SocketAddress, remote: SocketAddress
+    )] {
+        all(in: table ?? "").filter(\.isBackedOff).compactMap(\.ends)
+    }
+
     /// The connection's two addresses, as the table has them.
     var name: String { "\(words[1]) \(words[2])" }
     /// No process has the socket open any more.
@@ -30,7 +37,7 @@ package struct TCPConnection {
     var unacknowledgedCount: Int { Int(words[4].prefix(8), radix: 16) ?? 0 }
 
     /// The connection is established, and has data for which it has retransmitted or probed in vain.
-    package var isBackedOff: Bool {
+    private var isBackedOff: Bool {
         words[3] == "01" && unacknowledgedCount > 0 && (Int(words[6], radix: 16) != 0 || words[8] != "0")
     }
 

@@ -11,8 +11,7 @@ package enum WakeUp {
     /// The seal keeps retransmissions frequent. But data that it has refused at the first try waits for a
     /// timer of up to two minutes.
     package static func connections() {
-        for connection in TCPConnection.all(in: TCPConnection.table() ?? "") where connection.isBackedOff {
-            guard let (local, remote) = connection.ends else { continue }
+        for (local, remote) in TCPConnection.backedOff() {
             // No sequence numbers, a header of 5 words, ACK, and a window of 1.
             var segment = bytes(local.port) + bytes(remote.port) + zeros(8) + [0x50, 0x10, 0, 1] + zeros(4)
             segment[16..<18] = checksum(local.bytes + remote.bytes + [0, 6, 0, 20] + segment)[...]

@@ -55,7 +55,7 @@ struct GateTests {
                2: 000000FD000000000000000003000000:0402 000000FD000000000000000001000000:0801 01 00000010:00000000 \
             01:00000A00 0000000A 0 0 0 1
             """
-        let ends = TCPConnection.all(in: table).filter(\.isBackedOff).compactMap(\.ends).map { "\($0) \($1)" }
+        let ends = TCPConnection.backedOff(in: table).map { "\($0) \($1)" }
         #expect(ends == ["10.0.0.3:1024 10.0.0.1:10809", "[fd00::3]:1026 [fd00::1]:2049"])
     }
 

@@ -144,9 +144,10 @@ struct DomainCache {
             texts.open = emulator?.openDisks(state: texts.state, connection)
             // After a pivot, libvirt ends the job, changes the stored disk, and only then the live one. That
             // would look like an edit (findings/pivot-changes-the-stored-disk-first.sh).
-            let isPivoting = isRunning && texts.state.contains(" job=''")
+            let isPivoting = isRunning && (try? DomainXML(texts.state))?.isPivoting == true
+            if isPivoting, defined != nil, former.stored == nil { return reading }
             let isAtOdds = isPivoting || texts.open?.migrationObstacle != nil
-            if let defined, !isPivoting || former.stored == nil {
+            if let defined, !isPivoting {
                 let hasHistory = stamp?.hasHistory ?? true || former.stored?.history.isEmpty == false
                 reading.stored = StoredDomain(
                     defined,
@@ -185,6 +186,11 @@ extension StoredDomain {
         self.text = former.text
         (self.domain.memoryMiB, self.domain.digest) = (former.domain.memoryMiB, former.domain.digest)
     }
+}
+
+extension DomainXML {
+    /// A disk still has the target of a block job that has ended.
+    fileprivate var isPivoting: Bool { disks.contains { $0.tree["mirror"]?.attributes["job"] == "" } }
 }
 
 extension DomainHistory {
