@@ -13,6 +13,7 @@ programs=$(realpath -ms "$scratch/release")
 swarm=("$programs/holdfast-sim" swarm --hosts 1..5 --found "$programs")
 required=(Tests/Integration --programs="$programs" --bundle="$scratch/xcp" --without=Tests/Integration/left-out.txt
     -m "not (soak or kernel or packages or ceph or page or quick)")
+PATH=$PATH:$(realpath -m "$scratch/sushy/bin")
 
 step 45 "release build" make tools HOLDFAST_SKIP_DEPS=1
 meanwhile

@@ -74,6 +74,7 @@ def test_ten_power_losses(pool):
     expect(max(delays) < WATCH_SECONDS, f"no VM waits until Ceph forgets its former client: {delays}")
 
 
+@pytest.mark.soak("test_dead_clients")
 @pytest.mark.pool(ceph="separate")
 def test_power_losses_beside_a_separate_cluster(pool):
     protect_alike(pool)

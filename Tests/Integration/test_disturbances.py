@@ -67,6 +67,7 @@ def test_a_heartbeat_cable_is_moved_and_then_stays_out(pool):
     expect(seconds > 18, f"it had D, and not {seconds:.0f} s")
 
 
+@pytest.mark.soak("the template one-of-two-without-storage, and the next case")
 @pytest.mark.pool(kind=TwoNetworks, hosts=2, vms=2)
 @WITHOUT_GATE
 def test_one_of_two_hosts_loses_its_storage(pool):
@@ -203,16 +204,3 @@ def test_unprotected_vms_outlive_a_cut_or_return_with_their_host(pool):
     pool.power_on("lab2")
     pool.wait_until_whole()
     expect(not happens(10, lambda: "running" in pool.virsh("lab2", "domstate", "plain")), "a loss of power is no fence")
-
-
-@pytest.mark.pool(kind=StorageApart)
-def test_rebooting_switch(pool):
-    """All hosts lose their carrier, and get it back one by one. Nobody is removed."""
-    before = pool.status("lab1")["epoch"]
-    pool.fault("cut-network", "all")
-    time.sleep(20)
-    for host in pool.hosts:
-        pool.fault("restore-network", host)
-        time.sleep(1.5)
-    pool.wait_until_whole()
-    expect(pool.status("lab1")["epoch"] == before, "the pool has the same view")

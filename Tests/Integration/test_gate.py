@@ -221,6 +221,7 @@ def test_a_write_to_ceph_never_lands(pool):
     old_write_never_lands(pool, RbdGuest(pool, "on-rbd").at_work("lab3"))
 
 
+@pytest.mark.soak("test_the_only_switch_is_away, and the template gated-switch-reboots")
 @pytest.mark.needs("tgtd")
 @WITH_QEMU
 def test_the_switch_reboots_and_one_port_is_late(pool):

@@ -9,6 +9,7 @@ from lab.boards import ADDRESS
 from lab.counting_guest import counters, make_disk
 from lab.gated_machines import LUN, STORAGE_MODULES, Host, make_pool, serve_lun, wait_for_gates
 from lab.machines import Bench, start_ganesha
+from lab.selection import repeats
 
 pytestmark = [pytest.mark.kernel, pytest.mark.pool(kind=Bench), pytest.mark.needs("tgtd", "debootstrap")]
 
@@ -98,7 +99,7 @@ def bonded_hosts(pool):
 
 
 @pytest.mark.needs("ovs-vswitchd")
-@pytest.mark.parametrize("has_spare", [True, False])
+@pytest.mark.parametrize("has_spare", [True, repeats(False)])
 def test_the_switch_reboots_with_lacp_and_a_statefile_behind_the_kernel(pool, has_spare):
     """Linux sends LACP from each card's permanent address. The initiator's packets have no mark, so only a peer can open a gate."""
     hosts, export = bonded_hosts(pool), start_ganesha(pool)

@@ -13,6 +13,7 @@ from lab import expect, happens
 from lab.guest import FileGuest
 from lab.pool import EmptyPool
 from lab.resources import RESOURCES, lost_with, run_all
+from lab.selection import repeats
 
 
 class QuietPool(EmptyPool):
@@ -38,7 +39,7 @@ def starts_by_hand(pool, guest):
     return "error" not in text
 
 
-@pytest.mark.parametrize("batch, count", [(0, 16), *(pytest.param(batch, 50, marks=pytest.mark.soak) for batch in (1, 2, 3, 4))])
+@pytest.mark.parametrize("batch, count", [(0, 16), *(repeats(batch, 50) for batch in (1, 2, 3, 4))])
 def test_prediction(pool, pytestconfig, batch, count):
     chance = random.Random(f"{pytestconfig.getoption('seed')} {batch}")
     pairs = [draw(pool, chance, number) for number in range(count)]

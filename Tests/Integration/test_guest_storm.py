@@ -17,6 +17,7 @@ import pytest
 from lab import happens, run, within
 from lab.pool import EmptyPool
 from lab.operated import OperatedGuest
+from lab.selection import repeats
 
 hypothesis = pytest.importorskip("hypothesis")
 from hypothesis import stateful, strategies
@@ -225,7 +226,7 @@ class Over(BaseException):
 
 
 @pytest.mark.pool(kind=StormPool)
-@pytest.mark.parametrize("steps", [60, pytest.param(300, marks=pytest.mark.soak)])
+@pytest.mark.parametrize("steps", [60, repeats(300)])
 def test_storm(pool, pytestconfig, steps):
     tally = Counter()
     rounds = [Round(pool, 0, tally)]

@@ -327,23 +327,6 @@ def test_guest_agent(pool):
     guest.says("restart-budget is used up", 180)
 
 
-@pytest.mark.needs("tgtd")
-def test_iscsi_disk(pool):
-    """A guest with its disk on a real iSCSI target writes again soon after its host's loss."""
-    guest = FileGuest(pool, "on-iscsi")
-    address, inside = pool.address("lab1"), pool.on_network("lab1")
-    control = ("-C", os.getpid() % 30000 + 1)
-    pool.spawn(*inside, "tgtd", "-f", *control, "--iscsi", f"portal={address}:3260", stderr=subprocess.DEVNULL)
-    admin = (*inside, "tgtadm", *control, "--lld", "iscsi", "--tid", "1")
-    within(10, "tgtd answers", lambda: run(*admin, "-m", "target", "-o", "new", "-T", "iqn.2026-01.invalid:disk"))
-    run(*admin, "-m", "logicalunit", "-o", "new", "--lun", "1", "-b", guest.disk)
-    run(*admin, "-m", "target", "-o", "bind", "-I", "ALL")
-    guest.set_source("network", f"<source protocol='iscsi' name='iqn.2026-01.invalid:disk/1'><host name='{address}'/></source>")
-    guest.start("lab3").counts_on()
-    pool.power_off("lab3")
-    print(f"  it wrote again {guest.counts_on():.1f} s after the power loss")
-
-
 def test_audit(pool):
     """The audit names autostart, a disk that one host lacks, and exactly the pairs that cannot migrate."""
     def found(*codes):

@@ -12,6 +12,7 @@ import pytest
 from lab import run, wait_for, within
 from lab.cables import cables, is_isolated
 from lab.guest import ARRAY
+from lab.selection import repeats
 
 
 def outages(pool):
@@ -67,7 +68,7 @@ def strike(pool, chance, kind):
         guest.counts_on()
 
 
-@pytest.mark.parametrize("faults, migrations", [(3, 6), pytest.param(40, 1000, marks=pytest.mark.soak)])
+@pytest.mark.parametrize("faults, migrations", [(3, 6), repeats(40, 1000)])
 @pytest.mark.pool(readmits=True)
 def test_history_agrees_with_the_writes(pool, pytestconfig, faults, migrations):
     """Every restart is there with its length, and stays after routine work and a power cut of all hosts."""

@@ -16,6 +16,7 @@ from lab.boards import ADDRESS
 from lab.counting_guest import LoggedGuest, emulator_of
 from lab.gated_machines import TARGET, Host, UserModeHost, make_pool, serve_lun
 from lab.machines import Bench, folder_in_memory, start_ganesha
+from lab.selection import repeats
 
 pytestmark = [pytest.mark.kernel, pytest.mark.pool(kind=Bench), pytest.mark.needs("debootstrap", "qemu-nbd")]
 
@@ -261,26 +262,28 @@ def watchdog_test(drill, host):
     assert re.search("last test: .*reset this host after", host.shell("holdfast watchdog info", check=False))
 
 
-def test_short(pool):
-    """softdog on hosts with the gate."""
-    Drill(pool, 2, on_nfs(pool)).play(daemon_killed, memory_exhausted, told_afterwards, watchdog_only, kernel_panic)
+@pytest.mark.parametrize("kernel", [pytest.param("full", id="card"), repeats("cloud", id="softdog")])
+def test_hosts_with_the_gate(pool, kernel):
+    """Only the full kernel has a driver for the watchdog card i6300esb."""
+    Drill(pool, 2, on_nfs(pool), kernel=kernel).play(daemon_killed, memory_exhausted, told_afterwards, watchdog_only, kernel_panic)
+
+
+@pytest.mark.soak("test_softdog, test_watchdog_that_cannot_be_stopped")
+def test_watchdog_card(pool):
+    Drill(pool, 2, on_nfs(pool), kernel="full").play(daemon_stopped, cpu_starved, watchdog_test)
 
 
 @pytest.mark.needs("tgtd")
-def test_softdog(pool):
+@pytest.mark.parametrize("trials", [pytest.param([cpu_starved, file_system_hung, forced_reboot, watchdog_test], id="kernel"),
+                                    repeats([daemon_stopped, crash_limit, storage_of_one, storage_of_all], id="as-in-the-labs")])
+def test_softdog(pool, trials):
     """The statefile is on iSCSI, because the other cases have it on NFS."""
     run("truncate", "-s", "64M", lun := folder_in_memory(pool, "target") / "lun")
     target = serve_lun(pool, lun)
     # By default, a host that alone loses the statefile stays.
     drill = Drill(pool, 3, f"iscsi://{ADDRESS}/{TARGET}/1", "--set policy.on-storage-loss=fence", kind=UserModeHost)
     drill.target = target
-    drill.play(daemon_stopped, crash_limit, cpu_starved, storage_of_one, storage_of_all,
-               file_system_hung, forced_reboot, watchdog_test)
-
-
-def test_watchdog_card(pool):
-    """Only the full kernel has a driver for the i6300esb."""
-    Drill(pool, 2, on_nfs(pool), kernel="full").play(sysrq, daemon_stopped, cpu_starved, kernel_panic, watchdog_test)
+    drill.play(*trials)
 
 
 def test_watchdog_that_cannot_be_stopped(pool):

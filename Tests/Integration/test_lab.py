@@ -8,6 +8,7 @@ import pytest
 
 from lab import Broken, Pool, expect, run, wait_for, within
 from lab.cables import are_gated
+from lab.selection import repeats
 from lab.storm import storm
 
 
@@ -73,7 +74,7 @@ def recovers(pool):
 
 
 @pytest.mark.pool(readmits=True)
-@pytest.mark.parametrize("count", [2, pytest.param(2 * len(FAULTS), marks=pytest.mark.soak)])
+@pytest.mark.parametrize("count", [2, repeats(2 * len(FAULTS))])
 def test_storm(pool, pytestconfig, count):
     for host, rate in zip(pool.hosts, (-500, 0, 500)):
         pool.fault("clock-rate", host, f"--ppm={rate}")
@@ -113,7 +114,7 @@ class ChangingPool(Pool):
 
 
 @pytest.mark.pool(kind=ChangingPool, readmits=True)
-@pytest.mark.parametrize("count", [2, pytest.param(24, marks=pytest.mark.soak)])
+@pytest.mark.parametrize("count", [2, repeats(24)])
 def test_faults_in_changes_of_the_pool(pool, pytestconfig, count):
     def during(change, host, chance):
         before, subject = pool.guests(), chance.choice([other for other in pool.hosts if other != host])

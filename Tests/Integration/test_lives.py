@@ -66,15 +66,3 @@ def test_a_clone_that_reaches_only_the_statefile_costs_no_host(pool, boot):
     expect(pool.boot_id("lab1") == boot, "the healthy host is not reset")
     pool.wait_until_whole(20)
     pool.fault("end-clone", "lab1")
-
-
-def test_faster_times_and_back_reset_nobody(pool, boot):
-    def have_times(profile):
-        return all(pool.status(host)["timing"]["choice"] == f'profile "{profile}"' for host in pool.hosts)
-
-    before = pool.boot_ids()
-    for profile in ("fast", "default"):
-        pool.set(f"timing.profile={profile}")
-        within(60, f"both hosts have the profile {profile}", lambda: have_times(profile))
-        pool.wait_until_whole(60)
-    expect(pool.boot_ids() == before, "no host is reset")

@@ -121,23 +121,6 @@ class Walk:
             self.faults += [f"NOT SO: {rule}: {note}" for rule, holds in rules.items() if not holds]
 
 
-@pytest.mark.pool(vms=0)
-def test_real_answers_fit_their_schemas(pool):
-    walk = Walk(pool)
-    Guest(pool, "web").protect("lab3")
-    walk.reach(STATES["member"][1]["status"][1])
-    assert "delay-not-measured" not in walk.run("pool check").stdout
-    for line in LINES:
-        if walk.schemas.command_of(line) in walk.schemas.validators:
-            walk.json(line, check=False)
-    for line in ("rule add near web --hosts lab3", "rule remove near", "vm migrate web", "vm stop web --force", "pool tokens new",
-                 "pool set-master lab2", "pool ha-disable --yes"):
-        walk.json(line, check=False)
-    print("answers that fit their schemas:", sorted(walk.schemas.seen))
-    assert not walk.schemas.faults, "\n".join(walk.schemas.faults)
-    expect(len(walk.schemas.seen) >= 30, f"30 commands answer: {walk.schemas.seen}")
-
-
 @pytest.mark.pool(kind=BarePool)
 def test_every_command_in_every_state(pool):
     walk = Walk(pool)
@@ -159,6 +142,7 @@ def test_every_command_in_every_state(pool):
     walk.json("pool ha-enable")
     Guest(pool, "web").protect("lab3")
     walk.through("member")
+    assert "delay-not-measured" not in walk.run("pool check").stdout
     for line in "pool tokens new", "rule add near web --hosts lab3", "rule remove near", "pool set stop-grace=9s --yes":
         walk.json(line)
     Guest(pool, "other").protect("lab1")
@@ -184,6 +168,9 @@ def test_every_command_in_every_state(pool):
     walk.reach(r"\AProtect(ed|ion is starting)")
     pool.fault("cut-storage", "lab3", "--error")
     walk.through("without storage")
+    pool.heal()
+    for line in "pool set-master lab2", "pool ha-disable --yes":
+        walk.json(line, check=False)
     print("answers that fit their schemas:", len(walk.schemas.seen), "not seen:", sorted(set(walk.schemas.validators) - walk.schemas.seen))
     assert not walk.schemas.faults, "\n".join(walk.schemas.faults)
     expect(not walk.faults, "\n".join(walk.faults))

@@ -365,11 +365,11 @@ def pool_reboots(pair, first, second):
 
 def test_the_page_and_single_faults(pool):
     assert len(page_commands()) <= 6
-    play(Pair(pool), *SINGLE, distant_statefile)
+    play(Pair(pool), *SINGLE)
 
 
 def test_two_faults(pool):
-    play(Pair(pool), cut_without_statefile, only_copy_dies, only_copy_loses_the_statefile, unrecorded_disk_loss, diskless_primary_is_cut,
+    play(Pair(pool), cut_without_statefile, only_copy_dies, unrecorded_disk_loss, diskless_primary_is_cut,
          both_lose_power, cut_with_two_primaries, frozen_primary_has_lost)
 
 
@@ -380,6 +380,11 @@ def test_the_operators_commands(pool):
 
 def test_a_pair_among_three_hosts(pool):
     play(Pair(pool, count=3), another_partner)
+
+
+@pytest.mark.soak("link_is_cut, primary_dies, and the template mirror-spared")
+def test_a_distant_and_a_lost_statefile(pool):
+    play(Pair(pool), only_copy_loses_the_statefile, distant_statefile)
 
 
 @pytest.mark.soak

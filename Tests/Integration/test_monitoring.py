@@ -60,7 +60,7 @@ def test_the_rules_pass_their_unit_tests():
     run("promtool", "test", "rules", FILES / "holdfast.rules.test.yml")
 
 
-def test_the_metrics_have_the_right_formats(pool, world):
+def test_the_metrics_and_a_test_message_reach_their_receivers(pool, world):
     pool.holdfast("metrics", "--output", world.folder / "textfiles/holdfast.prom")
     run("promtool", "check", "metrics", input=(world.folder / "textfiles/holdfast.prom").read_text())
     run("promtool", "check", "metrics", input=fetch("http://10.77.0.1:9694/metrics")[1])
@@ -71,8 +71,6 @@ def test_the_metrics_have_the_right_formats(pool, world):
     wait("Prometheus has three members from each host and from node_exporter", lambda: len(query("holdfast_host_member == 1")) == 12)
     assert query("node_textfile_scrape_error == 0") and not query("ALERTS{alertstate='firing', alertname!='HoldfastLeaseLow'}")
 
-
-def test_each_receiver_gets_a_test_message(pool, world):
     for receiver in ("mail", "chat"):
         pool.holdfast("alerts", "test", receiver, on="lab3")
     assert world.mails.pop()["Subject"].startswith("[lab] Test message from lab3 (") and world.posts.pop()["state"] == "test"

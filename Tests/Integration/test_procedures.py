@@ -17,6 +17,7 @@ from lab.bare import BarePool
 from lab.boards import IPMI, SECRET, toml
 from lab.guest import Guest, LocalGuest
 from lab.recovering import RecoveringPool
+from lab.selection import repeats
 
 def procedures():
     """The commands of each section that prints some in a block or in numbered steps, by 'DOCUMENT: heading'.
@@ -247,8 +248,7 @@ def test_procedures(new_pool, walk):
         play(pool, section, loses_power=False)
 
 
-@pytest.mark.parametrize("section", [pytest.param(name, id=short(name), marks=[pytest.mark.soak] * (name != "maintenance: One host"))
-                                     for name in PLAYED])
+@pytest.mark.parametrize("section", [name if name == "maintenance: One host" else repeats(name) for name in PLAYED], ids=short)
 def test_a_power_loss_in_a_procedure(new_pool, section):
     play(new_pool(kind=RecoveringPool, **PLAYED[section][1]), section, loses_power=True)
 
@@ -333,7 +333,7 @@ def stop_services(pool):
         pool.fault(f"kill-{program}", "all")
 
 
-@pytest.mark.parametrize("loses_power", [False, pytest.param(True, marks=pytest.mark.soak)], ids=["plainly", "with-a-power-loss"])
+@pytest.mark.parametrize("loses_power", [False, repeats(True)], ids=["plainly", "with-a-power-loss"])
 @pytest.mark.parametrize("section", MAKING, ids=short)
 def test_making_a_pool(new_pool, section, loses_power):
     """The host on which a step runs loses power. Its operator types the command again."""

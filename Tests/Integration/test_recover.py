@@ -7,6 +7,7 @@ import pytest
 from lab import expect, run, within
 from lab.guest import FileGuest
 from lab.recovering import RecoveringPool
+from lab.selection import repeats
 
 pytestmark = pytest.mark.pool(kind=RecoveringPool, vms=2)
 
@@ -68,7 +69,7 @@ def test_on_a_server(new_pool, kind):
     assert set(pool.guests()) == set(before)
 
 
-@pytest.mark.parametrize("change", ["tokens new", "key rotate --yes"])
+@pytest.mark.parametrize("change", [repeats("tokens new"), "key rotate --yes"])
 @pytest.mark.pool(statefile="file", why="the case copies it as one file")
 def test_a_restored_statefile(pool, change):
     """All hosts boot on a snapshot that is one change old. They say so, and a recovery at the same address ends it."""
@@ -120,7 +121,7 @@ def test_a_host_that_is_off(pool):
     pool.expect_recovered()
 
 
-@pytest.mark.parametrize("step", ["the hosts abandon", "is formatted", "the hosts follow"])
+@pytest.mark.parametrize("step", [repeats("the hosts abandon"), "is formatted", repeats("the hosts follow")])
 def test_the_plug_is_pulled(pool, step):
     """The command and its host die at a step. Running it again on another host is enough."""
     pool.wipe_statefile()
@@ -166,6 +167,7 @@ def test_a_change_waits_for_a_dead_portal(pool):
     pool.expect_recovered()
 
 
+@pytest.mark.soak("the template death-in-a-change")
 def test_a_death_during_a_change(pool):
     """The master dies as a change begins. Its second restart group is not later than the first one and its delay."""
     master = pool.master()

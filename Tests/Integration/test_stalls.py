@@ -8,6 +8,7 @@ from lab import expect, happens, run, within
 from lab.bare import BarePool
 from lab.guest import FileGuest
 from lab.pool import EmptyPool
+from lab.selection import repeats
 
 # The default place is outside the folders that each host has for itself.
 SOCKET = "/run/gluster/glusterd.socket"
@@ -69,7 +70,7 @@ def test_an_outage_of_the_server_stops_no_host(new_pool, statefile, faults):
 
 @pytest.mark.pool(readmits=True)
 @pytest.mark.parametrize("statefile, stalls", [("nfs", [20]), *(
-    pytest.param(kind, [30, 70, 110] * 3 + [30], marks=pytest.mark.soak) for kind in ("nfs", "iscsi"))], ids=["once", "nfs", "iscsi"])
+    repeats(kind, [30, 70, 110] * 3 + [30]) for kind in ("nfs", "iscsi"))], ids=["once", "nfs", "iscsi"])
 def test_a_death_that_stalls_the_storage_costs_no_other_host(new_pool, statefile, stalls):
     """Every second victim is the master [LEASE-Q]."""
     pool = new_pool(statefile=statefile, why="each transport fails in its own way")

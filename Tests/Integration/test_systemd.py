@@ -15,6 +15,7 @@ from lab.counting_guest import emulator_of
 from lab.debian import host_system, install_holdfast
 from lab.machines import folder_in_memory
 from lab.nfs.server import ganesha
+from lab.selection import repeats
 
 pytestmark = [pytest.mark.packages, pytest.mark.needs("ganesha.nfsd", "rpcbind", "qemu-nbd")]
 STATEFILE = "nfs://10.90.0.10/export/holdfast"
@@ -91,7 +92,7 @@ def crash(host):
     expect_alive(host)
 
 
-def test_the_units_are_clean_and_report_their_state(lab1):
+def the_units_are_clean_and_report_their_state(lab1):
     within(10, "the status text says member", lambda: "member" in lab1.unit("holdfastd", "StatusText"))
     assert "\nAllowSuspend=no" in "\n" + lab1.run("cat", "/run/systemd/sleep.conf.d/99-holdfast.conf").stdout
     for unit in ("holdfastd", "holdfast-manager", "holdfast-leave", "holdfast-evacuate"):
@@ -100,7 +101,7 @@ def test_the_units_are_clean_and_report_their_state(lab1):
         print(lab1.run("systemd-analyze", "security", "--no-pager", unit).stdout.splitlines()[-1])
 
 
-def test_the_group_holdfast_may_look(lab1):
+def the_group_holdfast_may_look(lab1):
     def as_nobody(group, *words):
         return lab1.run("setpriv", "--reuid=65534", f"--regid={group}", "--clear-groups", "holdfast", *words, check=False).stdout
 
@@ -110,7 +111,7 @@ def test_the_group_holdfast_may_look(lab1):
     assert "run it again with sudo" in as_nobody("nogroup", "status")
 
 
-def test_the_journal_explains_and_a_stopped_one_stops_nobody(lab1):
+def the_journal_explains_and_a_stopped_one_stops_nobody(lab1):
     crash(lab1)
     lab1.run("journalctl", "--update-catalog")
     assert "What to do:" in lab1.journal("holdfastd", "-x")
@@ -123,7 +124,7 @@ def test_the_journal_explains_and_a_stopped_one_stops_nobody(lab1):
     lab1.run("systemctl", "kill", "-s", "CONT", "systemd-journald")
 
 
-def test_a_crash_keeps_the_member_and_starts_by_hand_are_no_crashes(lab1):
+def a_crash_keeps_the_member_and_starts_by_hand_are_no_crashes(lab1):
     crash(lab1)
     for _ in range(3):
         assert not lab1.succeeds("holdfastd")
@@ -158,7 +159,7 @@ def test_thirty_upgrades_on_a_starved_host_with_a_stalled_disk(site, programs, r
         expect_alive(host)
 
 
-def test_the_gate_works_in_the_units_sandbox(lab1):
+def the_gate_works_in_the_units_sandbox(lab1):
     def are_gated():
         return expect(all(host.get("isGated") for host in lab1.status()["hosts"]), f"both use the gate: {lab1.status()['gate']}") or True
 
@@ -169,7 +170,7 @@ def test_the_gate_works_in_the_units_sandbox(lab1):
     expect_alive(lab1)
 
 
-def test_a_restart_waits_until_it_is_safe(lab1):
+def a_restart_waits_until_it_is_safe(lab1):
     guest, pid = vm(lab1, 1), lab1.unit("holdfastd", "MainPID")
     repair = break_configuration(lab1)
     lab1.run("systemctl", "--no-block", "restart", "holdfastd")
@@ -184,7 +185,7 @@ def test_a_restart_waits_until_it_is_safe(lab1):
     assert vm(lab1, 1) == guest
 
 
-def test_a_daemon_stays_when_its_restart_is_taken_back(lab1):
+def a_daemon_stays_when_its_restart_is_taken_back(lab1):
     """Nothing would start it again."""
     repair = break_configuration(lab1)
     for verb in ("restart", "stop"):
@@ -196,7 +197,7 @@ def test_a_daemon_stays_when_its_restart_is_taken_back(lab1):
     assert vm(lab1, 1)
 
 
-def test_a_manager_that_hangs_is_restarted(lab1, lab2):
+def a_manager_that_hangs_is_restarted(lab1, lab2):
     former = lab1.unit("holdfast-manager", "MainPID")
     # An idle manager must outlive its WatchdogSec.
     time.sleep(35)
@@ -204,6 +205,20 @@ def test_a_manager_that_hangs_is_restarted(lab1, lab2):
     within(45, "the manager is gone", lambda: lab1.succeeds("test", "!", "-e", f"/proc/{former}"))
     wait_for_vm(lab1, 1)
     within(30, "every host takes VMs", lambda: '"obstacle"' not in lab2.run("holdfast", "host", "list", "--json").stdout)
+
+
+def test_the_units_at_work(lab1, lab2):
+    the_units_are_clean_and_report_their_state(lab1)
+    the_group_holdfast_may_look(lab1)
+    the_gate_works_in_the_units_sandbox(lab1)
+    the_journal_explains_and_a_stopped_one_stops_nobody(lab1)
+    a_manager_that_hangs_is_restarted(lab1, lab2)
+
+
+def test_restarts_of_the_daemon(lab1):
+    a_crash_keeps_the_member_and_starts_by_hand_are_no_crashes(lab1)
+    a_restart_waits_until_it_is_safe(lab1)
+    a_daemon_stays_when_its_restart_is_taken_back(lab1)
 
 
 def test_a_reboot_moves_the_vm_and_a_nowayout_watchdog_is_fed(site, lab1, lab2):
@@ -233,7 +248,7 @@ def test_a_reboot_moves_the_vm_and_a_nowayout_watchdog_is_fed(site, lab1, lab2):
 
 
 @pytest.mark.parametrize("site", [3], indirect=True)
-@pytest.mark.parametrize("loses_power", [False, True], ids=["plainly", "with-a-power-loss"])
+@pytest.mark.parametrize("loses_power", [False, repeats(True)], ids=["plainly", "with-a-power-loss"])
 def test_pool_reboot(site, lab1, loses_power):
     """Three hosts and six VMs. The host on which the command was typed reboots too, or loses power before its turn."""
     def ask(*words):

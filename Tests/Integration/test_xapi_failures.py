@@ -8,6 +8,7 @@ import time
 import pytest
 
 from lab import expect, run, within
+from lab.selection import repeats
 from lab.xapi.pool import LONGER_THAN_D, XAPIPool
 from lab.xapi.shared import snapshot, uuid_of
 
@@ -74,6 +75,7 @@ def test_pulled_cable_in_a_pool_of_two(pool):
         pool.fault("heal")
 
 
+@pytest.mark.soak("test_lost_storage, XAPIMatrixTests")
 def test_coordinator_without_storage(pool):
     """The coordinator loses its storage, and later two hosts of three do."""
     pool.enable()
@@ -116,23 +118,6 @@ def test_staying_without_storage(pool):
     pool.survives(2 * LONGER_THAN_D)
     pool.survives(LONGER_THAN_D, "cut-storage", "lab1", "--error")
     pool.expect_messages("STATEFILE_LOST", "Host lab3 has lost", "Host lab1 has lost the statefile.*It stays")
-
-
-def test_death_with_stall(pool):
-    """With XAPI's default timeout, a host's death stalls the storage for 55 s. A supporter dies, then the coordinator."""
-    pool.enable(60)
-    for victim in "lab3", "lab1":
-        pool.wait_until_whole()
-        boots = pool.boots()
-        pool.fault("power-off", victim)
-        pool.fault("cut-storage", "all")
-        time.sleep(55)
-        pool.fault("restore-storage", "all")
-        print(f"  {victim}: its VMs write again {pool.wait_for_vms(besides=victim):.0f} s after the stall")
-        expect([host for host, boot in pool.boots().items() if boot != boots[host]] == [victim], "nobody else was reset")
-        pool.fault("heal")
-    pool.expect_messages("STATEFILE_LOST", *["No host reaches the statefile"] * 2)
-    pool.expect_messages("HOST_FENCED", "Host lab3 is fenced", "Host lab1 is fenced")
 
 
 def test_boots_alone(pool):
@@ -217,23 +202,6 @@ def test_hold_out(pool):
     pool.wait_until_whole()
 
 
-def test_short_cuts(pool):
-    """With XAPI's default timeout, a host outlasts 50 s without its network, and 11 s without both paths."""
-    pool.enable(60)
-    pool.wait_until_whole()
-    pool.survives(50, "cut-network", "lab1")
-    pool.wait_until_whole()
-    boots = pool.boots()
-    pool.fault("cut-network", "lab3")
-    started = time.monotonic()
-    pool.fault("cut-storage", "lab3")
-    time.sleep(11 - (time.monotonic() - started))
-    pool.fault("restore-network", "lab3")
-    pool.fault("heal")
-    time.sleep(15)
-    expect(pool.boots() == boots, "no host was reset")
-
-
 def lose_storage(pool, host):
     (pool.root / host / "run/no-storage").touch()
     pool.fault("cut-storage", host)
@@ -289,7 +257,8 @@ CABLE_TESTS = {"power": lambda pool: pool.fault("power-off", "lab2"), "storage":
 
 
 @pytest.mark.parametrize("cable", CABLE_TESTS)
-@pytest.mark.parametrize("hosts", [pytest.param(count, marks=pytest.mark.pool(hosts=count, speed=1, boot_delay=120_000)) for count in (2, 3)])
+@pytest.mark.parametrize("hosts", [pytest.param(2, marks=pytest.mark.pool(hosts=2)), repeats(3)])
+@pytest.mark.pool(speed=1, boot_delay=120_000)
 def test_the_manual_of_xcp_ng(pool, cable, hosts):
     """Its three tests, with XAPI's own delays and a server that boots slowly. docs/how-to/xcp-ng.md has the times."""
     pool.enable(60)

@@ -101,6 +101,7 @@ def test_unrecorded_promotion(pool):
     within(120, "the promoted host is fenced", lambda: "may not have recorded" in pool.log("lab2") + pool.log("lab3"))
 
 
+@pytest.mark.soak("test_dead_toolstack")
 def test_busy_toolstack(pool):
     """Toolstack restarts that outlast the health check fence nobody, while each host's processors are busy."""
     pool.enable(30, XapiHealthCheckInterval=2, XapiHealthCheckTimeout=4, XapiRestartTimeout=10)

@@ -4,6 +4,7 @@ Labs mostly wait, but not while they start. Too many at once miss their deadline
 """
 
 import fcntl
+import itertools
 import os
 import time
 
@@ -24,8 +25,17 @@ def spare_seconds():
 
 
 def pytest_collection_modifyitems(items):
-    """A group keeps one lane busy for long. If it began late, the other lanes would end long before it."""
-    items.sort(key=lambda item: not item.get_closest_marker("xdist_group"))
+    """A group keeps one lane busy for long. If it began late, the other lanes would end long before it.
+
+    The cases on XAPI have no emulators and would leave the machine idle, so they are spread among the others.
+    """
+    def rank(item):
+        if item.get_closest_marker("xdist_group") or item.get_closest_marker("kernel"):
+            return -1
+        return next(of_xapi if item.get_closest_marker("xapi") else of_others)
+
+    of_xapi, of_others = itertools.count(step=5), itertools.count()
+    items.sort(key=rank)
 
 
 @pytest.hookimpl(tryfirst=True)

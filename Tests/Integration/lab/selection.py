@@ -6,6 +6,11 @@ from pathlib import Path
 import pytest
 
 
+def repeats(*values, **options):
+    """A set of parameters that only `make soak` runs, because it tests the same mechanism as another one."""
+    return pytest.param(*values, marks=pytest.mark.soak, **options)
+
+
 def pytest_addoption(parser):
     add = parser.getgroup("holdfast").addoption
     add("--without", type=Path, metavar="FILE", help="leave out the files, functions and cases that this file names")
