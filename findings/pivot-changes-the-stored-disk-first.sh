@@ -14,9 +14,7 @@ live old.img job='', stored new.img
 live new.img, stored new.img"
 
 . "$(dirname "$0")/lib/frame.bash"
-install_debs libvirt{0,-clients,-daemon-driver-qemu}=9.0.0-4+deb12u2 qemu-system-{x86,common}=1:7.2+dfsg-7+deb12u18+b3 qemu-system-data=1:7.2+dfsg-7+deb12u18 \
-    seabios=1.16.2-1
-export LIBVIRT_DRIVER_DIR=$libraries/libvirt/connection-driver
+install_libvirt
 
 commands() {
     local look='echo @live; dumpxml guest; echo @stored; dumpxml guest --inactive'
@@ -30,12 +28,7 @@ commands() {
 }
 
 play() {
-    mkdir -p embedded/etc
-    echo libvirt-qemu:x:64055:64055::/:/bin/false | cat /etc/passwd - >passwd && mount --bind passwd /etc/passwd
-    echo libvirt-qemu:x:64055: | cat /etc/group - >group && mount --bind group /etc/group
-    cp -r root/usr/share/seabios/. root/usr/share/qemu
-    printf '%s\n' 'user = "root"' 'group = "root"' 'stdio_handler = "file"' 'security_driver = "none"' \
-        'cgroup_controllers = []' 'namespaces = []' >embedded/etc/qemu.conf
+    configure_libvirt
     truncate -s 1M old.img
     cat >domain.xml <<END
 <domain type='qemu'><name>guest</name><memory unit='MiB'>32</memory><os><type machine='pc'>hvm</type></os>

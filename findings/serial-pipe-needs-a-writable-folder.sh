@@ -14,24 +14,18 @@ pipe, remember_owner=0: starts
 unix, remember_owner=0: starts"
 
 . "$(dirname "$0")/lib/frame.bash"
-install_debs libvirt{0,-clients,-daemon-driver-qemu}=9.0.0-4+deb12u2 qemu-system-{x86,common}=1:7.2+dfsg-7+deb12u18+b3 qemu-system-data=1:7.2+dfsg-7+deb12u18 \
-    seabios=1.16.2-1
-export LIBVIRT_DRIVER_DIR=$libraries/libvirt/connection-driver
+install_libvirt
 
 play() {
     local remember type listener
-    mkdir -p embedded/etc folder
-    echo libvirt-qemu:x:64055:64055::/:/bin/false | cat /etc/passwd - >passwd && mount --bind passwd /etc/passwd
-    echo libvirt-qemu:x:64055: | cat /etc/group - >group && mount --bind group /etc/group
-    cp -r root/usr/share/seabios/. root/usr/share/qemu
+    mkdir folder
     mkfifo folder/pipe
     python3 -c 'import socket, time; kept = socket.create_server("folder/unix", family=socket.AF_UNIX); time.sleep(600)' >&2 &
     listener=$!
     until [ -S folder/unix ]; do sleep 0.1; done
     mount --bind -o ro folder folder
     for remember in 1 0; do
-        printf '%s\n' 'user = "root"' 'group = "root"' 'stdio_handler = "file"' 'security_driver = "none"' \
-            'cgroup_controllers = []' 'namespaces = []' "remember_owner = $remember" >embedded/etc/qemu.conf
+        configure_libvirt "remember_owner = $remember"
         for type in pipe unix; do
             cat >domain.xml <<END
 <domain type='qemu'><name>guest</name><memory unit='MiB'>32</memory><os><type machine='pc'>hvm</type></os>

@@ -16,19 +16,12 @@ read-only folder, shareBacking=no: Read-only file system
 read-only folder, shareBacking=yes: Read-only file system"
 
 . "$(dirname "$0")/lib/frame.bash"
-install_debs libvirt{0,-clients,-daemon-driver-qemu}=9.0.0-4+deb12u2 qemu-system-{x86,common}=1:7.2+dfsg-7+deb12u18+b3 qemu-system-data=1:7.2+dfsg-7+deb12u18 \
-    seabios=1.16.2-1
-export LIBVIRT_DRIVER_DIR=$libraries/libvirt/connection-driver
+install_libvirt
 
 play() {
     local fixed share
-    mkdir -p embedded/etc folder
-    printf '%s\n' 'user = "root"' 'group = "root"' 'stdio_handler = "file"' 'security_driver = "none"' \
-        'cgroup_controllers = []' 'namespaces = []' 'remember_owner = 0' >embedded/etc/qemu.conf
-    # Debian's libvirt looks for its own user before it reads that file.
-    echo libvirt-qemu:x:64055:64055::/:/bin/false | cat /etc/passwd - >passwd && mount --bind passwd /etc/passwd
-    echo libvirt-qemu:x:64055: | cat /etc/group - >group && mount --bind group /etc/group
-    cp -r root/usr/share/seabios/. root/usr/share/qemu
+    mkdir folder
+    configure_libvirt 'remember_owner = 0'
     truncate -s 1M folder/image
     for fixed in "" folder/image folder; do
         [ -z "$fixed" ] || mount --bind -o ro "$fixed" "$fixed"

@@ -49,11 +49,31 @@ start_ganesha() {
     until grep -qs 'NFS SERVER INITIALIZED' ganesha.log; do sleep 0.1; done
 }
 
+# install_libvirt: installs QEMU, and libvirt's driver for it.
+install_libvirt() {
+    install_debs libvirt{0,-clients,-daemon-driver-qemu}=9.0.0-4+deb12u2 qemu-system-{x86,common}=1:7.2+dfsg-7+deb12u18+b3 \
+        qemu-system-data=1:7.2+dfsg-7+deb12u18 seabios=1.16.2-1
+    export LIBVIRT_DRIVER_DIR=$libraries/libvirt/connection-driver
+    cp -r root/usr/share/seabios/. root/usr/share/qemu
+    mkdir -p embedded/etc
+    # Debian's libvirt looks for its own user before it reads its configuration.
+    echo libvirt-qemu:x:64055:64055::/:/bin/false | cat /etc/passwd - >passwd
+    echo libvirt-qemu:x:64055: | cat /etc/group - >group
+}
+
+# configure_libvirt [LINE...]: for `play`; prepares the embedded driver in ./embedded, with these further lines in qemu.conf.
+configure_libvirt() {
+    mount --bind passwd /etc/passwd
+    mount --bind group /etc/group
+    printf '%s\n' 'user = "root"' 'group = "root"' 'stdio_handler = "file"' 'security_driver = "none"' \
+        'cgroup_controllers = []' 'namespaces = []' "$@" >embedded/etc/qemu.conf
+}
+
 await_port() { until [ -n "$(ss -Hltn "sport = $1")" ]; do sleep 0.1; done; }
 
 # compare: runs `play` in namespaces of its own, where every process ends with it. Fails unless it prints `seen`.
 compare() {
-    export -f play start_ganesha await_port
+    export -f play start_ganesha configure_libvirt await_port
     timeout -s KILL 120 unshare --net --mount-proc --pid --kill-child bash -euc 'ip link set lo up; play' \
         >output 2>errors || echo "the run failed with status $?" >>output
     cat output
