@@ -8,6 +8,8 @@ import time
 import uuid
 from pathlib import Path
 
+import pytest
+
 from lab.boards import ADDRESS
 from lab.commands import expect, run, within
 from lab.counting_guest import define
@@ -15,6 +17,8 @@ from lab.debian import host_system, install_holdfast, overlay
 from lab.linux import linux_kernel, make_initrd, unpack
 from lab.machines import SHELL, Machine, UserModeMachine
 
+# Such hosts fill a processor each. Beside two other pairs, a guest's start took 130 s. So their cases run one at a time.
+UNDER_QEMU = pytest.mark.xdist_group("qemu")
 TARGET = "iqn.2026-01.invalid:disk"
 LUN = "/dev/disk/by-id/scsi-lun"
 WITHOUT_LOCKS = "/usr/bin/qemu-without-locks"

@@ -30,9 +30,10 @@ def pytest_collection_modifyitems(items):
     The cases on XAPI have no emulators and would leave the machine idle, so they are spread among the others.
     """
     def rank(item):
-        if item.get_closest_marker("xdist_group") or item.get_closest_marker("kernel"):
+        markers = {marker.name for marker in item.iter_markers()}
+        if "xdist_group" in markers:
             return -1
-        return next(of_xapi if item.get_closest_marker("xapi") else of_others)
+        return next(of_xapi if "xapi" in markers and "kernel" not in markers else of_others)
 
     of_xapi, of_others = itertools.count(step=5), itertools.count()
     items.sort(key=rank)
