@@ -106,6 +106,8 @@ def test_pending_edits_apply_at_a_failover(pool):
     guest = FileGuest(pool, "db", "<interface type='user'><mac address='52:54:00:00:00:01'/><rom enabled='no'/></interface>")
     old, removed = guest.disk, guest.new_disk()
     guest.xml = guest.xml.replace("<controller", disk_xml(removed, "vdc") + "<controller")
+    # libvirt marks the end of a block copy with these words.
+    guest.xml = guest.xml.replace("<vcpu>", "<metadata><own:note xmlns:own='urn:lab'>no job=''</own:note></metadata><vcpu>")
     guest.protect("lab3").wait_until_running()
     guest.xml = guest.xml.replace(disk_xml(removed, "vdc"), "").replace("'vdb'", "'vdd'").replace(":00:01'", ":00:02'")
     guest.define("lab3").wait_until_recorded("vdd")

@@ -363,6 +363,11 @@ def pool_reboots(pair, first, second):
     within(600, "all is back", lambda: "their VMs are back" in first.shell("holdfast pool reboot --status", seconds=600), every=5)
 
 
+def test_the_operators_commands(pool):
+    play(Pair(pool), migration, maintenance_waits_for_the_resync, growth, back_to_a_file_and_on, work_by_hand_while_off, old_copy_is_chosen,
+         copy_of_unknown_age_is_chosen, new_statefile_and_key)
+
+
 def test_the_page_and_single_faults(pool):
     assert len(page_commands()) <= 6
     play(Pair(pool), *SINGLE)
@@ -371,11 +376,6 @@ def test_the_page_and_single_faults(pool):
 def test_two_faults(pool):
     play(Pair(pool), cut_without_statefile, only_copy_dies, unrecorded_disk_loss, diskless_primary_is_cut,
          both_lose_power, cut_with_two_primaries, frozen_primary_has_lost)
-
-
-def test_the_operators_commands(pool):
-    play(Pair(pool), migration, maintenance_waits_for_the_resync, growth, back_to_a_file_and_on, work_by_hand_while_off, old_copy_is_chosen,
-         copy_of_unknown_age_is_chosen, new_statefile_and_key)
 
 
 def test_a_pair_among_three_hosts(pool):

@@ -90,13 +90,14 @@ def test_a_power_loss_during_the_copy(pool):
 
 
 @pytest.mark.needs("strace")
-def test_a_power_loss_right_after_the_switch(pool):
+@pytest.mark.parametrize("manager", ["running", "new"])
+def test_a_power_loss_right_after_the_switch(pool, manager):
     """The old disk is slow to close, so the manager sees libvirt in the middle of the switch."""
     guest = LocalGuest(pool, "db", "lab3")
     pool.virsh("lab3", "start", guest.define("lab3").uuid)
     pool.protect(guest)
     guest.counts_on()
-    slow = pool.begin(["strace", "-f", "-P", "/var/lib/libvirt/own/db.qcow2", "-e", "trace=close", "-e", "inject=close:delay_exit=5s",
+    slow = pool.begin(["strace", "-f", "-P", "/var/lib/libvirt/own/db.qcow2", "-e", "trace=close", "-e", "inject=close:delay_exit=8s",
                        "-p", *guest.emulators()])
     assert "attached" in slow.stdout.readline()
     pool.spawn(*pool.command("lab1", "vm", "move-disk", "db", "--to", pool.shared))
@@ -106,7 +107,9 @@ def test_a_power_loss_right_after_the_switch(pool):
     stored.parent.touch()
     # Otherwise a neighbour would report the end of the switch.
     pool.hide_libvirt("lab3")
-    time.sleep(3)
+    if manager == "new":
+        pool.fault("kill-manager", "lab3")
+    time.sleep(6)
     run("kill", "-STOP", pool.pid("lab3", "holdfast-manager"))
     within(60, "libvirt has switched", lambda: "db-vdb" in stored.read_text(), every=0.002)
     pool.power_off("lab3")
