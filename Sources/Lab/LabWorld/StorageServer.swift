@@ -75,7 +75,10 @@ final class StorageServer {
             try Topology.tool("mkfs.ext4", package: "e2fsprogs"),
             ["-q", "-b", "4096", "-m", "0", "-O", "^has_journal", memory + "/disk", "\(size >> 10)k"]
         )
-        try Processes.run(mount, ["-o", "loop,nodelalloc", memory + "/disk", paths.serverDisk])
+        // `mount -o loop` would look at every loop device, and wait for one that another lab has stalled.
+        try LoopDevices.attach(memory + "/disk", as: memory + "/device")
+        defer { LoopDevices.detach(below: memory) }
+        try Processes.run(mount, ["-o", "nodelalloc", memory + "/device", paths.serverDisk])
     }
 
     // MARK: Faults
