@@ -245,6 +245,17 @@ struct RealityTests {
         )
     }
 
+    @Test("a check awaits the copies of firmware state that no host has reported yet")
+    mutating func firstCopies() {
+        run()
+        pool.ask(PoolSettingsChange(["guest-state-directory": "/copies"]), with: &decider)
+        #expect(ReportBuilder(pool.view).check(nil).awaitsCopies)
+        pool.reports[1]?.hypervisor?.inspection.firmware["/vars"] = 5
+        #expect(ReportBuilder(pool.view).check(nil).obstacles["lab1"]?.contains("no copy in /copies") == true)
+        for host in [0, 2] { pool.reports[host]?.hypervisor?.inspection.firmware["/vars"] = 5 }
+        #expect(!ReportBuilder(pool.view).check(nil).awaitsCopies)
+    }
+
     @Test("only a host with the newest firmware state gets the VM")
     mutating func firmware() {
         run()

@@ -200,54 +200,55 @@ struct VMProtect: RequestCommand {
         return new
     }
 
-    /// Returns whether the pool has got the folder.
-    private func offer(stateFolder folder: String, _ outcome: inout ProtectionOutcome) -> Bool {
+    private func offer(stateFolder folder: String, _ outcome: inout ProtectionOutcome) {
         let parent = URL(filePath: folder).deletingLastPathComponent().resolvingSymlinksInPath().path
-        guard (try? MountTable())?.mount(holding: parent)?.isLocal == false else { return false }
+        guard (try? MountTable())?.mount(holding: parent)?.isLocal == false else { return }
         let offer =
             "To restart VMs with UEFI or a TPM elsewhere, the pool keeps copies of that state in \(folder)."
         guard (try? confirmation.ask(offer)) != nil else {
             outcome.notes.append(
                 "note: with --yes, this command makes \(folder) for UEFI variables and TPM state"
             )
-            return false
+            return
         }
         do {
             try Folder.make(folder, permissions: 0o700)
             let change = PoolSettingsChange(["guest-state-directory": folder])
             try submit(change).requireAnswer()
+            _ = try connection.check(nil)
             outcome.notes.append("UEFI variables and TPM state are kept in \(folder) (guest-state-directory)")
         } catch {
             let reason = (error as? CommandFailure)?.message ?? "\(error)"
             outcome.obstacles.append("\(folder) is not the guest-state-directory: \(reason)")
-            return false
         }
-        return true
+    }
+
+    /// Waits until the list and the check agree on these VMs, and the other hosts have their firmware state.
+    private func settledReports(on uuids: Set<String?>) throws -> (VMListReport, PoolCheckReport) {
+        var (list, check) = (VMListReport(), PoolCheckReport())
+        for elapsed in Polling(for: .seconds(15), every: .seconds(1)) {
+            list = try connection.ask(.manager, VMListCommand())
+            check = try connection.ask(.manager, PoolCheckCommand(vm: nil))
+            let names = Set(list.vms.filter { uuids.contains($0.uuid) }.map(\.name))
+            let isOutdated = list.conditions.contains { old in
+                names.contains(old.subject.name)
+                    && !check.findings.contains { $0.code == old.code && $0.subject == old.subject }
+            }
+            // A VM has its conditions only once the master has seen it run.
+            let awaitsMaster = list.vms.contains {
+                names.contains($0.name) && $0.isWantedOn && $0.risk == nil
+                    && $0.haRestartPriority == .restart && check.bound?.contains($0.name) == true
+            }
+            guard check.awaitsCopies || isOutdated || awaitsMaster && elapsed < .seconds(5) else { break }
+        }
+        return (list, check)
     }
 
     private func report(_ uuids: Set<String?>, _ outcome: ProtectionOutcome, restartsAtShutdown: Bool) throws
     {
         var outcome = outcome
-        var check = try connection.check(nil)
-        if let folder = check.stateFolder, offer(stateFolder: folder, &outcome) {
-            check = try connection.check(nil)
-        }
-        // Wait for the other hosts to find the first copies, which takes seconds.
-        for _ in Polling(for: .seconds(15), every: .seconds(1)) {
-            guard check.awaitsCopies else { break }
-            check = try connection.check(nil)
-        }
-        var after = try connection.ask(.manager, VMListCommand())
-        // Wait until the master has seen the VMs run; only then do they have their conditions.
-        for _ in Polling(for: .seconds(5)) {
-            guard
-                after.vms.contains(where: {
-                    uuids.contains($0.uuid) && $0.isWantedOn && $0.risk == nil
-                        && $0.haRestartPriority == .restart && check.bound?.contains($0.name) == true
-                })
-            else { break }
-            after = try connection.ask(.manager, VMListCommand())
-        }
+        if let folder = try connection.check(nil).stateFolder { offer(stateFolder: folder, &outcome) }
+        var (after, check) = try settledReports(on: uuids)
         check.findings += after.conditions
         outcome.vms = after.vms.filter { uuids.contains($0.uuid) }
         let names = Set(outcome.vms.map(\.name))

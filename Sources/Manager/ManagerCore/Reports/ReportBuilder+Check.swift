@@ -82,8 +82,10 @@ extension ReportBuilder {
         _ transaction: RecordTransaction,
         to report: inout PoolCheckReport
     ) {
+        let isUnreported =
+            vm.needs?.firmware?.isEmpty == false && vm.firmwareSerials == nil && !vm.startOrders.isEmpty
         if transaction.record.settings.guestStateDirectory != nil,
-            hosts.contains(where: { transaction.fitness.firmwareObstacle(vm, on: $0) != nil })
+            isUnreported || hosts.contains(where: { transaction.fitness.firmwareObstacle(vm, on: $0) != nil })
         {
             report.awaitsCopies = true
         }

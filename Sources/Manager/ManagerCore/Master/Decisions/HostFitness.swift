@@ -165,9 +165,13 @@ struct HostFitness {
         let stale = vm.needs?.firmware?.first {
             (inspections[host]?.firmware[$0] ?? 0) < (vm.firmwareSerials?[$0] ?? 0)
         }
-        return stale.map {
-            "does not have the current UEFI variables or TPM state (\($0)); share that place, or set the pool's"
-                + " guest-state-directory"
+        return stale.map { path in
+            let advice =
+                settings.guestStateDirectory.map {
+                    "it has found no copy in \($0), the guest-state-directory"
+                }
+                ?? "share that place, or set the pool's guest-state-directory"
+            return "does not have the current UEFI variables or TPM state (\(path)); \(advice)"
         }
     }
 
