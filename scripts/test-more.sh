@@ -40,7 +40,7 @@ fresh=$(($(date +%s) * 1000))
 step 3 "swarm, 200 fresh seeds" "${swarm[@]}" --seeds "$fresh..$((fresh + 199))"
 step 5 "storms under a model of XAPI" "$programs/holdfast-sim" xapi --count 20
 step 4 "swarm of all features, which reaches every clause" "${swarm[@]}" --managers --seeds 1..50 --coverage
-step 7 "complete search within small bounds" "$programs/holdfast-sim" exhaust --quick --minutes 15
+step 7 "complete search within small bounds" "$programs/holdfast-sim" exhaust --quick --minutes 60
 step 2 "no allocation in an engine turn" "$programs/holdfast-alloc-check"
 step 4 "the documentation site" scripts/site.sh "$programs"
 step 2 "no mutant in the programs" scripts/mutants.sh --absent-from "$programs"
@@ -51,7 +51,7 @@ steps_yield=
 meanwhile
 step 4 "the XCP-ng bundle" packaging/xcp/build.sh "$programs" "$scratch/xcp"
 cases 5 "count the cases that CI runs and leaves out" "${required[@]}" --collect-only
-cases 55 "integration cases" "${required[@]}" -n "${LANES:-16}" --dist loadgroup
+cases 75 "integration cases" "${required[@]}" -n "${LANES:-16}" --dist loadgroup
 
 afterwards
 # These have deadlines that need a quiet machine.
