@@ -27,7 +27,8 @@ packages=(
     libsystemd-dev libzstd-dev libtomlplusplus-dev fuse3 nftables iproute2 procps util-linux make git python3
     libbpf-dev libmnl-dev libmount-dev librados-dev librbd-dev python3-pytest python3-pytest-xdist python3-jsonschema
 )
-lab=(nfs-ganesha nfs-ganesha-vfs rpcbind e2fsprogs bindfs)
+# rpcbind finds its port in the /etc/services of netbase, which a minimal Debian 12 lacks.
+lab=(nfs-ganesha nfs-ganesha-vfs rpcbind netbase e2fsprogs bindfs)
 lab+=(libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86 qemu-utils)
 # Since Debian 13, libvirt's storage pools, secrets and networks have packages of their own.
 if grep -qsx ID=debian /etc/os-release && ! grep -q bookworm /etc/os-release; then
