@@ -111,6 +111,8 @@ install_missing() {
     "${as_root[@]}" apt-get update -qq || say "'apt-get update' failed; trying with the lists that are there"
     "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" \
         >/dev/null || fail "apt-get could not install: $*; run it by hand to see why"
+    # nfs-ganesha 4.3 exports nothing without this link, which systemd makes at the first boot.
+    [[ " $* " != *" nfs-ganesha "* || -e /etc/mtab ]] || "${as_root[@]}" ln -sf ../proc/self/mounts /etc/mtab
 }
 
 main() {
