@@ -166,7 +166,6 @@ def test_a_new_machine_inherits_nothing(pool):
     pool.expect_untouched(before)
 
 
-@pytest.mark.soak("ChangeTests.takenBack")
 def test_new_times_are_taken_back(pool):
     """New times are taken back by themselves when one daemon cannot restart."""
     pool.form(3)

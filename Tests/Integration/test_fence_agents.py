@@ -54,7 +54,6 @@ def test_checks(pool):
     expect(not pool.events("power-switched"), "no check switches the power")
 
 
-@pytest.mark.soak("the template power-proof")
 @pytest.mark.pool(profile="conservative", why="two boards in turn must beat the proof by time")
 @WITHOUT_GATE
 def test_second_agent(pool):
@@ -131,7 +130,6 @@ def test_two_supplies(pool):
     pool.heal()
 
 
-@pytest.mark.soak("the template agents-in-a-hold")
 def test_spared(pool):
     """No agent switches a host that leaves, or any host while the whole network is gone."""
     pool.set_agents(board.agent() for board in pool.boards(IPMI).values())
@@ -196,7 +194,6 @@ def test_set_ups_that_call_a_running_host_off_are_refused(pool):
     assert not pool.ask("fence", "list")["levels"]
 
 
-@pytest.mark.soak("the templates verification and unverified-liar")
 @WITHOUT_GATE
 def test_a_miswired_agent_is_not_verified(pool):
     """The board of one host switches another one. Before and after that, its word shortens nothing."""

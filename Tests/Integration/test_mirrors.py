@@ -374,7 +374,7 @@ def test_the_page_and_single_faults(pool):
 
 
 def test_two_faults(pool):
-    play(Pair(pool), cut_without_statefile, only_copy_dies, unrecorded_disk_loss, diskless_primary_is_cut,
+    play(Pair(pool), cut_without_statefile, only_copy_dies, only_copy_loses_the_statefile, unrecorded_disk_loss, diskless_primary_is_cut,
          both_lose_power, cut_with_two_primaries, frozen_primary_has_lost)
 
 
@@ -382,9 +382,9 @@ def test_a_pair_among_three_hosts(pool):
     play(Pair(pool, count=3), another_partner)
 
 
-@pytest.mark.soak("link_is_cut, primary_dies, and the template mirror-spared")
-def test_a_distant_and_a_lost_statefile(pool):
-    play(Pair(pool), only_copy_loses_the_statefile, distant_statefile)
+@pytest.mark.soak("link_is_cut, primary_dies")
+def test_a_distant_statefile(pool):
+    play(Pair(pool), distant_statefile)
 
 
 @pytest.mark.soak

@@ -167,7 +167,6 @@ def test_a_change_waits_for_a_dead_portal(pool):
     pool.expect_recovered()
 
 
-@pytest.mark.soak("the template death-in-a-change")
 def test_a_death_during_a_change(pool):
     """The master dies as a change begins. Its second restart group is not later than the first one and its delay."""
     master = pool.master()
