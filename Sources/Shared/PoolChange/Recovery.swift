@@ -6,6 +6,8 @@ package struct PoolRecovery: Codable, Equatable, Sendable {
     package var count: Int
     /// The random number of the command that made it.
     package var attempt: UInt32
+    /// The UUID of the statefile that it formatted; nil in the simulator, whose statefiles all have one UUID.
+    package var generation: String?
     /// The rows of the hosts that the operator confirmed off.
     package var off: [Int]
     /// The pool has not been active since.

@@ -43,6 +43,8 @@ final class MemoryHypervisor: HypervisorDriver {
     func adopt(_ order: GuestSpec) { running[order.uuid]?.orderID = order.orderID }
     func disown(_ uuid: String) { running[uuid]?.orderID = nil }
     func stop(_ uuid: String, grace: TimeSpan) { kill(uuid) }
+    func withdrawStart(_ uuid: String) {}
+
     func kill(_ uuid: String) {
         guard let guest = running.removeValue(forKey: uuid) else { return }
         ends.append(GuestEnd(name: guest.name, orderID: guest.orderID, cause: .stopped, ran: .zero, text: ""))

@@ -251,7 +251,7 @@ struct RealityTests {
         pool.ask(PoolSettingsChange(["guest-state-directory": "/copies"]), with: &decider)
         #expect(ReportBuilder(pool.view).check(nil).awaitsCopies)
         pool.reports[1]?.hypervisor?.inspection.firmware["/vars"] = 5
-        #expect(ReportBuilder(pool.view).check(nil).obstacles["lab1"]?.contains("no copy in /copies") == true)
+        #expect(ReportBuilder(pool.view).check(nil).obstacles["lab1"]?.contains("mounts /copies") == true)
         for host in [0, 2] { pool.reports[host]?.hypervisor?.inspection.firmware["/vars"] = 5 }
         #expect(!ReportBuilder(pool.view).check(nil).awaitsCopies)
     }

@@ -193,7 +193,7 @@ struct Recovering: ~Copyable {
             by: String(by.prefix(64)),
             at: WallClock.secondsSince1970
         )
-        let (configuration, view) = RecoveryRule.outcome(of: order, answers, off: off, pool, entry: entry)
+        var (configuration, view) = RecoveryRule.outcome(of: order, answers, off: off, pool, entry: entry)
         var authenticator = HMACAuthenticator(following: keys)
         let failure = "; the pool cannot fail over until this command has succeeded"
         do throws(StatefileError) {
@@ -211,7 +211,8 @@ struct Recovering: ~Copyable {
                 createByteCount: size.map { max($0, PoolCreate.newFileBytes) }
             )
             var device = try target.device(for: use)
-            _ = try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)
+            let header = try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)
+            configuration.recovery?.generation = header.generation.uuid
             device.close()
         } catch {
             throw CommandFailure(.notWritten, "\(error)\(failure)")

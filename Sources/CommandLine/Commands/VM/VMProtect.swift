@@ -215,7 +215,6 @@ struct VMProtect: RequestCommand {
             try Folder.make(folder, permissions: 0o700)
             let change = PoolSettingsChange(["guest-state-directory": folder])
             try submit(change).requireAnswer()
-            _ = try connection.check(nil)
             outcome.notes.append("UEFI variables and TPM state are kept in \(folder) (guest-state-directory)")
         } catch {
             let reason = (error as? CommandFailure)?.message ?? "\(error)"
@@ -247,7 +246,11 @@ struct VMProtect: RequestCommand {
     private func report(_ uuids: Set<String?>, _ outcome: ProtectionOutcome, restartsAtShutdown: Bool) throws
     {
         var outcome = outcome
-        if let folder = try connection.check(nil).stateFolder { offer(stateFolder: folder, &outcome) }
+        if let folder = try connection.check(nil).stateFolder {
+            offer(stateFolder: folder, &outcome)
+            // Wait until every host has looked into the folder.
+            _ = try connection.check(nil)
+        }
         var (after, check) = try settledReports(on: uuids)
         check.findings += after.conditions
         outcome.vms = after.vms.filter { uuids.contains($0.uuid) }
@@ -256,7 +259,7 @@ struct VMProtect: RequestCommand {
             names.contains($0.subject.name) && ![.vmUnprotected, .vmDown, .vmNotRunning].contains($0.code)
                 || $0.code == .hostServesStatefile
         }
-        outcome.obstacles = ConditionReport.all(of: findings).map(\.summary)
+        outcome.obstacles += ConditionReport.all(of: findings).map(\.summary)
         outcome.obstacles +=
             check.unanswered.map { "\($0) has not checked the VMs yet; run 'holdfast pool check'" }
             + after.warnings

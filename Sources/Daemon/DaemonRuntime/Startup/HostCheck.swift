@@ -169,7 +169,7 @@ struct HostCheck {
 
     /// Whether the running daemon writes its slot there.
     ///
-    /// A copy, or a statefile that the pool has left, has the same generation and an old slot of this host.
+    /// A copy has the same generation and an old slot of this host.
     private func isWritten(_ proof: StatefileProof, _ own: HostIndex, by running: StatusReport) -> Bool {
         let before = proof.slots[own.row]?.sequence
         for _ in 0..<3 {

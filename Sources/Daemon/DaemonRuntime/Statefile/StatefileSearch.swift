@@ -78,10 +78,12 @@ struct StatefileSearch {
             statefile: statefile,
             switchesOn: settings.pool?.recovery?.isOpen == true
         )
-        // Check a member's statefile too if it may be a former one. The member would get a lease from it
-        // while its pool certifies it dead.
-        let mayBeFormer = memory().order.map { $0.address != statefile.path } ?? false
-        guard settings.pool != nil, !settings.holdsNumber || mayBeFormer else { return .found(found) }
+        // A member would get a lease from a former statefile, while its pool certifies it dead. The remembered
+        // view cannot tell, because it is stored some time after the host has armed.
+        if let generation = settings.pool?.recovery?.generation, generation != header.generation.uuid {
+            return refuseFormer()
+        }
+        guard settings.pool != nil, !settings.holdsNumber else { return .found(found) }
         let snapshot = try StatefileSnapshot.read(&device, header, authenticator: &authenticator)
         return refusal(of: snapshot.newest, header) ?? .found(found)
     }
@@ -90,6 +92,15 @@ struct StatefileSearch {
         if text != reported { log.note(.waitingToJoin, .error, text, ["REASON": reason]) }
         reported = text
         return .stopped(text)
+    }
+
+    private mutating func refuseFormer() -> Finding {
+        refuse(
+            "the statefile \(statefile.path) is older than the pool's last move or recovery, and is not used."
+                + " If 'holdfast status' on another host shows another statefile, name that in"
+                + " \(settings.file) and restart holdfastd; otherwise run 'holdfast pool recover'",
+            reason: "statefile-restored"
+        )
     }
 
     /// Why this host must not start from a statefile with this newest view.

@@ -141,10 +141,11 @@ struct DomainCache {
             if isRunning, case let state = try connection.text(of: uuid, .state), state != texts.state {
                 texts = DomainTexts(state: state, live: try connection.text(of: uuid, .live))
             }
-            texts.open = emulator?.openDisks(state: texts.state, connection)
+            let domain = isRunning ? try? DomainXML(texts.state) : nil
+            texts.open = emulator?.openDisks(state: domain, connection)
             // After a pivot, libvirt ends the job, changes the stored disk, and only then the live one. That
             // would look like an edit (findings/pivot-changes-the-stored-disk-first.sh).
-            let isPivoting = isRunning && (try? DomainXML(texts.state))?.isPivoting == true
+            let isPivoting = domain?.isPivoting == true
             if isPivoting, defined != nil, former.stored == nil { return reading }
             let isAtOdds = isPivoting || texts.open?.migrationObstacle != nil
             if let defined, !isPivoting {

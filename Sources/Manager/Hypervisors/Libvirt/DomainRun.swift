@@ -27,8 +27,6 @@ final class DomainRun {
     var step: Step
     /// Domain lists requested before this instant are out of date for this domain.
     var changedAt: MonotonicInstant
-    /// When the domain's start was asked for last.
-    var askedAt: MonotonicInstant
     /// The newest list after which the domain's emulator was seen alive.
     var livedAtList: MonotonicInstant?
     var wasStopped = false
@@ -47,7 +45,6 @@ final class DomainRun {
         self.step = step
         self.isUnmanaged = isUnmanaged
         changedAt = now
-        askedAt = now
         progress = StartProgress(now: record.startedAt)
     }
 

@@ -93,7 +93,8 @@ extension LibvirtDriver {
                     ? nil : live.withOptionalMedia(recorded: media.recorded(uuid) ?? live).document
             }
             do throws(LibvirtError) {
-                let open = emulator.openDisks(state: try connection.text(of: uuid, .state), connection)
+                let state = try connection.text(of: uuid, .state)
+                let open = emulator.openDisks(state: try? DomainXML(state), connection)
                 if let reason = open?.migrationObstacle { throw LibvirtError(.refused, reason) }
                 // Remove the snapshots' metadata, or libvirt does not migrate. The next home gets it from the
                 // record.

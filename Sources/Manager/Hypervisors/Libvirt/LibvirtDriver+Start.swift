@@ -17,11 +17,9 @@ extension LibvirtDriver {
             try begin(order, definition, permit)
             throw .preparing(name: order.name, reason: "libvirt is creating its domain")
         }
-        let now = clock.now()
         guard !run.isUnmanaged, run.record.orderID == order.orderID, !run.wasStopped else {
             throw .stillRuns(name: order.name, detail: run.guest.detail)
         }
-        run.askedAt = now
         switch run.step {
         case .creating:
             throw .preparing(

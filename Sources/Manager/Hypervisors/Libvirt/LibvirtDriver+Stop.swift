@@ -14,6 +14,12 @@ extension LibvirtDriver {
         press(run, now)
     }
 
+    package func withdrawStart(_ uuid: String) {
+        guard let run = runs[uuid], run.step == .parked else { return }
+        run.step = .leaving
+        press(run, clock.now())
+    }
+
     /// Ends the emulator's process, and the domain.
     package func kill(_ name: String) throws(HypervisorError) {
         guard let run = run(name) else { return }
@@ -45,7 +51,6 @@ extension LibvirtDriver {
 
     /// Updates a domain's state from its timeouts and libvirt's newest list.
     func follow(_ run: DomainRun, _ snapshot: LibvirtSnapshot?, _ now: MonotonicInstant) {
-        if run.step == .parked, now - run.askedAt > LibvirtDriver.parkingLimit { run.step = .leaving }
         if let killAt = run.killAt, now >= killAt {
             run.killAt = nil
             run.pressedAt = .distantPast

@@ -70,8 +70,6 @@ package final class LibvirtDriver: HypervisorDriver {
     static let releaseLimit = TimeSpan.seconds(3)
     /// How long libvirt may be silent before an order is given back, to be tried on another host.
     static let silenceLimit = TimeSpan.seconds(30)
-    /// A parked domain is destroyed if its start is not requested again within this time.
-    static let parkingLimit = TimeSpan.seconds(20)
     /// How long libvirt has to say how a domain ended, once nothing is left of it.
     static let wordLimit = TimeSpan.seconds(1)
     /// How long the report of an end waits for a new start after `virsh destroy` or a revert, or for a

@@ -103,8 +103,8 @@ extension Emulator {
     /// Compares the running domain that `state` describes with its emulator; nil if that is not found.
     ///
     /// It may block.
-    func openDisks(state: String, _ connection: LibvirtConnection) -> OpenDisks? {
-        guard let runDirectory, let domain = try? DomainXML(state), let pid = process(of: domain.name)?.pid
+    func openDisks(state domain: DomainXML?, _ connection: LibvirtConnection) -> OpenDisks? {
+        guard let runDirectory, let domain, let pid = process(of: domain.name)?.pid
         else {
             return nil
         }

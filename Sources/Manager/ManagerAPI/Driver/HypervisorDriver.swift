@@ -65,6 +65,11 @@ package protocol HypervisorDriver: AnyObject {
     /// An absent guest is not an error.
     func stop(_ uuid: String, grace: TimeSpan) throws(HypervisorError)
 
+    /// Removes a starting guest if it is created, and waits to be resumed; otherwise does nothing.
+    ///
+    /// The guest has never run, so no end is reported.
+    func withdrawStart(_ uuid: String)
+
     /// Stops a guest at once, even an incoming one.
     ///
     /// An absent guest is not an error.

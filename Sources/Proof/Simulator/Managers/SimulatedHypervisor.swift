@@ -120,6 +120,9 @@ final class SimulatedHypervisor: HypervisorDriver {
         begin(.stopping, index, within: min(grace, .seconds(3)))
     }
 
+    /// A simulated start has one step, so no guest ever waits to be resumed.
+    func withdrawStart(_ uuid: String) {}
+
     func kill(_ name: String) throws(HypervisorError) {
         try requireService(name)
         if let index = index(of: name) { end(index, .stopped) }

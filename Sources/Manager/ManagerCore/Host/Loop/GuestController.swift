@@ -134,6 +134,7 @@ final class GuestController: LoopPart {
             case .start(let spec, let order):
                 start(spec, order, hasBegun: begun.contains(order.orderID))
                 starting = driver.guests().count { $0.state == .starting }
+            case .withdrawStart(let vm): driver.withdrawStart(vm)
             case .adopt(let spec, let order): adopt(spec, order)
             case .stop(let vm, let grace, let why):
                 log.notice("'\(label(vm))' is asked to stop: \(why)", metadata: ["vm": label(vm)])

@@ -7,6 +7,8 @@ import PoolModel
 package enum GuestAction: Hashable, Sendable {
     /// Start a VM by this order, if the daemon permits it at that moment.
     case start(GuestSpec, StartOrder)
+    /// Give up a start whose order is void, so that the master can give a new one.
+    case withdrawStart(vm: String)
     /// Adopt an unmanaged guest under this order.
     case adopt(GuestSpec, StartOrder)
     /// Ask the guest to shut down, and kill it after the grace period.
@@ -164,7 +166,18 @@ package struct OrderFollower: Sendable {
             if let action = start(vm, record, liveset) { actions.append(action) }
         }
         if let action = maintenance(running, record, liveset) { actions.append(action) }
-        return actions
+        return actions + withdrawals(running, besides: actions)
+    }
+
+    /// The starts that have begun, and that none of `actions` continues.
+    private func withdrawals(_ running: [ListedGuest], besides actions: [GuestAction]) -> [GuestAction] {
+        let continued = actions.compactMap {
+            if case .start(_, let order) = $0 { order.orderID } else { nil }
+        }
+        return running.filter {
+            $0.guest.state == .starting && $0.guest.orderID.map(continued.contains) == false
+        }
+        .map { .withdrawStart(vm: $0.guest.id) }
     }
 
     /// Guests of an earlier life of this host: that life is certified dead, and somebody else may run them.

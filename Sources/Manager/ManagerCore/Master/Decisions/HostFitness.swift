@@ -168,7 +168,7 @@ struct HostFitness {
         return stale.map { path in
             let advice =
                 settings.guestStateDirectory.map {
-                    "it has found no copy in \($0), the guest-state-directory"
+                    "if that lasts, check that every host mounts \($0), the guest-state-directory"
                 }
                 ?? "share that place, or set the pool's guest-state-directory"
             return "does not have the current UEFI variables or TPM state (\(path)); \(advice)"
