@@ -166,6 +166,24 @@ def test_slow_nas(pool):
     within(30, "the network is started for it", lambda: web.emulators() and pool.all_vms_run())
 
 
+@pytest.mark.pool(hosts=3)
+def test_a_host_leaves_during_a_start(pool):
+    """That voids the order. The paused domain must make way for the next order at once."""
+    emulator, held = pool.work / "emulator", pool.work / "held"
+    emulator.write_text(f'#!/bin/sh\ncase "$*" in *guest=db,*) while [ -e {held} ]; do echo >{held}.seen; sleep 0.1; done ;; esac\n'
+                        'exec qemu-system-x86_64 "$@"\n')
+    emulator.chmod(0o755)
+    guest = Guest(pool, "db", f"<emulator>{emulator}</emulator>").at_work("lab2")
+    held.touch()
+    pool.work.chmod(0o777)
+    run("kill", "-KILL", *guest.emulators())
+    within(30, "its emulator begins", held.with_suffix(".seen").exists)
+    pool.holdfast("host", "leave", "--wait", "30", on="lab3")
+    held.unlink()
+    guest.wait_until_running(seconds=15)
+    assert "is void" in pool.log("lab1", "holdfast-manager")
+
+
 def test_backup_job(pool):
     """Maintenance names a running backup job, and goes on when it ends."""
     image = pool.shared / "ledger.qcow2"

@@ -34,7 +34,6 @@ def stays_out_until_cleared(pool, reason, on):
     wait_for_phase(pool, "member")
 
 
-@pytest.mark.soak("the scenario operators/boot-loop, and the next case")
 def test_three_self_fences_keep_a_host_out(pool):
     wait_until_well(pool)
     Guest(pool, "sleeper").protect("lab1")

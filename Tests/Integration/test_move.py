@@ -1,5 +1,8 @@
 """A pool moves to another statefile while its VMs run. test_recover.py has more faults for the same steps."""
 
+import json
+import os
+import signal
 import time
 
 import pytest
@@ -110,15 +113,28 @@ def test_a_host_loses_power_once_the_new_statefile_is_declared(pool):
 
 @pytest.mark.pool(vms=3)
 def test_a_member_does_not_resume_on_the_former_statefile(pool):
-    """Its daemon crashes after the host has lost the new address."""
-    pool.move_to(pool.other())
+    """Its daemon crashes after the host has lost the new address, and before it has stored a view of the new statefile."""
+    former, new = pool.places
+    memory = pool.root / "lab3/state/pool/statefile.json"
+    epoch = json.loads(memory.read_text())["memory"]["epoch"]
+    pool.move_to(new)
     pool.may_reset("lab3")
+    daemon = pool.pid("lab3", "holdfastd")
+    os.kill(daemon, signal.SIGSTOP)
     (pool.root / "lab3/state/statefile").unlink()
-    run("kill", "-KILL", pool.pid("lab3", "holdfastd"))
+    stored = json.loads(memory.read_text())
+    stored["memory"]["epoch"] = epoch
+    memory.write_text(json.dumps(stored))
+    os.kill(daemon, signal.SIGKILL)
     within(60, "its watchdog resets it", pool.resets)
     within(60, "it says why it stays out", lambda: "older than" in pool.status("lab3")["statefile"].get("error", ""))
     within(120, "it is certified", lambda: "lab3" not in pool.status("lab1")["liveset"])
     pool.wait_for_vms()
+    # What the message advises.
+    file = pool.configuration("lab3")
+    file.write_text(file.read_text().replace(former, new))
+    run("kill", pool.pid("lab3", "holdfastd"))
+    pool.wait_until_together(new, 60)
 
 
 def test_the_record_on_the_new_statefile_restarts_vms(pool):

@@ -50,7 +50,7 @@ def restore(pool, version):
 
 
 class KeptPool(EmptyPool):
-    """Its definitions name their disks, so these have the same path in every lab."""
+    """Its definitions name their disks, so these have the same path in every lab. Only one such lab can run at a time."""
     defaults = {**EmptyPool.defaults, "hosts": 2}
     shared = Path("/var/tmp/holdfast-release-disks")
 
@@ -72,6 +72,7 @@ def expect_refusal(pool):
         assert not pool.status(host)["fencing"]["isArmed"]
 
 
+@pytest.mark.xdist_group("release-disks")
 @pytest.mark.pool(kind=KeptPool, statefile="file", why="the archive holds a file")
 def test_the_statefile_of_version_2_is_refused(pool):
     restore(pool, "2.0.0")
@@ -80,6 +81,7 @@ def test_the_statefile_of_version_2_is_refused(pool):
     assert not any(guest.emulators() for guest in pool.guests_by_name.values())
 
 
+@pytest.mark.xdist_group("release-disks")
 @pytest.mark.pool(kind=KeptPool, statefile="file", why="the archive holds a file")
 @pytest.mark.parametrize("version", ["3.0.0"])
 def test_the_pool_of_a_release_is_taken_over(pool, version):

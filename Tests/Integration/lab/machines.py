@@ -57,9 +57,9 @@ class Machine:
             "-chardev", f"stdio,id=line,logfile={self.log}", "-serial", "chardev:line",
             "-nic", f"tap,ifname={self.tap},script=no,downscript=no,model=virtio,mac={mac}"]
 
-    def power_on(self):
+    def power_on(self, **options):
         self.log.write_text("")
-        self.process, self.is_ready = self.pool.spawn(*self.command, stdin=subprocess.PIPE, bufsize=0), False
+        self.process, self.is_ready = self.pool.spawn(*self.command, stdin=subprocess.PIPE, bufsize=0, **options), False
 
     def power_off(self):
         self.process.kill()
@@ -116,10 +116,8 @@ class UserModeMachine(Machine):
                 "initcall_blacklist=harddog_miscdev_init", *self.arguments.split()]
 
     def power_on(self):
-        self.log.write_text("")
         # It consists of several processes, and signals its whole process group when it ends.
-        self.process = self.pool.spawn(*self.command, stdin=subprocess.PIPE, bufsize=0, start_new_session=True)
-        self.is_ready = False
+        super().power_on(start_new_session=True)
         self.pool.endings.callback(self.power_off)
 
     def power_off(self):
