@@ -157,6 +157,25 @@ struct ManagerStateTests {
         #expect(isIdleReborn)
     }
 
+    @Test("a start that has begun is continued in its epoch, and withdrawn in the next")
+    func voidStart() throws {
+        var orders = OrderFollower(host: 1, boot: "boot-1", previous: nil)
+        var liveset = PoolFixture().liveset
+        liveset.own = 1
+        orders.learn(liveset)
+        let record = order("db", host: 1)
+        orders.learn(record)
+        let orderID = try #require(record.vms.first?.startOrders.first?.orderID)
+        let guest = RunningGuest(name: "db", orderID: orderID, state: .starting, memoryMiB: 1, detail: "")
+        let listed = [ListedGuest(guest: guest, number: 1)]
+        let (first, continued) = (orders.actions([]), orders.actions(listed))
+        #expect(continued == first && first.count == 1)
+        liveset.epoch += 1
+        orders.learn(liveset)
+        let later = orders.actions(listed)
+        #expect(later == [.withdrawStart(vm: guest.id)])
+    }
+
     @Test("a manager that restarts is bound by its own report: finished orders are not carried out again")
     func boundByReport() {
         let record = order("db", host: 1)

@@ -19,6 +19,7 @@ import Synchronization
 final class RecoveryService: Sendable {
     private struct State {
         var memory: StatefileMemory
+        var hasFailedToStore = false
         /// True from the moment that this run may start an engine.
         var hasEngine = false
         /// The newest order, and the result of its probe: nil while that runs, empty after a success.
@@ -167,9 +168,13 @@ final class RecoveryService: Sendable {
         let (former, settings) = (memory, shared.settings)
         guard next != former else { return nil }
         do throws(SystemError) { try settings.configurations.remember(next, of: settings.publicKey) } catch {
+            if !state.withLock({ exchange(&$0.hasFailedToStore, with: true) }) {
+                let text = "\(error): this host may not notice a restored statefile; repair that file system"
+                log.note(.weakenedSafety, .warning, text)
+            }
             return "\(error); repair that file system"
         }
-        state.withLock { $0.memory = next }
+        state.withLock { ($0.memory, $0.hasFailedToStore) = (next, false) }
         guard let order = next.order, order.attempt != former.order?.attempt else { return nil }
         // Clear the failure history, because the lost statefile has caused the resets in it.
         returns.clear()
@@ -214,8 +219,9 @@ final class RecoveryService: Sendable {
         call.ask(nil)
         let answers = call.answers.sorted { $0.key < $1.key }
         shared.note(workingHosts: answers.filter(\.value.isWorking).map { pool.list([HostIndex($0.key)]) })
-        let order = answers.lazy.compactMap { RecoveryRule.order(following: $0.value, pool, self.memory) }
-            .first
+        // A host that does not work may itself look at a former address.
+        let order = (answers.filter(\.value.isWorking) + answers).lazy
+            .compactMap { RecoveryRule.order(following: $0.value, pool, self.memory) }.first
         if let order { state.withLock { $0.order = order } }
     }
 }

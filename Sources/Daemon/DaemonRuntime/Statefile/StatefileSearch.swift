@@ -97,8 +97,8 @@ struct StatefileSearch {
     private mutating func refuseFormer() -> Finding {
         refuse(
             "the statefile \(statefile.path) is older than the pool's last move or recovery, and is not used."
-                + " If 'holdfast status' on another host shows another statefile, name that in"
-                + " \(settings.file) and restart holdfastd; otherwise run 'holdfast pool recover'",
+                + " Make \(settings.file) lead to the statefile that the other hosts use, and restart"
+                + " holdfastd. If none has one, run 'holdfast pool recover --statefile ADDRESS'",
             reason: "statefile-restored"
         )
     }

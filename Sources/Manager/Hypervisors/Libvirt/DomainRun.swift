@@ -20,7 +20,7 @@ final class DomainRun {
         case migratingOut
         /// The domain's start failed, and its remains are being removed.
         case failing(HypervisorError)
-        /// The domain is not wanted any more.
+        /// The domain was never resumed, and is not wanted any more.
         case leaving
     }
     var record: DomainRecord
@@ -142,11 +142,10 @@ final class DomainRun {
     var state: Guest.State {
         if wasStopped || showsLateWrites { return .stopping }
         return switch step {
-        case .creating, .parked, .released, .failing: .starting
+        case .creating, .parked, .released, .failing, .leaving: .starting
         case .running: isPaused ? .paused : .running
         case .incoming: .incoming
         case .migratingOut: .leaving
-        case .leaving: .stopping
         }
     }
 

@@ -150,7 +150,7 @@ package struct OrderFollower: Sendable {
         }
         var actions = leftovers(running, liveset)
         waiting = [:]
-        guard let record else { return actions }
+        guard let record else { return actions + withdrawals(running, besides: []) }
         actions += stops(running, record)
         actions += running.compactMap { takeover($0.guest, record) }
         actions += running.compactMap { migration($0.guest, record, liveset) }
