@@ -78,8 +78,8 @@ struct StatefileSearch {
             statefile: statefile,
             switchesOn: settings.pool?.recovery?.isOpen == true
         )
-        // A member would get a lease from a former statefile, while its pool certifies it dead. The remembered
-        // view cannot tell, because it is stored some time after the host has armed.
+        // A member would get a lease from a former statefile, while its pool certifies it dead. The
+        // remembered view cannot tell, because it is stored some time after the host has armed.
         if let generation = settings.pool?.recovery?.generation, generation != header.generation.uuid {
             return refuseFormer()
         }
