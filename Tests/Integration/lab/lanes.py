@@ -13,7 +13,7 @@ import pytest
 # So many lanes never wait.
 FREE_LANES = 3
 # Any other lane begins a case when that many processors have been spare for that many seconds, or when its patience ends.
-SPARE, SECONDS, PATIENCE = 0.5, 3, 600
+SPARE, SECONDS, PATIENCE = 0.35, 3, 600
 INHERITS_LAB = pytest.StashKey()
 
 
