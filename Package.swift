@@ -444,19 +444,27 @@ let package = Package(
     cxxLanguageStandard: .cxx17
 )
 
+/// The targets that this one names as its dependencies.
+@MainActor
+func directNeeds(of target: String) -> [String] {
+    let needs = package.targets.first { $0.name == target }?.dependencies ?? []
+    return needs.compactMap { if case .byNameItem(let name, _) = $0 { name } else { nil } }
+}
+
+/// These targets, and all that they need.
+@MainActor
+func closure(of roots: [String]) -> Set<String> {
+    var (needed, open) = (Set<String>(), roots)
+    while let next = open.popLast() {
+        if needed.insert(next).inserted { open += directNeeds(of: next) }
+    }
+    return needed
+}
+
 /// Removes every target that none of `roots` needs.
 @MainActor
 func keep(_ roots: [String]) {
-    var needed: Set = ["CompileGate"]
-    var open = roots
-    while let next = open.popLast() {
-        guard needed.insert(next).inserted else { continue }
-        for case .byNameItem(let name, _) in package.targets.first(where: { $0.name == next })?.dependencies
-            ?? []
-        {
-            open.append(name)
-        }
-    }
+    let needed = closure(of: roots + ["CompileGate"])
     package.targets.removeAll { !needed.contains($0.name) }
     if !needed.contains("CLabClock") { package.products = [] }
 }
@@ -484,4 +492,11 @@ case .fuzz:
     package.targets.append(excluding("FuzzReplayTests.swift", from: fuzzer))
     keep([fuzzer.name])
 case .all: break
+}
+
+// SwiftPM compiles a target again only if a direct dependency has changed. But its code also has the layout
+// of every struct that lies inside theirs, and crashes with an old one (decision 0270).
+for target in package.targets {
+    let direct = directNeeds(of: target.name)
+    target.dependencies += closure(of: direct).subtracting(direct).sorted().map { .byName(name: $0) }
 }

@@ -54,8 +54,9 @@ cases 5 "count the cases that CI runs and leaves out" "${required[@]}" --collect
 cases 75 "integration cases" "${required[@]}" -n "${LANES:-16}" --dist loadgroup
 
 afterwards
-# These have deadlines that need a quiet machine.
+# These have deadlines that need a quiet machine. Both mostly wait.
 step 15 "the driver on a real libvirtd" scripts/quick.sh test --skip-build --no-parallel --filter '^LibvirtTests\.'
+meanwhile
 step 8 "statefile on a real tgt and nfs-ganesha" scripts/quick.sh test --skip-build --filter '^ServersTests\.'
 
 # They repeat much of the simulator's steps, on the slower quick build.
