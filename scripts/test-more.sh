@@ -57,7 +57,9 @@ afterwards
 # These have deadlines that need a quiet machine. Both mostly wait.
 step 15 "the driver on a real libvirtd" scripts/quick.sh test --skip-build --no-parallel --filter '^LibvirtTests\.'
 meanwhile
-step 8 "statefile on a real tgt and nfs-ganesha" scripts/quick.sh test --skip-build --filter '^ServersTests\.'
+# A second `swift test` would wait for the lock of the first.
+step 8 "statefile on a real tgt and nfs-ganesha" "$scratch-quick/release/holdfastPackageTests.xctest" \
+    --testing-library swift-testing --filter '^ServersTests\.'
 
 # They repeat much of the simulator's steps, on the slower quick build.
 in_spare_time 20
