@@ -14,7 +14,7 @@ import pytest
 from lab import expect, happens, run, within
 from lab.boards import ADDRESS
 from lab.counting_guest import LoggedGuest, emulator_of
-from lab.gated_machines import TARGET, UNDER_QEMU, Host, UserModeHost, make_pool, serve_lun
+from lab.gated_machines import FIRST_QUEUE, SECOND_QUEUE, TARGET, UNDER_QEMU, Host, UserModeHost, make_pool, serve_lun
 from lab.machines import Bench, folder_in_memory, start_ganesha
 from lab.selection import repeats
 
@@ -278,6 +278,7 @@ def test_watchdog_card(pool):
 @pytest.mark.needs("tgtd")
 @pytest.mark.parametrize("trials", [pytest.param([cpu_starved, file_system_hung, forced_reboot, watchdog_test], id="kernel"),
                                     repeats([daemon_stopped, crash_limit, storage_of_one, storage_of_all], id="as-in-the-labs")])
+@FIRST_QUEUE
 def test_softdog(pool, trials):
     """The statefile is on iSCSI, because the other cases have it on NFS."""
     run("truncate", "-s", "64M", lun := folder_in_memory(pool, "target") / "lun")
@@ -288,5 +289,6 @@ def test_softdog(pool, trials):
     drill.play(*trials)
 
 
+@SECOND_QUEUE
 def test_watchdog_that_cannot_be_stopped(pool):
     Drill(pool, 2, on_nfs(pool), kind=UserModeHost, nowayout=True).play(nowayout, daemon_stopped, sysrq)

@@ -12,6 +12,7 @@ import pytest
 from lab import happens, wait_for, within
 from lab.counting_guest import emulator_of
 from lab.machines import Bench
+from lab.gated_machines import FIRST_QUEUE, SECOND_QUEUE
 from lab.mirrors import PackagedPair, Pair, boot, page_commands
 from lab.sites import MachineSite
 
@@ -363,21 +364,25 @@ def pool_reboots(pair, first, second):
     within(600, "all is back", lambda: "their VMs are back" in first.shell("holdfast pool reboot --status", seconds=600), every=5)
 
 
+@FIRST_QUEUE
 def test_the_operators_commands(pool):
     play(Pair(pool), migration, maintenance_waits_for_the_resync, growth, back_to_a_file_and_on, work_by_hand_while_off, old_copy_is_chosen,
          copy_of_unknown_age_is_chosen, new_statefile_and_key)
 
 
+@SECOND_QUEUE
 def test_the_page_and_single_faults(pool):
     assert len(page_commands()) <= 6
     play(Pair(pool), *SINGLE)
 
 
+@SECOND_QUEUE
 def test_two_faults(pool):
     play(Pair(pool), cut_without_statefile, only_copy_dies, only_copy_loses_the_statefile, unrecorded_disk_loss, diskless_primary_is_cut,
          both_lose_power, cut_with_two_primaries, frozen_primary_has_lost)
 
 
+@FIRST_QUEUE
 def test_a_pair_among_three_hosts(pool):
     play(Pair(pool, count=3), another_partner)
 

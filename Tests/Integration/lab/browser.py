@@ -152,9 +152,10 @@ class Browser:
     def click(self, name):
         """Clicks the button, link or label with this name, once it is enabled."""
         named = f"[@aria-label='{name}' or (not(@aria-label) and starts-with(normalize-space(), '{name}'))]"
-        inside = "//dialog" if self.script("return Boolean(document.querySelector('dialog[open]'))") else ""
+        # An open dialog covers the page, and may close during the wait.
+        reachable = "[ancestor::dialog or not(//dialog[@open])]"
         enabled = "[not(@disabled) and not(@aria-disabled='true')]"
-        self.find(f"{inside}//*[self::button or self::a or self::label]{named}{enabled}", By.XPATH).click()
+        self.find(f"//*[self::button or self::a or self::label]{named}{enabled}{reachable}", By.XPATH).click()
 
     def press(self, *keys):
         webdriver.ActionChains(self.driver).send_keys(*keys).perform()
