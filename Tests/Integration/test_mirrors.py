@@ -11,8 +11,8 @@ import pytest
 
 from lab import happens, wait_for, within
 from lab.counting_guest import emulator_of
-from lab.machines import Bench
 from lab.gated_machines import FIRST_QUEUE, SECOND_QUEUE
+from lab.machines import Bench
 from lab.mirrors import PackagedPair, Pair, boot, page_commands
 from lab.sites import MachineSite
 
