@@ -175,7 +175,6 @@ def test_a_host_leaves_during_a_start(pool):
     emulator.chmod(0o755)
     guest = Guest(pool, "db", f"<emulator>{emulator}</emulator>").at_work("lab2")
     held.touch()
-    pool.work.chmod(0o777)
     run("kill", "-KILL", *guest.emulators())
     within(30, "its emulator begins", held.with_suffix(".seen").exists)
     pool.holdfast("host", "leave", "--wait", "30", on="lab3")

@@ -24,6 +24,7 @@ private final class AgreedPool: Sendable {
         var master = 0
         var certified: [Int: UInt32] = [:]
         var isActive = true
+        var phase = PhaseWord.joining
     }
     let view = Mutex(View())
 
@@ -34,6 +35,7 @@ private final class AgreedPool: Sendable {
         (snapshot.poolState, snapshot.epoch, snapshot.members) = (
             view.isActive ? .active : .enabling, view.epoch, view.members
         )
+        snapshot.phase = view.phase
         snapshot.liveset = Set(view.members.keys)
         snapshot.storageLive = Set(view.members.keys)
         (snapshot.master, snapshot.masterNumber) = (view.master, view.members[view.master] ?? 0)
@@ -116,11 +118,14 @@ private final class TestHost {
 
 @Suite("Three managers on one statefile", .serialized)
 struct ManagerLoopTests {
-    private static func format(_ path: String) throws {
+    private static func directoryWithStatefile() throws -> String {
+        let directory = FileManager.default.temporaryDirectory.path + "/holdfast-loop-\(UUID().uuidString)"
+        try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
         let plan = StatefilePlan(hostNames: ["lab1", "lab2", "lab3"], timing: .fast)
-        var device = BlockDevice(path: path, access: .exclusive, createByteCount: 4 << 20)
+        var device = BlockDevice(path: directory + "/statefile", access: .exclusive, createByteCount: 4 << 20)
         var authenticator = HMACAuthenticator(current: try #require(PoolKey([UInt8](1...32))))
         _ = try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)
+        return directory
     }
 
     /// Turns the loops until `condition` holds; the limit only ends a test that has failed.
@@ -134,12 +139,29 @@ struct ManagerLoopTests {
         return false
     }
 
+    @Test(
+        "a report has the daemon's newest phase, and not that of the last survey",
+        arguments: [(PhaseWord.disabled, PhaseWord.member), (.member, .disabled)]
+    )
+    func phase(surveyed: PhaseWord, newest: PhaseWord) throws {
+        let directory = try Self.directoryWithStatefile()
+        defer { try? FileManager.default.removeItem(atPath: directory) }
+        let pool = AgreedPool()
+        pool.view.withLock { $0.phase = newest }
+        let host = try TestHost(pool, 0, statefile: directory + "/statefile", directory: directory)
+        var services = ServiceView()
+        services.facts = HostFacts(daemonError: "")
+        services.facts?.phase = surveyed
+        host.shared.publish(services)
+        var written: PhaseWord? { host.shared.view.core?.payloads[0]?.report.facts?.phase }
+        #expect(eventually([host]) { written != nil })
+        #expect(written == newest)
+    }
+
     @Test("a request to every host stands until each has answered, also in a pool that is not active")
     func task() throws {
-        let directory = FileManager.default.temporaryDirectory.path + "/holdfast-loop-\(UUID().uuidString)"
-        try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+        let directory = try Self.directoryWithStatefile()
         defer { try? FileManager.default.removeItem(atPath: directory) }
-        try ManagerLoopTests.format(directory + "/statefile")
         let pool = AgreedPool()
         pool.view.withLock { $0.isActive = false }
         let hosts = try (0..<3).map {
@@ -170,11 +192,9 @@ struct ManagerLoopTests {
         "a registered VM runs once, is restarted elsewhere under a certificate, and is stopped on request"
     )
     func wholeWay() throws {
-        let directory = FileManager.default.temporaryDirectory.path + "/holdfast-loop-\(UUID().uuidString)"
-        try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+        let directory = try Self.directoryWithStatefile()
         defer { try? FileManager.default.removeItem(atPath: directory) }
         let statefile = directory + "/statefile"
-        try ManagerLoopTests.format(statefile)
         let pool = AgreedPool()
         var hosts = try (0..<3).map { try TestHost(pool, $0, statefile: statefile, directory: directory) }
 
@@ -273,11 +293,9 @@ struct ManagerLoopTests {
 
     /// Several managers of one pool, lab1 acting as its master behind a control socket.
     private func withSocket(hostCount: Int, _ body: (String, [TestHost]) throws -> Void) throws {
-        let directory = FileManager.default.temporaryDirectory.path + "/holdfast-loop-\(UUID().uuidString)"
-        try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+        let directory = try Self.directoryWithStatefile()
         defer { try? FileManager.default.removeItem(atPath: directory) }
         let statefile = directory + "/statefile"
-        try ManagerLoopTests.format(statefile)
         let pool = AgreedPool()
         let hosts = try (0..<hostCount).map {
             try TestHost(pool, $0, statefile: statefile, directory: directory)

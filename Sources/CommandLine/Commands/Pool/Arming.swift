@@ -49,6 +49,7 @@ struct Arming {
             switch status.poolState {
             case .active where status.phase == .member:
                 members = status.members.joined(separator: ", ")
+                pool.waitForArmedReports()
                 return true
             case .enabling where status.epoch > 0:
                 hasBegun = true
@@ -113,5 +114,17 @@ struct Arming {
         guard says, step != reported else { return }
         reported = step
         print(step)
+    }
+}
+
+extension Connection {
+    /// Gives the managers a few seconds to report that their hosts are armed.
+    ///
+    /// The VMs of a host that dies before that report are held, so the pool does not protect them yet.
+    func waitForArmedReports() {
+        for _ in Polling(for: .seconds(5), every: .milliseconds(100)) {
+            let hosts = (try? ask(.manager, HostListCommand()))?.hosts ?? []
+            guard hosts.contains(where: { $0.facts?.isHighAvailabilityOff == true }) else { return }
+        }
     }
 }

@@ -106,7 +106,7 @@ struct StatefileReplacement: ParsableArguments {
             else { continue }
             obstacle = "the master waits for the managers' copies of the pool record"
             if (try? connection.ask(.manager, ManagerStatusCommand()))?.record.epoch ?? 0 >= status.epoch {
-                return
+                return connection.waitForArmedReports()
             }
         }
         throw CommandFailure(

@@ -215,6 +215,8 @@ struct VMProtect: RequestCommand {
             try Folder.make(folder, permissions: 0o700)
             let change = PoolSettingsChange(["guest-state-directory": folder])
             try submit(change).requireAnswer()
+            // Wait until every host has looked into the folder.
+            _ = try? connection.check(nil)
             outcome.notes.append("UEFI variables and TPM state are kept in \(folder) (guest-state-directory)")
         } catch {
             let reason = (error as? CommandFailure)?.message ?? "\(error)"
@@ -246,11 +248,7 @@ struct VMProtect: RequestCommand {
     private func report(_ uuids: Set<String?>, _ outcome: ProtectionOutcome, restartsAtShutdown: Bool) throws
     {
         var outcome = outcome
-        if let folder = try connection.check(nil).stateFolder {
-            offer(stateFolder: folder, &outcome)
-            // Wait until every host has looked into the folder.
-            _ = try connection.check(nil)
-        }
+        if let folder = try connection.check(nil).stateFolder { offer(stateFolder: folder, &outcome) }
         var (after, check) = try settledReports(on: uuids)
         check.findings += after.conditions
         outcome.vms = after.vms.filter { uuids.contains($0.uuid) }

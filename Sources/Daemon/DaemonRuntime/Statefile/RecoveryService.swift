@@ -218,9 +218,10 @@ final class RecoveryService: Sendable {
         }
         call.ask(nil)
         let answers = call.answers.sorted { $0.key < $1.key }
-        shared.note(workingHosts: answers.filter(\.value.isWorking).map { pool.list([HostIndex($0.key)]) })
+        let working = answers.filter(\.value.isWorking)
+        shared.note(workingHosts: working.map { pool.list([HostIndex($0.key)]) })
         // A host that does not work may itself look at a former address.
-        let order = (answers.filter(\.value.isWorking) + answers).lazy
+        let order = (working + answers).lazy
             .compactMap { RecoveryRule.order(following: $0.value, pool, self.memory) }.first
         if let order { state.withLock { $0.order = order } }
     }

@@ -97,8 +97,9 @@ struct StatefileSearch {
     private mutating func refuseFormer() -> Finding {
         refuse(
             "the statefile \(statefile.path) is older than the pool's last move or recovery, and is not used."
-                + " Make \(settings.file) lead to the statefile that the other hosts use, and restart"
-                + " holdfastd. If none has one, run 'holdfast pool recover --statefile ADDRESS'",
+                + " In [statefile] of \(settings.file), set 'path' or 'url' to the one that the other"
+                + " hosts use, and restart holdfastd. If none has one, run"
+                + " 'holdfast pool recover --statefile ADDRESS'",
             reason: "statefile-restored"
         )
     }

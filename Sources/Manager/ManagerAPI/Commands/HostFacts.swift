@@ -47,6 +47,9 @@ package struct HostFacts: Codable, Hashable, Sendable {
     /// `storageDuty`, under its name in the record.
     var cephDuty: StorageDuty?
 
+    /// Whether high availability is off on the host; if it dies now, its VMs are held ([REC-3]).
+    package var isHighAvailabilityOff: Bool { phase == .disabled || phase == .unguarded }
+
     /// The facts of a host whose daemon does not answer, for this reason.
     package init(daemonError: String) { obstacles = [Condition(.daemonDown, ["error": daemonError])] }
 

@@ -65,7 +65,7 @@ package protocol HypervisorDriver: AnyObject {
     /// An absent guest is not an error.
     func stop(_ uuid: String, grace: TimeSpan) throws(HypervisorError)
 
-    /// Removes a starting guest if it is created, and waits to be resumed; otherwise does nothing.
+    /// Removes a guest that was created paused and has not been resumed; does nothing to any other guest.
     ///
     /// The guest has never run, so no end is reported.
     func withdrawStart(_ uuid: String)

@@ -190,6 +190,8 @@ package final class ManagerLoop: LoopPart {
     /// This host's facts, including what it lacks for the pool's VMs.
     private func facts(_ surveyed: HostFacts?, _ missing: MissingStorages) -> HostFacts? {
         guard var facts = surveyed else { return nil }
+        // The survey lags, and the phase in a dead host's last report decides whether its VMs restart.
+        if facts.phase != nil, errors[.daemon] == nil, let liveset { facts.phase = liveset.phase }
         facts.taskProgress = errors[.powerOff] ?? facts.taskProgress
         guard digest.version != nil else { return facts }
         facts.gaps = digest.needs.gaps(driver.capabilities, missing: missing.all)

@@ -16,8 +16,7 @@ extension RecordTransaction {
         guard let report = input.reports[order.host] else {
             return .definitionUnknown(cause: .reportLost(host: host))
         }
-        let wasOff = [PhaseWord.disabled, .unguarded].contains { $0 == report.facts?.phase }
-        guard wasOff, report.number == order.number else { return nil }
+        guard report.facts?.isHighAvailabilityOff == true, report.number == order.number else { return nil }
         return .definitionUnknown(cause: .downWhileOff(host: host))
     }
 
