@@ -166,6 +166,7 @@ def test_the_uplink_of_open_vswitch_counts(pool):
         within(20, "the uplink is found", lambda: pool.status("lab2")["networks"][0]["interfaces"] == {"mgmt": True})
         pool.ip("lab2", "link", "set", "mgmt", "down")
         within(5, "its loss is seen", lambda: pool.status("lab2")["networks"][0]["interfaces"] == {"mgmt": False})
+        assert "no port was found" not in pool.log("lab2")
         pool.ip("lab2", "link", "set", "mgmt", "up")
 
 

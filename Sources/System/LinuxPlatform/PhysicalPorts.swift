@@ -67,7 +67,7 @@ package enum PhysicalPorts {
         }
         let names = (try? Folder.names(in: path)) ?? []
         let lower = names.filter { $0.hasPrefix("lower_") }.map { String($0.dropFirst("lower_".count)) }
-        return lower.isEmpty && !names.contains("device") ? OpenVSwitch.uplinks(of: interface) : lower
+        return lower.isEmpty && !names.contains("device") ? OpenVSwitch.uplinks(of: interface, root) : lower
     }
 
     private static func isUnmonitored(_ path: String) -> Bool {
@@ -81,16 +81,24 @@ private enum OpenVSwitch {
     private static let database = "/run/openvswitch/db.sock"
     /// How long an answer is reused.
     private static let answerLife = TimeSpan.seconds(5)
-    /// By internal port: the system's interfaces on its bridge.
-    private static let known = Mutex<(at: MonotonicInstant, uplinks: [String: [String]])>((.distantPast, [:]))
+    private static let known = Mutex(Answer())
+
+    private struct Answer {
+        var at = MonotonicInstant.distantPast
+        /// The interfaces that existed before the question; it says nothing of a newer one.
+        var interfaces: Set<String> = []
+        /// By internal port: the system's interfaces on its bridge.
+        var uplinks: [String: [String]] = [:]
+    }
 
     /// The system's interfaces on the bridge of an internal port; while Open vSwitch does not answer, its
     /// last answer counts.
-    static func uplinks(of port: String) -> [String] {
+    static func uplinks(of port: String, _ root: String) -> [String] {
         known.withLock { known in
             let now = BootClock().now()
-            if now - known.at > answerLife, SmallFile.exists(database) {
-                known = (now, survey() ?? known.uplinks)
+            if now - known.at > answerLife || !known.interfaces.contains(port), SmallFile.exists(database) {
+                let interfaces = Set(((try? Folder.names(in: root)) ?? []) + [port])
+                known = Answer(at: now, interfaces: interfaces, uplinks: survey() ?? known.uplinks)
             }
             return known.uplinks[port] ?? []
         }

@@ -86,6 +86,9 @@ class OneCable(Pool):
         try:
             within(10, "the database answers", lambda: run("ovs-vsctl", "--no-wait", "init"))
             servers.append(self.spawn(*self.on_network(host), "ovs-vswitchd", "--disable-system"))
+            # Any news of a link makes the daemon ask the database, just before the bridge exists.
+            self.ip(host, "link", "set", port, "alias", "uplink")
+            time.sleep(1)
             run("ovs-vsctl", "--timeout=30", "add-br", "ovs0", "--", "set", "bridge", "ovs0", "datapath_type=netdev",
                 "--", "add-port", "ovs0", port)
             self.ip(host, "-batch", "-", input=f"address flush dev {port}\naddress add {address} dev ovs0\nlink set ovs0 up\n")
