@@ -93,4 +93,4 @@ packages:  ## Build signed packages for this system (root); for others, KINDS="d
 	@packaging/release.sh $(KINDS)
 
 clean:  ## Remove everything that was built
-	rm -rf $(SCRATCH) $(SCRATCH)-quick $(SCRATCH)-mutants $(SCRATCH)-fuzz $(SCRATCH)-logs
+	rm -rf $(SCRATCH) $(SCRATCH)-quick $(SCRATCH)-fuzz $(SCRATCH)-logs

@@ -2,7 +2,7 @@
 // docs/internals/architecture.md explains the folders and layers. TidyTests checks the import rules.
 import PackageDescription
 
-/// Deliberate breakages of the protocol, in a build that tests the proof; scripts/mutants.sh asks for it.
+/// Deliberate breakages of the protocol, which the simulator can switch on; scripts/quick.sh asks for them.
 let mutants: [SwiftSetting] =
     Context.environment["HOLDFAST_MUTANTS"] == nil ? [] : [.define("HOLDFAST_MUTANTS")]
 
@@ -38,7 +38,7 @@ let engine: Set = [
 /// Targets that scripts/quick.sh optimises as well; simulations and searches are too slow otherwise.
 let alwaysOptimised = engine.union(
     ["FailoverPlanner", "RuntimeFakes", "Simulator", "ClusterStack", "TidyTests", "RecordStorage"]
-        + (scope == .test ? [] : ["Explorer", "DRBDModel"])
+        + ["DRBDModel"] + (scope == .test ? [] : ["Explorer"])
 )
 
 /// The rest of what the real-time threads run. It must not allocate, so it is optimised for speed.

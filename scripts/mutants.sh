@@ -3,7 +3,7 @@
 #
 # usage: scripts/mutants.sh [SCRATCH [OPTIONS...]]     (make mutants)
 #        scripts/mutants.sh --absent-from BINARIES
-#   SCRATCH    SwiftPM's build folder, default .build; this build goes to SCRATCH-mutants
+#   SCRATCH    SwiftPM's build folder, default .build; the mutants are in the quick build, SCRATCH-quick
 #   OPTIONS    for `holdfast-sim mutants`, such as --only NAME --search --seconds 300
 #   BINARIES   a folder of a normal build: every program has to be there, and none may hold the mutants
 #
@@ -39,8 +39,8 @@ if [ "${1:-}" = --absent-from ]; then
     exit "$status"
 fi
 
-scratch=${1:-.build}-mutants
-HOLDFAST_MUTANTS=1 scripts/swift.sh build "$scratch" --product holdfast-sim
+scratch=${1:-.build}-quick
+SCRATCH=${1:-.build} scripts/quick.sh build --build-tests
 # This build holds them: where they are not found in it, --absent-from would find them nowhere.
 holds_mutants "$scratch/release/holdfast-sim" || {
     echo "mutants: they are not found in a program that holds them; --absent-from is blind" >&2

@@ -52,11 +52,4 @@ struct PoolSearchTests {
         #expect(search.run(isOver: { _ in true }).end == .cut)
         #expect(Explorer.run([ExplorerCase(plan)], limit: .zero).unfinished == [ExplorerCase(plan)])
     }
-
-    #if HOLDFAST_MUTANTS
-        @Test("mistakes in the engine are found", arguments: PoolMutants.known)
-        func mutantsAreFound(mutant: Mutant) {
-            #expect(PoolMutants.find(mutant) != nil, "\(mutant.rawValue) was not found")
-        }
-    #endif
 }
