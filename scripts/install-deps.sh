@@ -27,11 +27,14 @@ packages=(
     libsystemd-dev libzstd-dev libtomlplusplus-dev fuse3 nftables iproute2 procps util-linux make git python3
     libbpf-dev libmnl-dev libmount-dev librados-dev librbd-dev python3-pytest python3-pytest-xdist python3-jsonschema
 )
+# What Swift's own programs need.
+packages+=(g++ curl libncurses6 libedit2 libsqlite3-0)
 # rpcbind finds its port in the /etc/services of netbase, which a minimal Debian 12 lacks.
 lab=(nfs-ganesha nfs-ganesha-vfs rpcbind netbase e2fsprogs bindfs)
 lab+=(libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86 qemu-utils)
-# Since Debian 13, libvirt's storage pools, secrets and networks have packages of their own.
+# Since Debian 13, Swift's linker and libvirt's storage pools, secrets and networks have packages of their own.
 if grep -qsx ID=debian /etc/os-release && ! grep -q bookworm /etc/os-release; then
+    packages+=(binutils-gold)
     lab+=(libvirt-daemon-driver-{storage,secret,network})
 fi
 if [ "${1:-}" = --lab ]; then
@@ -39,7 +42,7 @@ if [ "${1:-}" = --lab ]; then
     shift
 elif [ "${1:-}" = --servers ]; then
     packages+=("${lab[@]}")
-    packages+=(openvswitch-switch tgt strace curl qemu-block-extra swtpm swtpm-tools ovmf lvm2 virtinst python3-hypothesis)
+    packages+=(openvswitch-switch tgt strace qemu-block-extra swtpm swtpm-tools ovmf lvm2 virtinst python3-hypothesis)
     shift
 elif [ "${1:-}" = --recovery ]; then
     packages+=(fence-agents ipmitool openipmi openssl socat python3-requests python3-venv python3-fusepy binutils nfs-common)
@@ -72,7 +75,7 @@ elif [ "${1:-}" = --gluster ]; then
     packages+=(glusterfs-server)
     shift
 elif [ "${1:-}" = --monitoring ]; then
-    packages+=(curl openssl prometheus prometheus-alertmanager prometheus-node-exporter python3-aiosmtpd python3-prometheus-client)
+    packages+=(openssl prometheus prometheus-alertmanager prometheus-node-exporter python3-aiosmtpd python3-prometheus-client)
     shift
 fi
 swift_needed="6.2"
@@ -93,7 +96,8 @@ check_swift() {
     command -v swift >/dev/null 2>&1 || fail "no 'swift' in PATH; Holdfast needs the Swift toolchain $swift_needed or newer
       (built and tested with 6.3.1). Get it from https://www.swift.org/install/linux/ and put its usr/bin into PATH." 2
     local version
-    version=$(swift --version 2>/dev/null | sed -n 's/.*Swift version \([0-9][0-9.]*\).*/\1/p' | head -n 1)
+    version=$(swift --version 2>&1) || fail "$(command -v swift) does not run: $version" 2
+    version=$(echo "$version" | sed -n 's/.*Swift version \([0-9][0-9.]*\).*/\1/p' | head -n 1)
     [ -n "$version" ] || fail "'swift --version' does not tell a version; is $(command -v swift) the Swift toolchain?" 2
     if [ "$(printf '%s\n%s\n' "$swift_needed" "$version" | sort -V | head -n 1)" != "$swift_needed" ]; then
         fail "Swift $version is too old, $swift_needed is the least; see https://www.swift.org/install/linux/" 2
@@ -122,17 +126,17 @@ main() {
     fi
     command -v dpkg-query >/dev/null 2>&1 || fail "this is not Debian or Ubuntu (no dpkg). Install what these
       packages hold by hand, then run make with HOLDFAST_SKIP_DEPS=1: ${packages[*]}" 2
-    check_swift
+    # A missing toolchain is named at once. One that is there may run only after the installation.
+    command -v swift >/dev/null 2>&1 || check_swift
     local missing=()
     mapfile -t missing < <(missing_packages)
-    if [ "${#missing[@]}" -eq 0 ]; then
-        say "everything is there"
-        return 0
+    if [ "${#missing[@]}" -ne 0 ]; then
+        [ "${1:-}" != --check ] || fail "missing: ${missing[*]}"
+        install_missing "${missing[@]}"
+        mapfile -t missing < <(missing_packages)
+        [ "${#missing[@]}" -eq 0 ] || fail "still missing after the installation: ${missing[*]}"
     fi
-    [ "${1:-}" != --check ] || fail "missing: ${missing[*]}"
-    install_missing "${missing[@]}"
-    mapfile -t missing < <(missing_packages)
-    [ "${#missing[@]}" -eq 0 ] || fail "still missing after the installation: ${missing[*]}"
+    check_swift
     say "everything is there"
 }
 
