@@ -19,6 +19,17 @@ clab_boot_guest:
 #define RUN 0x8028     // after ten digits and " run="
 
 #define WAITED 0x8200  // timer ticks since the guest last did something
+    // The BIOS keeps its disk queues in pages where its start-up code was. QEMU checks each write there against
+    // its translations of that code. Copying the area onto itself drops them.
+    cli
+    movw $0xE000, %ax
+    movw %ax, %ds
+    movw %ax, %es
+    xorw %si, %si
+    xorw %di, %di
+    movw $0x4000, %cx
+    rep movsl
+
     xorw %ax, %ax
     movw %ax, %ds
     movw %ax, %es
