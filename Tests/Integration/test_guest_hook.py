@@ -51,8 +51,9 @@ def test_an_unrelated_domain_starts_while_manager_and_storage_hang(pool):
     storage = pool.children[0]
     storage.send_signal(signal.SIGSTOP)
     try:
-        # The hook would wait 7.5 s for the manager.
-        pool.virsh("lab2", "start", "own", timeout=7)
+        # The hook would wait 7.5 s for the manager. It is timed alone, because QEMU's start takes seconds on a busy machine.
+        pool.beside_libvirt("lab2", "--pid", pool.hook("lab2"), "own", "prepare", "begin", "-", input=own.xml, timeout=7)
+        pool.virsh("lab2", "start", "own", timeout=30)
     finally:
         storage.send_signal(signal.SIGCONT)
     pool.heal()
