@@ -18,6 +18,8 @@ PATH=$PATH:$(realpath -m "$scratch/sushy/bin")
 step 45 "release build" make tools HOLDFAST_SKIP_DEPS=1
 meanwhile
 step 20 "what the required cases need" scripts/prepare-cases.sh ci
+# The release build often leaves a processor idle.
+step 30 "the rest of the quick build" scripts/quick.sh build --build-tests
 
 afterwards
 # These steps have no deadlines. They get the processor time that the labs leave, so their limits are 15 times as long.
@@ -45,7 +47,6 @@ step 2 "no allocation in an engine turn" "$programs/holdfast-alloc-check"
 step 4 "the documentation site" scripts/site.sh "$programs"
 step 2 "no mutant in the programs" scripts/mutants.sh --absent-from "$programs"
 step 10 "every mutant is caught" scripts/mutants.sh "$scratch"
-step 10 "the rest of the quick build" scripts/quick.sh build --build-tests
 steps_yield=
 
 meanwhile

@@ -1,9 +1,11 @@
 """Machines that run libvirt and the real daemon and manager, from a shell and without systemd."""
 
+import functools
 import json
 import os
 import shutil
 import socket
+import tempfile
 import time
 import uuid
 from pathlib import Path
@@ -49,9 +51,15 @@ INIT = f"""#!/bin/bash
     {SHELL}"""
 
 
+@functools.cache
+def image_folder(programs):
+    """It is removed when this process ends."""
+    return tempfile.TemporaryDirectory(prefix="holdfast-image-", dir="/var/tmp")
+
+
 def system_disk(pool):
-    """The image from which all hosts of a case begin."""
-    image, root = pool.work / "root.img", pool.work / "root"
+    """The image from which all hosts begin. They only read it, so the cases of one lane share it."""
+    image, root = Path(image_folder(pool.programs).name, "root.img"), pool.work / "root"
     if image.exists():
         return image
     overlay(host_system(), root)
@@ -72,8 +80,8 @@ def system_disk(pool):
         rm -f /usr/lib/*/libvirt/connection-driver/*_nodedev.so /usr/lib/*/libvirt/connection-driver/*_nwfilter.so
         rm -f /usr/lib/*/libvirt/connection-driver/*_interface.so
         libvirtd -d; virsh 'capabilities; domcapabilities --emulatorbin {WITHOUT_LOCKS}'""")
-    run("mke2fs", "-q", "-t", "ext4", "-d", root, image, "3G")
-    return image
+    run("mke2fs", "-q", "-t", "ext4", "-d", root, draft := image.with_suffix(".new"), "3G")
+    return draft.rename(image)
 
 
 class PoolMachine(Machine):
