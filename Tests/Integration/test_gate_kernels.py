@@ -55,7 +55,9 @@ def test_writes_of_the_kernel_wait_behind_the_gate(pool, kernel):
     old.shell("""nft 'add table inet mute; add chain inet mute out { type filter hook output priority 0; };
         add rule inet mute out meta mark 0x46 drop; add chain inet mute in { type filter hook input priority 0; };
         add rule inet mute in udp dport 7694 drop'""")
-    within(180, "both VMs restart", lambda: all(counters(disk)[1] == 2 for disk in disks))
+    # Two starts under double emulation take a whole processor for over a minute.
+    with new.preferred():
+        within(180, "both VMs restart", lambda: all(counters(disk)[1] == 2 for disk in disks))
     # Otherwise the new guests would overwrite an old write.
     new.shell("virsh 'suspend on-nfs; suspend on-iscsi'")
     written = list(map(counters, disks))

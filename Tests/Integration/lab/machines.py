@@ -9,7 +9,7 @@ import signal
 import subprocess
 import tempfile
 import time
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack, contextmanager, suppress
 
 from lab import Failed, expect, run, within
 from lab.base import Lab
@@ -57,13 +57,25 @@ class Machine:
             "-chardev", f"stdio,id=line,logfile={self.log}", "-serial", "chardev:line",
             "-nic", f"tap,ifname={self.tap},script=no,downscript=no,model=virtio,mac={mac}"]
 
-    def power_on(self, **options):
+    def power_on(self):
         self.log.write_text("")
-        self.process, self.is_ready = self.pool.spawn(*self.command, stdin=subprocess.PIPE, bufsize=0, **options), False
+        # The kernel shares the processors among sessions.
+        self.process, self.is_ready = self.pool.spawn(*self.command, stdin=subprocess.PIPE, bufsize=0, start_new_session=True), False
 
     def power_off(self):
         self.process.kill()
         self.process.wait()
+
+    @contextmanager
+    def preferred(self):
+        """Meanwhile it gets three times the share of another machine, if this kernel has autogroups."""
+        def set_nice(value):
+            with suppress(FileNotFoundError), open(f"/proc/{self.process.pid}/autogroup", "w") as file:
+                file.write(value)
+
+        set_nice("-5")
+        yield
+        set_nice("0")
 
     def is_on(self):
         return self.process.poll() is None
@@ -117,7 +129,7 @@ class UserModeMachine(Machine):
 
     def power_on(self):
         # It consists of several processes, and signals its whole process group when it ends.
-        super().power_on(start_new_session=True)
+        super().power_on()
         self.pool.endings.callback(self.power_off)
 
     def power_off(self):
