@@ -172,12 +172,15 @@ def only_copy_loses_the_statefile(pair, first, second):
 
 def unrecorded_disk_loss(pair, first, second):
     """No handler is called and no manager writes, so only the state of the disk keeps the old copy from being used."""
-    first.shell("kill -STOP $(pidof holdfast-manager)")
+    # The second manager could attach the disk again. A resync would then mark the copy as incomplete, which is the easier case.
+    for host in first, second:
+        host.shell("kill -STOP $(pidof holdfast-manager)")
     pair.break_disk(second)
     shows(pair, first, "/Diskless")
     pair.web.wait_for_write()
     first.power_off()
     pair.mend()
+    second.shell("kill -CONT $(pidof holdfast-manager)")
     says(second, f"cannot tell without {first.name}")
     stands_still(pair)
     boot(first)
