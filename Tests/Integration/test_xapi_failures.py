@@ -1,8 +1,10 @@
 """Holdfast as the cluster stack below a stand-in for XAPI: hosts, storage and network fail, and strangers send datagrams."""
 
+import fcntl
 import json
 import os
 import sys
+import threading
 import time
 
 import pytest
@@ -198,7 +200,12 @@ def test_hold_out(pool):
         pool.fault("heal")
     pool.ran("lab3", "ha_start_daemon -> 13")
     pool.ran("lab3", "stays out by itself")
-    pool.script("lab3", "ha_clear_excluded")
+    # The command meets one of XAPI's attempts to start the daemon, which holds this lock.
+    with open(pool.root / "lab3/run/xapi/tool.lock", "w") as lock:
+        fcntl.lockf(lock, fcntl.LOCK_EX)
+        within(60, "the last attempt has ended", lambda: not (pool.root / "lab3/run/xapi/session").exists() and not pool.daemon("lab3"))
+        threading.Timer(3, lock.close).start()
+        pool.script("lab3", "ha_clear_excluded")
     pool.wait_until_whole()
 
 

@@ -49,8 +49,20 @@ struct Scripts {
 
     static func restart() -> StackReply { DaemonCall.ask(.restart) ?? StackReply(.success) }
 
+    /// Lets this host join again.
+    ///
+    /// XAPI tries to start it every 10 s meanwhile, so the daemon may come or go during an attempt.
     func clear() -> StackReply {
-        StackSession.isRunning ? run("holdfast", ["host", "clear-hold-out"]) : run(.clear)
+        let clock = BootClock()
+        let deadline = clock.now() + .seconds(10)
+        while true {
+            let reply = StackSession.isRunning ? run("holdfast", ["host", "clear-hold-out"]) : run(.clear)
+            if [.success, .invalidConfiguration].contains(reply.code) || clock.now() > deadline {
+                return reply
+            }
+            StandardError.write("XAPI may be starting the daemon; trying again\n")
+            clock.sleep(until: clock.now() + .seconds(2))
+        }
     }
 
     func dump() -> StackReply {
