@@ -2,7 +2,7 @@
 # Without /etc/services, rpcbind runs, but does not listen on port 111.
 #
 # Version: rpcbind 1.2.6 (Debian 12).
-# Behaviour: the process stays, so a service manager sees no failure. The file belongs to netbase, which a minimal Debian 12 lacks.
+# Behaviour: the process does not exit. The file belongs to netbase, which a minimal Debian 12 lacks.
 # Holdfast: scripts/install-deps.sh installs netbase for the lab.
 # Needs: root, and Debian 12.
 set -euo pipefail

@@ -59,7 +59,7 @@ class Machine:
 
     def power_on(self):
         self.log.write_text("")
-        # The kernel shares the processors among sessions.
+        # The kernel shares the processors among sessions. And user-mode Linux signals its whole process group when it ends.
         self.process, self.is_ready = self.pool.spawn(*self.command, stdin=subprocess.PIPE, bufsize=0, start_new_session=True), False
 
     def power_off(self):
@@ -128,8 +128,8 @@ class UserModeMachine(Machine):
                 "initcall_blacklist=harddog_miscdev_init", *self.arguments.split()]
 
     def power_on(self):
-        # It consists of several processes, and signals its whole process group when it ends.
         super().power_on()
+        # It consists of several processes.
         self.pool.endings.callback(self.power_off)
 
     def power_off(self):
