@@ -31,6 +31,7 @@ step 4 "swarm of mirrors" "${swarm[@]}" --managers --seeds 1..30 --hosts 2..3 --
 step 4 "swarm, seeds 1 to 400" "${swarm[@]}" --seeds 1..400
 step 3 "swarm with gates and each kind of statefile" "${swarm[@]}" --seeds 1001..1300
 step 4 "the same with managers" "${swarm[@]}" --managers --seeds 1001..1030
+step 4 "swarm of slow starts" "${swarm[@]}" --managers --seeds 3001..3030 --profile fast
 step 4 "swarm of moved statefiles" "${swarm[@]}" --managers --seeds 991..1010 --profile fast --faults move storage network
 step 4 "swarm of clones and lost files" "${swarm[@]}" --managers --seeds 1..200 --profile fast \
     --faults clone lostTraces ownFile array storage network disable unguarded power

@@ -168,7 +168,7 @@ def test_slow_nas(pool):
 
 @pytest.mark.pool(hosts=3)
 def test_a_host_leaves_during_a_start(pool):
-    """That voids the order. The paused domain must make way for the next order at once."""
+    """The pool gets a new view, and the start goes on with the same emulator."""
     emulator, held = pool.work / "emulator", pool.work / "held"
     emulator.write_text(f'#!/bin/sh\ncase "$*" in *guest=db,*) while [ -e {held} ]; do echo >{held}.seen; sleep 0.1; done ;; esac\n'
                         'exec qemu-system-x86_64 "$@"\n')
@@ -180,7 +180,8 @@ def test_a_host_leaves_during_a_start(pool):
     pool.holdfast("host", "leave", "--wait", "30", on="lab3")
     held.unlink()
     guest.wait_until_running(seconds=15)
-    assert "is void" in pool.log("lab1", "holdfast-manager")
+    log = pool.root / "lab2/libvirt/log/qemu/db.log"
+    assert log.read_text().count("starting up libvirt") == 2
 
 
 def test_backup_job(pool):

@@ -75,6 +75,8 @@ package struct HostManners: Sendable {
     package var gated = HostSet()
     /// How long a synced write to the incarnation file takes.
     package var persistTime = TimeSpan.seconds(0.001)...TimeSpan.seconds(0.02)
+    /// How long libvirt needs to create a paused domain; with nil, a start has one step.
+    package var guestStartTime: ClosedRange<TimeSpan>?
     /// How long stopping the guests takes.
     package var guestStopTime = TimeSpan.seconds(0.01)...TimeSpan.seconds(0.3)
     /// Whether the stop of the guests can be proved (cgroup.kill).

@@ -157,8 +157,8 @@ struct ManagerStateTests {
         #expect(isIdleReborn)
     }
 
-    @Test("a start that has begun is continued in its epoch, and withdrawn in the next")
-    func voidStart() throws {
+    @Test("a start that has begun goes on in a new view, unless that view disables the pool [ACT-1]")
+    func begunStart() throws {
         var orders = OrderFollower(host: 1, boot: "boot-1", previous: nil)
         var liveset = PoolFixture().liveset
         liveset.own = 1
@@ -172,8 +172,12 @@ struct ManagerStateTests {
         #expect(continued == first && first.count == 1)
         liveset.epoch += 1
         orders.learn(liveset)
-        let later = orders.actions(listed)
-        #expect(later == [.withdrawStart(vm: guest.id)])
+        let (later, unbegun) = (orders.actions(listed), orders.actions([]))
+        #expect(later == first && unbegun.isEmpty)
+        (liveset.epoch, liveset.poolState) = (liveset.epoch + 1, .disabled)
+        orders.learn(liveset)
+        let disabled = orders.actions(listed)
+        #expect(disabled == [.withdrawStart(vm: guest.id)])
     }
 
     @Test("a manager that restarts is bound by its own report: finished orders are not carried out again")

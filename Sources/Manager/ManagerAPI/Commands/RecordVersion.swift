@@ -33,7 +33,7 @@ package struct RecordVersion: Codable, Hashable, Comparable, Sendable, CustomStr
 ///
 /// An id is never reused, because an epoch has one master and its counter only grows.
 package struct StartOrderID: Codable, Hashable, Sendable, CustomStringConvertible {
-    /// The epoch in which the order was given; a host that has shown a later one never carries it out
+    /// The epoch in which the order was given; a host that has shown a later one never begins it
     /// ([ACT-1]).
     package var epoch: UInt64
     /// Counts orders.

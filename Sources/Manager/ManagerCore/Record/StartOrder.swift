@@ -25,7 +25,7 @@ package enum StartCause: String, Codable, Sendable {
 /// While a VM has a start order, no other host may start it. An order ends in only three cases. (1) The
 /// host's life is certified dead. (2) The host has shown the master's epoch and reports that the start failed
 /// or the guest ended. (3) The host has shown the master's epoch and does not run the VM, and the order is
-/// from an earlier epoch, so the host can no longer carry it out.
+/// from an earlier epoch, so the host can no longer begin it.
 ///
 /// A migrating VM has two orders, from before the destination prepares until one host no longer has the VM.
 package struct StartOrder: Codable, Hashable, Sendable {

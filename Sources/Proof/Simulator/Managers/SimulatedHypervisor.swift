@@ -10,7 +10,7 @@ final class SimulatedHypervisor: HypervisorDriver {
         let vm: Int
         var guest: Guest
         let createdAt: Int64
-        /// When the present step (stop or transfer) ends, in nanoseconds of the world.
+        /// When the present step (start, stop or transfer) ends, in nanoseconds of the world.
         var dueAt: Int64
         /// For a leaving guest: the machine and the start order that wait for it.
         var destination: (place: UInt8, orderID: String?)?
@@ -100,6 +100,16 @@ final class SimulatedHypervisor: HypervisorDriver {
         throws(HypervisorError)
     {
         try requireService(order.name)
+        if let index = index(of: order.name), running[index].guest.state == .starting,
+            running[index].guest.orderID == order.orderID
+        {
+            guard running[index].dueAt <= world.time else {
+                throw .preparing(name: order.name, reason: "slow")
+            }
+            try LeaseCheck.require(for: order.name, permit) { host.now }
+            running[index].guest.state = .running
+            return world.guestRuns(running[index], on: host, isBoot: true)
+        }
         guard !failsNextStart else {
             failsNextStart = false
             throw .failed(name: order.name, reason: "the simulated start failed")
@@ -110,18 +120,26 @@ final class SimulatedHypervisor: HypervisorDriver {
         guard !world.isLocked(order) else {
             throw .locked(name: order.name, reason: "another copy has its disk")
         }
-        world.guestRuns(create(order, .running), on: host, isBoot: true)
+        guard let time = world.settings.hosts.guestStartTime else {
+            return world.guestRuns(create(order, .running), on: host, isBoot: true)
+        }
+        world.checkCopies(of: create(order, .starting), on: host)
+        begin(.starting, running.count - 1, within: time.upperBound, after: time.lowerBound)
+        throw .preparing(name: order.name, reason: "slow")
     }
 
     func stop(_ name: String, grace: TimeSpan) throws(HypervisorError) {
         try requireService(name)
         guard let index = index(of: name) else { return }
-        guard running[index].guest.state != .incoming else { return end(index, .stopped) }
+        guard ![.incoming, .starting].contains(running[index].guest.state) else {
+            return end(index, .stopped)
+        }
         begin(.stopping, index, within: min(grace, .seconds(3)))
     }
 
-    /// A simulated start has one step, so no guest ever waits to be resumed.
-    func withdrawStart(_ uuid: String) {}
+    func withdrawStart(_ name: String) {
+        running.removeAll { $0.guest.name == name && $0.guest.state == .starting && $0.dueAt <= world.time }
+    }
 
     func kill(_ name: String) throws(HypervisorError) {
         try requireService(name)
@@ -248,9 +266,10 @@ final class SimulatedHypervisor: HypervisorDriver {
         return domain
     }
 
-    func begin(_ state: Guest.State, _ index: Int, within longest: TimeSpan) {
+    func begin(_ state: Guest.State, _ index: Int, within longest: TimeSpan, after shortest: TimeSpan = .zero)
+    {
         running[index].guest.state = state
-        running[index].dueAt = world.time + world.managerRandom.span(.zero, longest).nanoseconds
+        running[index].dueAt = world.time + world.managerRandom.span(shortest, longest).nanoseconds
         world.queue.schedule(.hypervisorAdvances, at: running[index].dueAt, host: host.place)
     }
 

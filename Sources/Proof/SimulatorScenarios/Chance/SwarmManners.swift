@@ -81,6 +81,8 @@ struct SwarmManners {
         if chance.oneIn(4) { addSpans("wake-time {span} to {span}", 0, 0.003) }
         let vms = min(plan.hosts + (chance.oneIn(2) ? 0 : 2), 62)
         if plan.hasManagers { add("vms {number62}", .number(UInt64(vms))) }
+        // Earlier seeds keep their draws, because they catch known mutants.
+        if plan.hasManagers, plan.seed > 3000 { addSpans("guest-start-time {span} to {span}", 0.1, 4) }
         let slow = chance.oneIn(2)
         addSpans("boot-time {span} to {span}", slow ? 3 : 0.5, slow ? 20 : 2)
     }

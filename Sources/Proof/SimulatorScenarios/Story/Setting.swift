@@ -140,6 +140,7 @@ package struct Setting: Equatable, Sendable {
         world("empty {hosts}") { $0.hosts.empty = $1.hosts(0) },
         world("gated {hosts}") { $0.hosts.gated = $1.hosts(0) },
         world("own-file-time {span} to {span}") { $0.hosts.persistTime = range($1) },
+        world("guest-start-time {span} to {span}") { $0.hosts.guestStartTime = range($1) },
         world("guest-stop-time {span} to {span}") { $0.hosts.guestStopTime = range($1) },
         world("guest-stop-proved {yesno}") { $0.hosts.provesGuestStop = $1.isYes(0) },
         world("clocks-differ {yesno}") { $0.hosts.clocksDiffer = $1.isYes(0) },

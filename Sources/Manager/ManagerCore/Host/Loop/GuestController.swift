@@ -208,15 +208,24 @@ final class GuestController: LoopPart {
         spec.formerClients.deadHostIP = order.unrecordedClientIP(of: spec.uuid) { core?.payloads[$0]?.report }
         carryOut(spec, order, "is started here") { () throws(HypervisorError) in
             if !hasBegun, let obstacle = startGuard.obstacle(to: order, spec) { throw obstacle }
-            try driver.start(spec) { () throws(StartRefusal) in try permit(order) }
+            try driver.start(spec) { () throws(StartRefusal) in
+                try permit(order, in: hasBegun ? view.liveset : nil)
+            }
         }
     }
 
     /// Reports a running guest before it asks for the permit, so that the host cannot leave in between.
-    private func permit(_ order: StartOrder) throws(StartRefusal) -> MonotonicInstant {
+    ///
+    /// The permit is for the view of `liveset`; without one, for the view in which the order was given.
+    private func permit(_ order: StartOrder, in liveset: LivesetSnapshot? = nil) throws(StartRefusal)
+        -> MonotonicInstant
+    {
         reporter.report(.pool)
         if settings.mutation.permitSkipped { return .distantFuture }
-        return try daemon.permit(epoch: order.permitEpoch, masterNumber: order.masterNumber)
+        return try daemon.permit(
+            epoch: liveset?.epoch ?? order.permitEpoch,
+            masterNumber: liveset?.masterNumber ?? order.masterNumber
+        )
     }
 
     private func carryOut(

@@ -7,7 +7,7 @@ import PoolModel
 package enum GuestAction: Hashable, Sendable {
     /// Start a VM by this order, if the daemon permits it at that moment.
     case start(GuestSpec, StartOrder)
-    /// Give up a start whose order is void, so that the master can give a new one.
+    /// Give up a start that may not go on, for example because high availability was switched off.
     case withdrawStart(vm: String)
     /// Adopt an unmanaged guest under this order.
     case adopt(GuestSpec, StartOrder)
@@ -162,8 +162,9 @@ package struct OrderFollower: Sendable {
         let due = ordered.filter {
             $0.isWantedOn && startOrder(on: $0) != nil && !names.contains($0.name)
         }
+        let begun = Set(running.filter { $0.guest.state == .starting }.compactMap(\.guest.orderID))
         for vm in due.sorted(by: { $0.rank < $1.rank }) {
-            if let action = start(vm, record, liveset) { actions.append(action) }
+            if let action = start(vm, record, liveset, begun: begun) { actions.append(action) }
         }
         if let action = maintenance(running, record, liveset) { actions.append(action) }
         return actions + withdrawals(running, besides: actions)
@@ -212,7 +213,8 @@ package struct OrderFollower: Sendable {
     private mutating func start(
         _ vm: VMEntry,
         _ record: PoolRecord,
-        _ liveset: LivesetSnapshot
+        _ liveset: LivesetSnapshot,
+        begun: Set<StartOrderID>
     ) -> GuestAction? {
         guard let startOrder = startOrder(on: vm) else { return nil }
         guard !results.contains(where: { $0.orderID == startOrder.orderID }) || mutation.finishedOrderRepeated
@@ -225,7 +227,9 @@ package struct OrderFollower: Sendable {
             ended(vm.name, startOrder.orderID, .stopped, ranSeconds: 0, "this host shuts down")
             return nil
         }
-        guard startOrder.orderID.epoch == epoch, record.version.epoch == epoch else { return nil }
+        // A start that has begun is in every report, so the masters of later views count it as running.
+        let goesOn = begun.contains(startOrder.orderID) && liveset.poolState == .active
+        guard goesOn || startOrder.orderID.epoch == epoch && record.version.epoch == epoch else { return nil }
         guard liveset.isMember else {
             waiting[vm.name] = "this host is \(liveset.phase.rawValue)"
             return nil
