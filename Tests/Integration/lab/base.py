@@ -316,8 +316,7 @@ class Lab:
         if self.options.get("readmits"):
             self.readmit()
         for host in self.hosts:
-            phase = self.status(host)["phase"]
-            expect(phase == "member", f"{host} is a member, and not {phase}")
+            expect(self.is_well(host), f"{host} is a member, and its network is trusted")
         hosts = self.ask_socket(None, "manager", "host-list")["hosts"]
         expect(not any("obstacle" in host for host in hosts), f"every host takes VMs: {hosts}")
         return all(map(self.finds_hosts_well, self.hosts))

@@ -98,10 +98,12 @@ package struct LibvirtHome: Sendable {
     /// Debian's file sets nothing, so emulators run as `libvirt-qemu`, and libvirt changes the disks' owners.
     ///
     /// A lab host lacks virtlogd, systemd's cgroups and AppArmor's profiles. Below sudo in a container,
-    /// libvirt 11.3 may not raise the limit on core files, and would start no guest.
+    /// libvirt 11.3 may not raise the limit on core files, and would start no guest. The filter saves half a
+    /// second in each start (findings/libvirt-asks-for-each-cpu-feature.sh).
     private var emulatorConfiguration: String {
         """
         stdio_handler = "file"
+        capability_filters = ["cpu-unavailable-features"]
         cgroup_controllers = []
         cgroup_device_acl = ["/dev/null", "/dev/full", "/dev/zero", "/dev/random", "/dev/urandom", "/dev/ptmx"]
         max_core = 0
@@ -145,6 +147,11 @@ package struct LibvirtHome: Sendable {
             touch /run/libvirt/no-kvm
             mount --bind -o ro /run/libvirt/no-kvm /dev/kvm
         fi
+        # The driver for node devices reads all of /sys at each boot. Debian 13 has it in another package.
+        export LIBVIRT_DRIVER_DIR=/run/libvirt/drivers
+        mkdir -p $LIBVIRT_DRIVER_DIR
+        ln -sf /usr/lib/*/libvirt/connection-driver/*.so $LIBVIRT_DRIVER_DIR
+        rm -f $LIBVIRT_DRIVER_DIR/*_nodedev.so
         hostname \(host)
         exec /usr/sbin/libvirtd --listen --config /etc/libvirt/libvirtd.conf --pid-file /run/libvirt/libvirtd.pid
 
