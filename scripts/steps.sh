@@ -19,8 +19,8 @@ step() {
     steps_places+=("$steps_stage $steps_lane")
 }
 
-# meanwhile: the following steps run beside those since the last `afterwards`.
-meanwhile() { steps_lane=1; }
+# meanwhile: the following steps run beside those since the last `afterwards`. There are three lanes.
+meanwhile() { steps_lane=$((steps_lane + 1)); }
 
 # afterwards: the following steps wait for all earlier ones.
 afterwards() { steps_stage=$((steps_stage + 1)) steps_lane=0; }
@@ -98,7 +98,7 @@ finish() {
     expected=$(($(wc -l <"$steps_logs/summary") + ${#steps_names[@]}))
     for stage in $(seq 0 "$steps_stage"); do
         lanes=()
-        for lane in 0 1; do
+        for lane in 0 1 2; do
             steps_run_lane "$stage" "$lane" &
             lanes+=($!)
         done

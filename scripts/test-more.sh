@@ -42,12 +42,15 @@ step 4 "swarm of managers' faults" "${swarm[@]}" --managers --seeds 1..100 --hos
 fresh=$(($(date +%s) * 1000))
 step 3 "swarm, 200 fresh seeds" "${swarm[@]}" --seeds "$fresh..$((fresh + 199))"
 step 5 "storms under a model of XAPI" "$programs/holdfast-sim" xapi --count 20
+step 2 "no mutant in the programs" scripts/mutants.sh --absent-from "$programs"
+step 10 "every mutant is caught" scripts/mutants.sh "$scratch"
+
+# Two halves of equal cost, so that both processors have work when the cases have ended.
+meanwhile
 step 4 "swarm of all features, which reaches every clause" "${swarm[@]}" --managers --seeds 1..50 --coverage
 step 7 "complete search within small bounds" "$programs/holdfast-sim" exhaust --quick --minutes 60
 step 2 "no allocation in an engine turn" "$programs/holdfast-alloc-check"
 step 4 "the documentation site" scripts/site.sh "$programs"
-step 2 "no mutant in the programs" scripts/mutants.sh --absent-from "$programs"
-step 10 "every mutant is caught" scripts/mutants.sh "$scratch"
 steps_yield=
 
 meanwhile
