@@ -68,7 +68,7 @@ def system_disk(pool):
         shutil.copy(program, root / "usr/bin")
     unpack("open-iscsi libopeniscsiusr libisns0", pool.work, root / "opt/iscsi")
     # Without systemd, nothing starts virtlogd or makes a cgroup for each VM.
-    # The filter saves seconds in each start (findings/libvirt-asks-for-each-cpu-feature.sh).
+    # The filter makes each start cheaper (findings/libvirt-asks-for-each-cpu-feature.sh).
     (root / "etc/libvirt/qemu.conf").write_text(
         'stdio_handler = "file"\ncgroup_controllers = []\ncapability_filters = ["cpu-unavailable-features"]\n')
     for name in "resolv.conf", "machine-id":
