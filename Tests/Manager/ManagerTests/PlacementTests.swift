@@ -219,8 +219,7 @@ struct PlacementTests {
     @Test("a group is promised no more than its weakest VM")
     func weakMate() throws {
         var lab = RunningPool(hosts: 2, ["x": (0, 800), "m": (0, 100), "y": (1, 500)])
-        lab.needs("x") { _ in }
-        lab.inspect(1) { $0.obstacles = ["x": "has no secret"] }
+        lab.inspect(1) { $0.obstacles = [ContentHash.of("sleep x"): "has no secret"] }
         lab.require(.together, "x", "m")
         #expect(try lab.answer().notAgile == ["m", "x"] && lab.losses(0) == ["m", "x"])
     }
@@ -244,11 +243,19 @@ struct PlacementTests {
         )
     }
 
+    @Test("what a host has found in a VM's former definition does not refuse a migration")
+    func formerDefinition() {
+        var lab = RunningPool(hosts: 2, ["a": (1, 100)])
+        lab.inspect(0) { $0.obstacles = [ContentHash.of("sleep a"): "would hold its start"] }
+        #expect(lab.ask(MigrateRequest(name: "a", host: 0))?.contains("would hold its start") == true)
+        lab.pool.record.redefine("a", NewDefinition(text: "sleep a, on an overlay", basedOn: nil))
+        #expect(lab.ask(MigrateRequest(name: "a", host: 0)) == nil)
+    }
+
     @Test("a start that every check rules out is not promised, but tried; its wait ends with the obstacle")
     func obstacle() {
         var lab = RunningPool(hosts: 2, ["a": (1, 100)])
-        lab.needs("a") { _ in }
-        lab.inspect(0) { $0.obstacles = ["a": "has no secret"] }
+        lab.inspect(0) { $0.obstacles = [ContentHash.of("sleep a"): "has no secret"] }
         #expect(lab.losses(1) == ["a"])
         lab.lose(1)
         #expect(lab.pool.place("a") == 0)

@@ -163,7 +163,7 @@ package struct RBDState: Sendable {
 
     package var hasLookedAtAll: Bool { vms.values.allSatisfy { $0.disks.allSatisfy { checks[$0] != nil } } }
 
-    /// As in `Inspection.obstacles`.
+    /// By UUID: why this host cannot start the VM.
     package var obstacles: [String: String] {
         vms.compactMapValues { vm in
             vm.disks.compactMap { disk in

@@ -22,6 +22,8 @@ final class Inspector: Sendable {
         var unregistered: Set<String> = []
         var files: [String: [String]] = [:]
         var inspection = Inspection()
+        /// By UUID: why this host cannot start the VM's present definition.
+        var obstacles: [String: String] = [:]
 
         var volumes: [String: VolumePlace] = [:]
         /// By UUID: the processors with which other hosts run the VMs.
@@ -88,14 +90,21 @@ final class Inspector: Sendable {
         return nil
     }
 
-    var inspection: Inspection {
+    /// `failedTrials` has, by UUID, the obstacles that only a trial start has shown.
+    func inspection(failedTrials: [String: String]) -> Inspection {
         prober.poll()
-        var inspection = shared.withLock { $0.inspection }
+        var (inspection, vms) = shared.withLock { ($0.inspection, $0.vms) }
         needMonitor.add(to: &inspection)
-        let state = rbd.state.withLock { $0 }
-        inspection.obstacles.merge(state.obstacles) { own, _ in own }
-        inspection.cephIP = state.ip
+        for (uuid, obstacle) in obstacles.merging(failedTrials, uniquingKeysWith: { own, _ in own }) {
+            if let vm = vms[uuid] { inspection.obstacles[vm.definitionHash] = obstacle }
+        }
+        inspection.cephIP = rbd.state.withLock { $0.ip }
         return inspection
+    }
+
+    /// By UUID: why this host cannot start the VM.
+    var obstacles: [String: String] {
+        shared.withLock { $0.obstacles }.merging(rbd.state.withLock { $0.obstacles }) { own, _ in own }
     }
 
     var volumes: [String: VolumePlace] { shared.withLock { $0.volumes } }
@@ -124,7 +133,9 @@ final class Inspector: Sendable {
             for vm in changed {
                 shared.changed.insert(vm.uuid)
                 shared.changes.count += 1
-                if former[vm.uuid]?.definition != vm.definition { shared.unregistered.insert(vm.uuid) }
+                guard former[vm.uuid]?.definition != vm.definition else { continue }
+                shared.unregistered.insert(vm.uuid)
+                shared.obstacles[vm.uuid] = nil
             }
 
             for uuid in former.keys where shared.vms[uuid] == nil {
@@ -133,7 +144,7 @@ final class Inspector: Sendable {
                 shared.inspection.note(uuid, homes: nil, isSaved: false)
                 shared.inspection.note(uuid, Mobility())
                 shared.inspection.note(uuid, conditions: [])
-                shared.inspection.obstacles[uuid] = nil
+                shared.obstacles[uuid] = nil
                 shared.changed.remove(uuid)
                 for path in shared.files.removeValue(forKey: uuid) ?? [] {
                     shared.inspection.firmware[path] = nil
@@ -338,7 +349,7 @@ final class Inspector: Sendable {
             shared.register(vm, paths: domain?.diskPaths(volumes: volumes) ?? [], files: files)
             shared.inspection.note(vm.uuid, homes: homes, isSaved: isSaved)
             shared.inspection.note(vm.uuid, mobility ?? Mobility())
-            shared.inspection.obstacles[vm.uuid] = obstacle.map { String($0.prefix(300)) }
+            shared.obstacles[vm.uuid] = obstacle.map { String($0.prefix(300)) }
             for path in shared.files.updateValue(serials.map(\.0), forKey: vm.uuid) ?? [] {
                 shared.inspection.firmware[path] = nil
             }

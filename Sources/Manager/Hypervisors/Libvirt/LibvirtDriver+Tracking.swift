@@ -2,6 +2,7 @@ import LinuxPlatform
 package import ManagerAPI
 package import PoolModel
 import StorageAccess
+import Synchronization
 
 extension LibvirtDriver {
     private static let guestAgentInterval = TimeSpan.seconds(2)
@@ -62,7 +63,8 @@ extension LibvirtDriver {
     package func track(processors: [String: String]) { inspector.track(processors: processors) }
 
     package var inspection: Inspection {
-        var inspection = inspector.inspection
+        let failedTrials = trials.shared.withLock { $0.failures.filter { runs[$0.key] == nil } }
+        var inspection = inspector.inspection(failedTrials: failedTrials)
         // Add the carrier's serials here, because storage that hangs it may hang the inspector too.
         inspection.firmware.merge(carrier.outdated, uniquingKeysWith: max)
         let guests = unmanaged.values.map(\.guest).sorted { $0.uuid < $1.uuid }.compactMap { guest in

@@ -16,7 +16,7 @@ extension LibvirtDriver {
             $0.schedule.due(after: delay, now: clock.now(), wallSeconds: WallClock.secondsSince1970)
         }
         guard !due.isEmpty, hostRefusal == nil else { return nil }
-        let (obstacles, freeMiB) = (inspector.inspection.obstacles, freeMiB)
+        let (obstacles, freeMiB) = (inspector.obstacles, freeMiB)
         let sizes = trials.shared.withLock { $0.sizes }
         return due.first { runs[$0] == nil && obstacles[$0] == nil && sizes[$0] ?? 0 <= freeMiB }
     }
@@ -24,7 +24,7 @@ extension LibvirtDriver {
     package func refusal(ofTrial uuid: String) -> TrialOutcome? {
         if runs[uuid] != nil { return TrialOutcome(.proved, "runs it") }
         if let reason = hostRefusal { return TrialOutcome(.notTried, reason) }
-        if let obstacle = inspector.inspection.obstacles[uuid] { return TrialOutcome(.failed, obstacle) }
+        if let obstacle = inspector.obstacles[uuid] { return TrialOutcome(.failed, obstacle) }
         guard let size = trials.shared.withLock({ $0.sizes[uuid] }), size > freeMiB else { return nil }
         return TrialOutcome(.notTried, "has \(max(freeMiB, 0)) MiB free, and the VM needs \(size)")
     }
@@ -70,7 +70,6 @@ extension LibvirtDriver {
     /// Adds what trials, versions and drives show.
     func addFindings(to inspection: inout Inspection) {
         trials.shared.withLock { shared in
-            inspection.obstacles.merge(shared.failures.filter { runs[$0.key] == nil }) { own, _ in own }
             inspection.proofs = shared.proofs
             inspection.versions = shared.versions
         }

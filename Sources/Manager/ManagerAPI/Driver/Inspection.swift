@@ -73,6 +73,8 @@ package struct TrackedVM: Hashable, Sendable {
     package var isWantedOn: Bool
     package var firmware: FirmwarePlan
     package var name = ""
+    /// The `ContentHash` of `definition`.
+    package var definitionHash = ""
     /// The files of the VM's last run, and whether that was on this host.
     package var homes: DiskHomes?
     package var isHome = false
@@ -122,7 +124,9 @@ package enum GuestJob: String, Codable, Sendable, CustomStringConvertible {
 
 /// What a host's driver has found out about the pool's VMs.
 package struct Inspection: Codable, Hashable, Sendable {
-    /// By UUID: why this host cannot start the VM.
+    /// By the `ContentHash` of a VM's definition: why this host cannot start it.
+    ///
+    /// A report can be older than the record, and says nothing about a newer definition.
     package var obstacles: [String: String] = [:]
     /// By firmware file: the serial of the newest copy that this host reaches.
     package var firmware: [String: Int] = [:]

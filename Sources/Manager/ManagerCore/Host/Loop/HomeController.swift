@@ -710,7 +710,7 @@ extension TrackedVM {
             isWantedOn: vm.isWantedOn,
             firmware: record.firmwarePlan(of: vm)
         )
-        name = vm.name
+        (name, definitionHash) = (vm.name, vm.definitionHash)
         failedMigrations = vm.failedMoves?.count ?? 0
         homes = vm.diskHomes
         trail = vm.diskTrail.flatMap { $0.left.isEmpty ? nil : $0 }

@@ -145,7 +145,7 @@ struct HostFitness {
         if facts[host]?.conditions?.contains(where: { $0.code == .systemDiskFailed }) == true {
             return "cannot write to its system disk"
         }
-        return gap(vm.needs, on: host) ?? inspections[host]?.obstacles[vm.uuid]
+        return gap(vm.needs, on: host) ?? inspections[host]?.obstacles[vm.definitionHash]
             ?? secretWarning(vm, on: host)
     }
 
