@@ -12,6 +12,7 @@ struct TrueAccount {
         /// The host's life, manager and daemon when the outage began.
         let life: UInt32
         let runs: [UInt32]
+        let hadStatefile: Bool
         let began: Double
         var ended = Double.infinity
         /// The pool was whole some time after its end, and its host had not restarted anything.
@@ -71,6 +72,7 @@ extension World {
                     host: former,
                     life: former.number.rawValue,
                     runs: [former.managerRun, former.runNumber],
+                    hadStatefile: former.path == .healthy,
                     began: seconds
                 )
             )
@@ -126,20 +128,22 @@ extension World {
     }
 
     private func isRecorded(_ outage: TrueAccount.Outage) -> Bool {
+        // A host that dies takes what it has not reported with it.
+        let hasDied = outage.host.number.rawValue != outage.life
+        let isCrashUnknown = outage.cause == .crashed && !outage.hadStatefile && hasDied
         var reached = outage.began
         var causes: [VMOutage.Cause] = []
         for own in (newestRecord?.ledger.outages ?? []).filter({ $0.vm == outage.vm }).sorted(by: {
             $0.began.earliest < $1.began.earliest
         }) {
-            guard let end = own.ended.map({ Double($0.latest) }), Double(own.began.earliest) <= reached + 3,
-                end > reached
+            let beginsAtDeath = isCrashUnknown && causes.isEmpty && own.cause == .hostFailed
+            guard let end = own.ended.map({ Double($0.latest) }), end > reached,
+                Double(own.began.earliest) <= (beginsAtDeath ? outage.ended : reached + 3)
             else { continue }
             // An outage that was open already keeps its cause.
             causes.append(Double(own.began.latest) < outage.began - 3 ? outage.cause : own.cause)
             reached = end
         }
-        // A host that dies takes what it has not reported with it.
-        let hasDied = outage.host.number.rawValue != outage.life
         return reached + 3 >= outage.ended
             && causes.contains {
                 $0 == outage.cause || $0 == .hostFailed && hasDied
