@@ -4,6 +4,7 @@ import os
 import shutil
 import signal
 import threading
+from collections import Counter
 from contextlib import ExitStack
 from pathlib import Path
 
@@ -19,6 +20,8 @@ pytest_plugins = ["lab.selection", "lab.lanes"]
 HAS_FAILED, NEXT_CASE = pytest.StashKey(), pytest.StashKey()
 # The README's pool. Other values need the option `why`.
 USUAL = {"profile": "default", "statefile": "nfs", "guest": Guest, "set": []}
+# How many cases with `shared` have each set of options. Too many in one lab would keep a lane busy after the others have ended.
+SHAPES, CASES_PER_LAB = Counter(), 12
 
 
 def pytest_addoption(parser):
@@ -93,8 +96,11 @@ def options_of(case):
 
 
 def pytest_itemcollected(item):
-    if options_of(item).get("shared"):
-        item.add_marker(pytest.mark.xdist_group(item.path.stem))
+    """Cases that share a lab follow each other on one lane."""
+    if (options := options_of(item)).get("shared"):
+        shape = repr(sorted(options.items()))
+        SHAPES[shape] += 1
+        item.add_marker(pytest.mark.xdist_group(f"shared-{list(SHAPES).index(shape)}-{(SHAPES[shape] - 1) // CASES_PER_LAB}"))
 
 
 def pool_for(case, programs, name, **arguments):
@@ -127,7 +133,7 @@ def new_pool(request, programs, lab_id):
             pool.has_failed = HAS_FAILED in request.node.stash
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="session")
 def handed_on():
     """The lab that the last case has left for the next one, with its options."""
     pools = []
@@ -142,14 +148,13 @@ def pool(request, programs, lab_id, handed_on):
     case, options = request.node, options_of(request.node)
     if handed_on and handed_on[0][0] != options:
         handed_on.pop()[1].take_down()
-    pool = handed_on.pop()[1] if handed_on else pool_for(case, programs, lab_id).__enter__()
+    pool = handed_on.pop()[1] if handed_on else pool_for(case, programs, lab_id + "s" * bool(options.get("shared"))).__enter__()
     with ExitStack() as stack:
         stack.push(pool)
         yield pool
         pool.has_failed, following = HAS_FAILED in case.stash, case.stash[NEXT_CASE]
         if options.get("shared") and not pool.has_failed and following and options_of(following) == options:
-            pool.heal()
-            pool.check()
+            pool.hand_on()
             handed_on.append((options, pool))
             stack.pop_all()
 

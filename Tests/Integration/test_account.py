@@ -41,6 +41,7 @@ def test_the_views_agree_on_a_vm_that_no_other_host_can_start(pool):
         assert "no other host would restart legacy if lab1 failed" in said and "not protected" in said
 
 
+@pytest.mark.pool(shared=True)
 def test_the_last_report_of_a_host_without_its_storage_is_not_current(pool):
     guest = Guest(pool, "db").at_work("lab3")
     pool.lose_statefile("lab3")

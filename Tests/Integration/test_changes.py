@@ -116,6 +116,7 @@ def test_hosts_come_back(pool):
     pool.wait_until_whole()
 
 
+@pytest.mark.soak("ChangeTests.disabled, and test_every_command_in_every_state")
 def test_a_pool_changes_before_it_is_armed(pool):
     """A pool gets and loses hosts before it was ever armed, and goes live."""
     token = pool.create("--disarmed")
@@ -166,6 +167,7 @@ def test_a_new_machine_inherits_nothing(pool):
     pool.expect_untouched(before)
 
 
+@pytest.mark.soak("ChangeTests.takenBack")
 def test_new_times_are_taken_back(pool):
     """New times are taken back by themselves when one daemon cannot restart."""
     pool.form(3)

@@ -23,6 +23,7 @@ def is_reduced(pool, code):
     return all(says(pool, host, "Protection is reduced", code) for host in pool.hosts)
 
 
+@pytest.mark.pool(shared=True)
 def test_a_missing_hook_and_a_second_copy(pool):
     guest = FileGuest(pool, "db").protect("lab3")
     within(60, "the pool is protected", lambda: is_protected(pool))
@@ -39,6 +40,7 @@ def test_a_missing_hook_and_a_second_copy(pool):
     assert is_reduced(pool, "vm-twice")
 
 
+@pytest.mark.pool(shared=True)
 def test_a_hook_that_does_not_ask(pool):
     """Only the audit can find that. The host then repeats its audit until the hook works."""
     Guest(pool, "db").protect("lab3")
@@ -51,6 +53,7 @@ def test_a_hook_that_does_not_ask(pool):
     within(60, "the repair is noticed", lambda: is_protected(pool))
 
 
+@pytest.mark.pool(shared=True)
 def test_a_vm_without_another_host_is_not_protected(pool):
     Guest(pool, "win").protect("lab3")
     within(60, "the pool is protected", lambda: is_protected(pool))

@@ -6,6 +6,7 @@ import pytest
 
 from lab import expect, within
 from lab.crowd import CrowdedPool, add_crowd
+from lab.selection import repeats
 
 pytestmark = pytest.mark.pool(kind=CrowdedPool, vms=1)
 NAMES = [f"vm{number}" for number in range(120)]
@@ -41,7 +42,7 @@ def test_a_pool_at_rest_is_quiet(pool):
     within(20, "every host has the change", lambda: all(pool.vm("vm7", host)["order"] == 5 for host in pool.hosts))
 
 
-@pytest.mark.parametrize("statefile", ["iscsi", "nfs"])
+@pytest.mark.parametrize("statefile", [repeats("iscsi"), "nfs"])
 def test_the_statefile_alone_has_the_record(new_pool, statefile):
     """After a new key and a power failure in which every host has lost its own copy."""
     pool = new_pool(statefile=statefile, why="each transport stores the record in its own way")

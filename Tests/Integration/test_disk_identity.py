@@ -73,6 +73,7 @@ def test_a_guest_cannot_keep_another_vm_down(pool):
     assert happens(120, lambda: guest.entry["state"] == "running" and guest.host != "lab3"), guest.entry["note"]
 
 
+@pytest.mark.pool(shared=True)
 def test_one_lun_behind_two_portals_is_one_disk(pool):
     for name, portal in ("first", "127.0.0.1"), ("second", "127.0.0.2"):
         guest = FileGuest(pool, name)
@@ -94,6 +95,7 @@ def test_a_chain_ends_at_a_raw_base(programs, tmp_path):
     assert run(programs / "holdfast-storage-probe", "refresh", top, "qcow2").stdout.split() == [str(top), str(base)]
 
 
+@pytest.mark.pool(shared=True)
 def test_a_disk_on_drbd_is_critical(pool):
     """A device node with DRBD's numbers stands for DRBD, which needs a kernel module."""
     guest, node = FileGuest(pool, "mirror"), pool.work / "drbd0"

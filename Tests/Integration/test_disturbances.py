@@ -33,6 +33,7 @@ def test_a_cut_that_ends_within_the_lease_costs_nothing(pool):
     pool.wait_until_whole()
 
 
+@pytest.mark.soak("the scenario empty-host-and-stp, and test_unprotected_vms_outlive_a_cut_or_return_with_their_host")
 def test_a_host_without_protected_vms_outlives_a_flap_with_stp(pool):
     """Row 4. NetworkManager's bridges have STP on. Nobody waits for this host's death, so its reset gains nothing."""
     pool.empty("lab3")
@@ -50,6 +51,7 @@ def test_a_host_without_protected_vms_outlives_a_flap_with_stp(pool):
 
 
 @pytest.mark.pool(kind=StorageApart)
+@pytest.mark.soak("the scenarios heartbeat-cable-moved and firewall-drops-heartbeats")
 def test_a_heartbeat_cable_is_moved_and_then_stays_out(pool):
     """Rows 2 and 14."""
     # An empty host would withdraw in the end.
@@ -101,7 +103,7 @@ def test_the_storage_switch_reboots_and_one_port_comes_late(pool):
 @WITHOUT_GATE
 def test_a_session_is_opened_over_a_busy_link(new_pool, statefile):
     """Row 20. One missed deadline ends the session, and a new one needs a dozen round trips."""
-    pool = new_pool(kind=TwoNetworks, hosts=2, statefile=statefile, why="each transport has its own sessions")
+    pool = new_pool(kind=TwoNetworks, hosts=2, vms=2, statefile=statefile, why="each transport has its own sessions")
     with pool.queueing("stor2", 120):
         time.sleep(5)
         with pool.dropping("oifname near meta l4proto tcp"):
@@ -111,6 +113,7 @@ def test_a_session_is_opened_over_a_busy_link(new_pool, statefile):
 
 
 @pytest.mark.pool(kind=TwoNetworks)
+@pytest.mark.soak("test_a_full_root_disk_keeps_no_host_out, test_an_outage_of_the_server_stops_no_host")
 def test_a_full_root_disk_and_a_reboot_of_the_nas(pool):
     """Rows 25 and 15. The outage outlasts the majority lease, so every host has to take part."""
     pool.fill_root_disk("lab2")

@@ -13,6 +13,7 @@ WITHOUT_GATE = pytest.mark.pool(set=["fencing.gate=off"], why="after the loss of
 
 
 @pytest.mark.needs("fence_redfish", "sushy-emulator")
+@pytest.mark.soak("test_second_agent, with another agent")
 def test_redfish(pool):
     """`fence verify` switches the host off and on. Benchmarks/failover.py has the times."""
     host = pool.other()
@@ -79,6 +80,7 @@ def test_second_agent(pool):
     pool.heal()
 
 
+@pytest.mark.soak("SequenceTests.inTurn and cleanup")
 def test_verify_outlasts_its_terminal(pool):
     """The command is given on the very host that it switches off."""
     pool.set_agents(board.agent() for board in pool.boards(IPMI).values())
@@ -97,6 +99,7 @@ def test_verify_outlasts_its_terminal(pool):
 
 
 @WITHOUT_GATE
+@pytest.mark.soak("ServiceLoopTests.hungLoop")
 def test_hung_hypervisor(pool):
     """A fence agent and the alert about the lost host do not wait for the thread that drives the master's guests."""
     pool.set_agents(board.agent(power_on=True) for board in pool.boards(IPMI).values())
@@ -115,6 +118,7 @@ def test_hung_hypervisor(pool):
 
 
 @WITHOUT_GATE
+@pytest.mark.soak("PowerOffTests.together")
 def test_two_supplies(pool):
     """With two agents on one level, one that confirms is no proof: the host is certified dead by time."""
     first, second = pool.boards(IPMI), pool.boards(IPMI, 6241)
@@ -130,6 +134,7 @@ def test_two_supplies(pool):
     pool.heal()
 
 
+@pytest.mark.soak("PowerOffTests.spared, and the template agents-in-a-hold")
 def test_spared(pool):
     """No agent switches a host that leaves, or any host while the whole network is gone."""
     pool.set_agents(board.agent() for board in pool.boards(IPMI).values())
@@ -151,6 +156,7 @@ def test_spared(pool):
 
 
 @WITHOUT_GATE
+@pytest.mark.soak("PowerOffTests.liar, AgentCheckTests.distrust, and the template lying-agent")
 def test_liar(pool):
     """A board that says off for a running host is alerted, and no host asks it again until the operator trusts it."""
     boards = pool.boards(IPMI)

@@ -188,6 +188,7 @@ def test_second_copies(pool):
     resting.wait_until_running()
 
 
+@pytest.mark.pool(shared=True)
 def test_identity(pool):
     """A VM is its UUID. Its name follows libvirt, and no two VMs share a UUID or a writable disk."""
     guest = FileGuest(pool, "Büro Süd und Co." + " x" * 92).start("lab1")

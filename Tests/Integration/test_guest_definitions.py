@@ -11,6 +11,7 @@ from lab.pool import EmptyPool
 pytestmark = pytest.mark.pool(kind=EmptyPool)
 
 
+@pytest.mark.pool(shared=True)
 def test_a_stopped_vm_is_moved_by_hand(pool):
     """The operator defines it on the new host, and later undefines it on the old one."""
     guest = FileGuest(pool, "db").at_work("lab3")
@@ -42,6 +43,7 @@ def test_changes_before_a_recovery_count(pool):
     guest.keeps_off(stale, 25)
 
 
+@pytest.mark.pool(shared=True)
 def test_protect_does_not_take_an_old_copy(pool):
     """An old copy lies on lab1. The real VM is on lab3, which has not listed its VMs, because its libvirtd hangs."""
     guest = FileGuest(pool, "db").define("lab1").define("lab3")
@@ -74,6 +76,7 @@ def test_an_edit_during_a_migration_stays(pool):
     assert "edited" in guest.virsh("dumpxml", "--inactive")
 
 
+@pytest.mark.pool(shared=True)
 def test_an_old_text_does_not_start(pool):
     guest = FileGuest(pool, "db").at_work("lab3")
     guest.copy_disk()
@@ -135,6 +138,7 @@ def test_an_added_disk_does_not_end_the_wait_for_the_operator(pool):
     assert not happens(30, guest.emulators), "nobody has said which copy of vdb is the right one"
 
 
+@pytest.mark.pool(shared=True)
 def test_an_allowed_migration_does_not_take_an_old_copy(pool):
     guest = FileGuest(pool, "db").at_work("lab2").define("lab3")
     pool.virsh("lab3", "desc", "db", "--config", "--title", "old")
@@ -151,6 +155,7 @@ def test_an_allowed_migration_does_not_take_an_old_copy(pool):
     assert "newest" in guest.virsh("dumpxml", "--inactive") and guest.is_recorded("newest")
 
 
+@pytest.mark.pool(shared=True)
 def test_a_storage_migration_by_hand_leaves_the_old_disk(pool):
     guest = FileGuest(pool, "db").without_locks().at_work("lab2")
     stale, new, text = guest.disk, guest.new_disk(), pool.work / "new.xml"
@@ -164,6 +169,7 @@ def test_a_storage_migration_by_hand_leaves_the_old_disk(pool):
     guest.keeps_off(stale, 25)
 
 
+@pytest.mark.pool(shared=True)
 def test_a_migration_with_an_old_text_is_refused(pool):
     guest, old = FileGuest(pool, "db").at_work("lab3"), pool.work / "old.xml"
     old.write_text(guest.virsh("dumpxml", "--migratable"))

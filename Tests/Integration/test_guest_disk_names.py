@@ -27,6 +27,7 @@ def on_device(guest, path):
     return guest
 
 
+@pytest.mark.pool(shared=True)
 def test_an_old_definition_boots_only_if_the_operator_names_its_disk(pool):
     guest = FileGuest(pool, "db").protect("lab3")
     guest.wait_until_running()
@@ -74,6 +75,7 @@ def release_and_protect(guest, stale):
 
 
 @pytest.mark.parametrize("meanwhile", [plug_in_for_a_look, boot_without_the_new_disk, name_it_as_a_volume, release_and_protect])
+@pytest.mark.pool(shared=True)
 def test_an_old_disk_is_not_forgotten(pool, meanwhile):
     # The lab's guest does not confirm an unplugging, and SCSI needs no confirmation.
     guest = FileGuest(pool, "db", "<controller type='scsi' model='virtio-scsi'/>").at_work("lab3")
@@ -86,6 +88,7 @@ def test_an_old_disk_is_not_forgotten(pool, meanwhile):
     guest.says("--accept-old-disk")
 
 
+@pytest.mark.pool(shared=True)
 def test_an_edited_target_and_a_move_are_seen_together(pool):
     """The stored definition has the old disk under a new target, so libvirt does not update it."""
     guest = FileGuest(pool, "db").at_work("lab3")

@@ -54,6 +54,7 @@ def test_unwatched_moves(pool):
         name_disk(guest, stale[guest], kind)
 
 
+@pytest.mark.pool(shared=True)
 def test_unwatched_end(pool):
     """A disk moves and its guest crashes while no manager can watch. The host lives on, and libvirt knows the disk."""
     guest = FileGuest(pool, "db").start("lab3")
@@ -93,6 +94,7 @@ def test_stand_in(pool):
     copy.counts_on()
 
 
+@pytest.mark.pool(shared=True)
 def test_late_manager(pool):
     """Another host records a snapshot and a copy behind a hung manager. That one goes on, and undoes neither."""
     crashed, running = FileGuest(pool, "crashed").start("lab3"), FileGuest(pool, "running").start("lab3")
@@ -136,6 +138,7 @@ def test_backups(pool):
         guest.counts_on()
 
 
+@pytest.mark.pool(shared=True)
 def test_second_writers(pool):
     """No disk gets a second writer: not through a link or a backing image, and not beside an unmanaged guest."""
     guest = FileGuest(pool, "db").start("lab1")
@@ -180,6 +183,7 @@ def test_local_disks(pool):
     guest.counts_on()
 
 
+@pytest.mark.pool(shared=True)
 def test_managed_save(pool):
     """The pool does not boot a VM whose memory libvirt has saved: a later `virsh start` would damage its disk."""
     guest = FileGuest(pool, "saved")

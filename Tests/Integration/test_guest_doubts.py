@@ -20,7 +20,7 @@ def with_a_new_image(pool, guest, home, host):
     return stale
 
 
-@pytest.mark.pool(hosts=2)
+@pytest.mark.pool(hosts=2, shared=True)
 def test_a_definition_with_another_disk_on_another_host_holds_the_vm(pool):
     guest = FileGuest(pool, "db").define("lab1")
     pool.protect(guest)
@@ -36,7 +36,7 @@ def test_a_definition_with_another_disk_on_another_host_holds_the_vm(pool):
     guest.counts_on()
 
 
-@pytest.mark.pool(hosts=2)
+@pytest.mark.pool(hosts=2, shared=True)
 def test_an_old_report_of_the_guest_does_not_end_the_doubt(pool):
     guest = FileGuest(pool, "db").at_work("lab2")
     pool.stop_manager("lab2")
@@ -51,6 +51,7 @@ def test_an_old_report_of_the_guest_does_not_end_the_doubt(pool):
 
 
 @pytest.mark.parametrize("trouble", ["statefile", "manager", "withdrawal"])
+@pytest.mark.pool(shared=True)
 def test_an_edit_on_a_silent_home_is_not_passed_over(pool, trouble):
     """A host without VMs that loses the network too leaves the liveset. When its network is back, it is known to live."""
     guest = FileGuest(pool, "db").at_work("lab2")

@@ -24,6 +24,7 @@ def has_no_domain(pool, host):
     return within(60, f"{host} has no domain", lambda: not pool.virsh(host, "list", "--name").strip())
 
 
+@pytest.mark.pool(shared=True)
 def test_a_former_host_that_wakes_late_leaves_the_files_alone(pool):
     """The emulators crash while their libvirtd hangs. It wakes up after the restarts elsewhere."""
     db, kiosk = FileGuest(pool, "db").at_work("lab2"), FileGuest(pool, "kiosk")

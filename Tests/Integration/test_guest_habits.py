@@ -19,16 +19,6 @@ from lab.site import Site
 pytestmark = pytest.mark.pool(kind=Site, hosts=2, shared=True)
 
 
-@pytest.fixture(autouse=True)
-def removes_guests(pool):
-    yield
-    pool.show("vm", "list")
-    pool.holdfast("vm", "release", "--all", check=False)
-    for host in pool.hosts:
-        for uuid in pool.virsh(host, "list", "--all", "--uuid").split():
-            pool.virsh(host, f"destroy {uuid}; undefine {uuid}", check=False)
-
-
 def protect(guest, host="lab1"):
     guest.pool.virsh(host, "start", guest.define(host).name)
     guest.pool.show("vm", "protect", guest.name)

@@ -133,6 +133,7 @@ def test_a_returning_host(pool):
         raise Broken("the base image was written")
 
 
+@pytest.mark.pool(shared=True)
 def test_an_old_definition_is_put_back(pool):
     """A tool defines the XML from before a snapshot again. A restart by the pool still uses the overlay."""
     guest = FileGuest(pool, "db").protect("lab2")
@@ -206,6 +207,7 @@ def test_a_release_that_a_host_has_missed(pool):
     within(90, "it is defined once", lambda: guest.defined_on() == [home])
 
 
+@pytest.mark.pool(shared=True)
 def test_a_new_record_keeps_the_definitions(pool):
     """An import from an old backup must not put an old definition over a newer one."""
     guest = FileGuest(pool, "db").protect("lab2")

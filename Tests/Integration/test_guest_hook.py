@@ -21,6 +21,7 @@ def on_a_local_disk(pool, host, name, file="own.img"):
     return guest
 
 
+@pytest.mark.pool(shared=True)
 def test_no_clone_starts_while_the_manager_is_late_or_away(pool):
     guest = FileGuest(pool, "db").without_locks().at_work("lab1")
     as_volume = guest.clone(guest.as_volume(guest.disk, "lab1"))
@@ -42,6 +43,7 @@ def test_no_clone_starts_while_the_manager_is_late_or_away(pool):
     guest.counts_on()
 
 
+@pytest.mark.pool(shared=True)
 def test_an_unrelated_domain_starts_while_manager_and_storage_hang(pool):
     FileGuest(pool, "db").at_work("lab1")
     own = on_a_local_disk(pool, "lab2", "own")
@@ -78,6 +80,7 @@ def test_local_files_with_one_path_are_two_disks(pool):
 
 
 @pytest.mark.parametrize("how", ["libvirt", "monitor"])
+@pytest.mark.pool(shared=True)
 def test_a_disk_that_is_plugged_into_a_rescue_domain_holds_the_start(pool, how):
     guest = FileGuest(pool, "db").without_locks().at_work("lab1")
     guest.stop()

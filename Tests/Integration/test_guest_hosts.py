@@ -36,6 +36,7 @@ def test_hung_creation(pool):
     other.counts_on()
 
 
+@pytest.mark.pool(shared=True)
 def test_crash_behind_silence(pool):
     """A guest crashes while its libvirtd hangs. It is restarted elsewhere."""
     guest = FileGuest(pool, "db").without_locks().start("lab3")
@@ -51,6 +52,7 @@ def test_crash_behind_silence(pool):
     expect(not pool.alerted("machine-twice", "db") and len(guest.emulators()) == 1, "it runs once")
 
 
+@pytest.mark.pool(shared=True)
 def test_host_needs(pool):
     """`vm protect` finds what a start would fail on, besides disks and memory."""
     def refused(phrase, devices="", before_vcpu="", **options):
@@ -138,6 +140,7 @@ def test_dead_media(pool):
             server.kill()
 
 
+@pytest.mark.pool(shared=True)
 def test_watchdog_pause(pool):
     """A guest that its watchdog device has paused is alerted."""
     guest = Guest(pool, "hung", "<watchdog model='ib700' action='pause'/>").start("lab2")

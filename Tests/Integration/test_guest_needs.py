@@ -101,6 +101,7 @@ def test_transient_disks(pool):
     within(90, "only the promised VM runs", lambda: runs_on(pool, "lab2") == {"image-yes"})
 
 
+@pytest.mark.pool(shared=True)
 def test_protect_says_what_it_costs(pool):
     """Each host has room for one of these guests only."""
     memory = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") * 6 // 10 >> 20
@@ -200,6 +201,7 @@ def test_backup_job(pool):
     assert maintenance.wait(60) == 0
 
 
+@pytest.mark.pool(shared=True)
 def test_emulators_user(pool):
     """The emulator does not run as root. libvirt gives it a disk, but not the folder above it."""
     folder, _ = resources.new_folder(pool, pool.work)

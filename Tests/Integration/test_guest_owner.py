@@ -118,6 +118,7 @@ def test_a_migration_that_loses_its_client_holds_the_vm(pool, is_enabled):
     guest.counts_on()
 
 
+@pytest.mark.pool(shared=True)
 def test_a_migration_of_the_pool_ends_although_it_is_disabled_meanwhile(pool):
     """The guest must not stay paused, and its new host must report what becomes of its disks."""
     guest = FileGuest(pool, "db").without_locks().at_work("lab2")
@@ -143,6 +144,7 @@ def test_a_migration_of_the_pool_ends_although_it_is_disabled_meanwhile(pool):
     assert stale.read_bytes() == content
 
 
+@pytest.mark.pool(shared=True)
 def test_a_vm_that_ends_unseen_after_its_migration_is_restarted(pool):
     """The destination's new manager expects a domain that has come and gone."""
     guest = FileGuest(pool, "db").without_locks().at_work("lab2")
@@ -159,6 +161,7 @@ def test_a_vm_that_ends_unseen_after_its_migration_is_restarted(pool):
 
 
 @pytest.mark.parametrize("home, answer", [("answers", "lab2"), ("is hidden", "admitted as a migration")], ids=["asked", "hidden"])
+@pytest.mark.pool(shared=True)
 def test_a_start_after_a_failed_migration_does_not_pass_as_one(pool, home, answer):
     guest = Guest(pool, "db").at_work("lab2")
     if home == "is hidden":
@@ -171,6 +174,7 @@ def test_a_start_after_a_failed_migration_does_not_pass_as_one(pool, home, answe
     assert guest.host == "lab2"
 
 
+@pytest.mark.pool(shared=True)
 def test_an_emulator_that_fails_before_the_transfer_is_no_arrival(pool):
     """libvirt lists the destination's domain from the start of its emulator, and says only later that it migrates."""
     emulator = pool.work / "emulator"
@@ -206,6 +210,7 @@ def test_a_twin_from_outside_is_not_received(pool):
     guest.counts_on()
 
 
+@pytest.mark.pool(shared=True)
 def test_an_offline_copy_of_a_running_vm_does_not_start(pool):
     guest = Guest(pool, "db").at_work("lab2")
     pool.virsh("lab2", "migrate", "db", "--offline", "--persistent", "--p2p", pool.migration_uri("lab3"))
@@ -223,6 +228,7 @@ def test_a_migration_to_a_host_without_the_statefile_is_refused(pool):
     guest.counts_on()
 
 
+@pytest.mark.pool(shared=True)
 def test_a_migration_to_a_host_with_a_hung_manager_is_refused(pool):
     """A tool that keeps VMs running then starts it on its home."""
     guest = Guest(pool, "db").at_work("lab2")
@@ -244,6 +250,7 @@ def test_no_copy_starts_while_the_pool_is_off_and_has_no_statefile(pool):
     guest.stays_single(5)
 
 
+@pytest.mark.pool(shared=True)
 def test_a_clone_on_the_disk_of_a_vm_never_runs_beside_it(pool):
     guest = Guest(pool, "db").at_work("lab2")
     clone = guest.clone()
@@ -256,6 +263,7 @@ def test_a_clone_on_the_disk_of_a_vm_never_runs_beside_it(pool):
     assert not pool.try_virsh("lab2", "start", "db")
 
 
+@pytest.mark.pool(shared=True)
 def test_a_clone_that_names_the_disk_as_a_volume_does_not_start(pool):
     guest = FileGuest(pool, "db").without_locks().at_work("lab2")
     time.sleep(5)
@@ -263,6 +271,7 @@ def test_a_clone_that_names_the_disk_as_a_volume_does_not_start(pool):
     guest.counts_on()
 
 
+@pytest.mark.pool(shared=True)
 def test_the_hook_alone_knows_odd_names(pool):
     """One name needs escaping in XML, and one NBD export has no name."""
     odd = FileGuest(pool, "odd", disk=FileGuest(pool, "x").new_disk().rename(pool.shared / "R&D.img")).without_locks()
@@ -317,6 +326,7 @@ def test_a_host_is_not_removed_with_a_vm_that_came_while_the_pool_was_off(pool):
     guest.stays_single(10)
 
 
+@pytest.mark.pool(shared=True)
 def test_a_vm_starts_once_a_rescue_domain_has_let_go_of_its_disk(pool):
     guest = FileGuest(pool, "db").without_locks().at_work("lab2")
     guest.stop()

@@ -208,17 +208,7 @@ class Round:
             self.tally["snapshots kept"] += len(guest.snapshots)
         pool.forbid_resets()
         print(pool.holdfast("vm", "list", check=False).stdout)
-        within(90, "the VMs are gone", self.remove_guests)
-
-    def remove_guests(self):
-        pool = self.pool
-        pool.try_holdfast("vm", "release", "--all")
-        for host in pool.machines:
-            for uuid in pool.virsh(host, "list", "--all", "--uuid").split():
-                pool.virsh(host, f"destroy {uuid}; undefine {uuid} --managed-save --snapshots-metadata", check=False)
-        for vm in pool.vms():
-            pool.try_holdfast("vm", "remove", vm["name"], "--yes")
-        return not pool.vms()
+        within(90, "the VMs are gone", pool.remove_guests)
 
 
 class Over(BaseException):

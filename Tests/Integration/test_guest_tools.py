@@ -169,6 +169,7 @@ def test_virt_install_xml_and_clone(pool):
 
 
 @pytest.mark.needs("ansible")
+@pytest.mark.soak("test_virsh")
 def test_ansible(pool):
     guest = FileGuest(pool, "db").protect("lab2")
 

@@ -32,6 +32,7 @@ def test_hung_manager(pool):
     expect("EROFS" in text and "another" not in text, f"a read-only directory is named: {text}")
 
 
+@pytest.mark.pool(shared=True)
 def test_failed_starts(pool):
     """A start that fails waits before the next, and an order leaves a host whose libvirtd hangs."""
     bad = Guest(pool, "bad", machine="pc-q35-99.0")
@@ -97,6 +98,7 @@ def test_paused_guests(pool):
 
 
 @pytest.mark.parametrize("state", ["armed", "ha-off", "no-statefile"])
+@pytest.mark.pool(shared=True)
 def test_paused_emulator_of_a_stopped_vm(pool, state):
     """Nobody is told that it has ended while it is there, and no second emulator starts beside it."""
     guest = FileGuest(pool, "db").without_locks().at_work("lab3")
@@ -136,6 +138,7 @@ def test_a_host_dies_while_a_start_waits(pool):
     bad.counts_on()
 
 
+@pytest.mark.soak("test_volume_disk, test_all_four_cables")
 def test_lost_disks(pool):
     """A host that alone has lost a guest's disk gives the guest up. Without the statefile it fences itself."""
     pool.set("on-guest-storage-loss=5s")
@@ -297,6 +300,7 @@ def test_slow_migration(pool):
     expect(guest.emulators() == emulator, "it runs on where it was")
 
 
+@pytest.mark.pool(shared=True)
 def test_readiness(pool):
     """Later restart groups wait until a port accepts, and a program agrees."""
     port, program, web = [Guest(pool, name) for name in ("port", "program", "web")]

@@ -12,7 +12,6 @@ import pytest
 from lab import run, wait_for, within
 from lab.cables import cables, is_isolated
 from lab.guest import ARRAY
-from lab.selection import repeats
 
 
 def outages(pool):
@@ -68,8 +67,9 @@ def strike(pool, chance, kind):
         guest.counts_on()
 
 
-@pytest.mark.parametrize("faults, migrations", [(3, 6), repeats(40, 1000)])
+@pytest.mark.parametrize("faults, migrations", [(3, 6), (40, 1000)])
 @pytest.mark.pool(readmits=True)
+@pytest.mark.soak("test_all_four_cables, and the oracle HISTORY")
 def test_history_agrees_with_the_writes(pool, pytestconfig, faults, migrations):
     """Every restart is there with its length, and stays after routine work and a power cut of all hosts."""
     chance = random.Random(pytestconfig.getoption("seed"))

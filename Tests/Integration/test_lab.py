@@ -114,8 +114,8 @@ class ChangingPool(Pool):
 
 
 @pytest.mark.pool(kind=ChangingPool, readmits=True)
-@pytest.mark.parametrize("count", [2, repeats(24)])
-def test_faults_in_changes_of_the_pool(pool, pytestconfig, count):
+@pytest.mark.soak("the swarm's changes, and test_a_running_pool_changes")
+def test_faults_in_changes_of_the_pool(pool, pytestconfig):
     def during(change, host, chance):
         before, subject = pool.guests(), chance.choice([other for other in pool.hosts if other != host])
         fault = chance.choice(["power-off", "reset", "cut-storage", "cut-network", "kill-daemon", "kill-manager", "stop-manager"]) + " HOST"
@@ -130,4 +130,4 @@ def test_faults_in_changes_of_the_pool(pool, pytestconfig, count):
         return []
 
     changes = pool.rotate, pool.readdress, pool.retime, pool.renew
-    storm(pool, pytestconfig, count, {change.__name__: partial(during, change) for change in changes}, partial(recovers, pool))
+    storm(pool, pytestconfig, 24, {change.__name__: partial(during, change) for change in changes}, partial(recovers, pool))

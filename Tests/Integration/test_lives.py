@@ -36,6 +36,7 @@ def test_a_host_that_loses_its_state_is_reset_before_its_vms_move(pool, boot):
     pool.wait_until_whole(120)
 
 
+@pytest.mark.soak("the scenario own-file-lost-at-a-reboot")
 def test_a_host_that_boots_without_its_state_comes_back(pool, boot):
     pool.fault("lose-state", "lab1", "--reset")
     within(40, "lab1 is reset", lambda: pool.boot_id("lab1") != boot)

@@ -116,6 +116,7 @@ def test_the_death_of_the_master_is_one_incident(pool, world):
     check_one_incident(world)
 
 
+@pytest.mark.soak("IncidentTests.takeover")
 def test_the_next_manager_and_the_next_master_continue_the_incident(pool, world):
     master = pool.master()
     victim, heir = (host for host in pool.hosts if host != master)
@@ -129,6 +130,7 @@ def test_the_next_manager_and_the_next_master_continue_the_incident(pool, world)
     check_one_incident(world)
 
 
+@pytest.mark.soak("PoolAlertsTests.storage, test_a_new_mail_address_restarts_nothing_and_outlasts_the_statefile")
 def test_alerts_need_no_statefile(pool, world):
     pool.fault("cut-storage", "all")
     wait("a critical mail without the statefile", lambda: any(mail["X-Holdfast-Level"] == "critical" for mail in world.mails))

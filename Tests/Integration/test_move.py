@@ -9,6 +9,7 @@ import pytest
 
 from lab import Pool, expect, run, within
 from lab.crowd import add_crowd
+from lab.selection import repeats
 
 
 class MovingPool(Pool):
@@ -51,7 +52,7 @@ class MovingPool(Pool):
 pytestmark = pytest.mark.pool(kind=MovingPool, vms=1)
 
 
-@pytest.mark.parametrize("statefile", ["iscsi", "nfs"])
+@pytest.mark.parametrize("statefile", ["iscsi", repeats("nfs")])
 def test_there_and_back(new_pool, statefile):
     pool = new_pool(statefile=statefile, why="each transport formats in its own way")
     add_crowd(pool, [f"off{number}" for number in range(120)])
@@ -100,6 +101,7 @@ def test_a_host_loses_power_while_the_hosts_abandon_the_statefile(pool):
     pool.wait_for_vms()
 
 
+@pytest.mark.soak("the template recovery-interrupted, and test_the_plug_is_pulled")
 def test_a_host_loses_power_once_the_new_statefile_is_declared(pool):
     target = pool.other()
     command = pool.move_until(target, "the hosts follow")
@@ -137,6 +139,7 @@ def test_a_member_does_not_resume_on_the_former_statefile(pool):
     pool.wait_until_together(new, 60)
 
 
+@pytest.mark.pool(shared=True)
 def test_the_record_on_the_new_statefile_restarts_vms(pool):
     pool.move_to(pool.other())
     master = pool.master()

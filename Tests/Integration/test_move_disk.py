@@ -120,6 +120,7 @@ def test_a_power_loss_right_after_the_switch(pool, manager):
     guest.counts_on(seconds=150)
 
 
+@pytest.mark.pool(shared=True)
 def test_services_restart_during_the_copy(pool):
     (first, one), (second, two) = large_disk(pool, 24), large_disk(pool, 16)
     live, off = FileGuest(pool, "live", one).at_work("lab3"), FileGuest(pool, "off", two)
@@ -137,6 +138,7 @@ def test_services_restart_during_the_copy(pool):
     live.counts_on()
 
 
+@pytest.mark.pool(shared=True)
 def test_a_move_that_cannot_end(pool):
     huge = large_disk(pool, 0)[0]
     os.truncate(huge, 8 << 40)
@@ -154,6 +156,7 @@ def test_a_move_that_cannot_end(pool):
         assert "<mirror" not in guest.virsh("dumpxml") and "doubt" not in guest.entry
 
 
+@pytest.mark.pool(shared=True)
 def test_a_copy_that_was_reported_complete_stays_complete(pool):
     """A master may act on the old manager's report at any time."""
     master = pool.master()
@@ -176,6 +179,7 @@ def test_a_copy_that_was_reported_complete_stays_complete(pool):
         run("kill", "-CONT", manager)
 
 
+@pytest.mark.pool(shared=True)
 def test_a_namesake_of_the_disk_is_not_moved(pool):
     """As after a lost mount, the path leads to an old local file."""
     guest = FileGuest(pool, "db", disk="/var/lib/libvirt/own.img")
@@ -201,6 +205,7 @@ def test_a_stopped_vm_starts_once_ha_off_has_ended_its_move(pool):
     pool.virsh("lab3", "start", "off")
 
 
+@pytest.mark.pool(shared=True)
 def test_libvirtd_dies_while_it_pauses_the_guest(pool):
     """A race: libvirtd must die after QMP's stop, and before it saves the reason."""
     guest = FileGuest(pool, "db", large_disk(pool, 8)[1]).at_work("lab3")
@@ -217,6 +222,7 @@ def test_libvirtd_dies_while_it_pauses_the_guest(pool):
     guest.counts_on(seconds=30)
 
 
+@pytest.mark.pool(shared=True)
 def test_a_disk_with_a_pending_edit(pool):
     """libvirt does not store the pivot of a disk whose target was edited."""
     guest = LocalGuest(pool, "db", "lab3")

@@ -130,6 +130,7 @@ def test_a_pool_is_never_half_armed(pool):
     within(30, "all VMs run", pool.all_vms_run)
 
 
+@pytest.mark.soak("AdmissionTests.secondMaintenance, PoolAlertsTests.lostHost and planned")
 @pytest.mark.pool(shared=False, vms=2)
 def test_a_host_in_maintenance_counts_as_the_failure_and_may_reboot(pool):
     def history():
@@ -159,7 +160,6 @@ def test_a_host_in_maintenance_counts_as_the_failure_and_may_reboot(pool):
     pool.wait_until_whole(150)
 
 
-@pytest.mark.pool(shared=False, vms=2)
 def test_enabling_does_not_fail_on_a_report_that_is_out_of_date(pool):
     pool.wait_until_whole()
     pool.holdfast("pool", "ha-disable", "--yes")

@@ -96,7 +96,7 @@ def test_access(visitor):
     visitor.sees("dialog", "would stay down")
 
 
-def test_looks(page):
+def looks(page):
     """Both styles and a narrow window are legible."""
     for style in ["Dark", "Light"]:
         page.choose_style(style)
@@ -114,7 +114,7 @@ def test_looks(page):
         page.driver.set_window_size(1500, 1300)
 
 
-def test_keyboard(page):
+def keyboard(page):
     """The keyboard alone opens and closes a dialog, and the focus survives the redraws."""
     def focus():
         return page.driver.switch_to.active_element.get_attribute("aria-label")
@@ -132,7 +132,12 @@ def test_keyboard(page):
     expect(focus() == "Why: lab2", f"after the dialog, the focus is on {focus()}")
 
 
-def test_priority(page, pool):
+def test_looks_and_the_keyboard(page):
+    keyboard(page)
+    looks(page)
+
+
+def priority(page, pool):
     """A changed priority reaches the pool record, under the user's name."""
     page.click("VMs")
     page.find("#vms")
@@ -155,7 +160,7 @@ def test_priority(page, pool):
     page.find("#vm-search").send_keys(Keys.BACKSPACE * 2)
 
 
-def test_vm_actions(page):
+def vm_actions(page):
     """A VM is stopped, started and migrated."""
     row = "#vms tr[data-name='vm-batch']"
     page.click("VMs")
@@ -170,7 +175,7 @@ def test_vm_actions(page):
         page.click("Dismiss")
 
 
-def test_off_and_on_by_the_advice(page):
+def off_and_on_by_the_advice(page):
     page.click("Turn off: high availability")
     page.click("Turn off")
     page.sees("#verdict", "High availability is off")
@@ -183,7 +188,7 @@ def test_off_and_on_by_the_advice(page):
     page.sees("#verdict h2", "Protected", 120)
 
 
-def test_maintenance(page):
+def maintenance(page):
     """The dry run names the VMs and moves none. Then the host is emptied, leaves, and gets its VMs back."""
     host, names = page.busy_peer()
     page.click(f"Maintenance: {host}")
@@ -207,7 +212,15 @@ def test_maintenance(page):
     page.click("Dismiss")
 
 
-def test_cables(page, pool):
+def test_the_buttons(page, pool):
+    priority(page, pool)
+    vm_actions(page)
+    page.click("Overview")
+    off_and_on_by_the_advice(page)
+    maintenance(page)
+
+
+def cables(page, pool):
     """A lost path to the storage and a link that fails in one direction are told apart."""
     pool.fault("cut-storage", "lab3")
     page.sees(host_row("lab3"), "Without storage")
@@ -224,7 +237,7 @@ def test_cables(page, pool):
     page.sees("#verdict h2", "Protected", 120)
 
 
-def test_hung_manager(page, pool):
+def hung_manager(page, pool):
     """A manager that hangs is reported, and does not stop the picture."""
     page.click("Details")
     pool.fault("stop-manager", "lab1", "--seconds", 10)
@@ -233,7 +246,7 @@ def test_hung_manager(page, pool):
     wait(3, "the lease is still updated", lambda: page.text("#own dd") != before)
 
 
-def test_a_disabled_pool(page, pool):
+def a_disabled_pool(page, pool):
     """A disabled pool says that nothing is protected."""
     # In a disabled pool, a host without VMs has the phase "left" [LEAVE-2]. The page must show it like the others.
     for name in page.vms():
@@ -251,7 +264,7 @@ def test_a_disabled_pool(page, pool):
     page.sees("#verdict h2", "Protected", 120)
 
 
-def test_dead_daemon(page, pool):
+def dead_daemon(page, pool):
     """Without an answer from the daemon, the page shows no picture as if it were current."""
     pool.fault("power-off", "lab1")
     page.sees("#verdict", "Holdfast does not answer on this host")
@@ -259,6 +272,15 @@ def test_dead_daemon(page, pool):
     page.look("no-daemon")
     pool.fault("power-on", "lab1")
     page.sees(host_row("lab1"), "OK", 120)
+
+
+def test_faults_are_shown(page, pool):
+    cables(page, pool)
+    hung_manager(page, pool)
+    for step in a_disabled_pool, dead_daemon:
+        pool.heal()
+        page.click("Overview")
+        step(page, pool)
 
 
 @pytest.mark.pool(kind=EmptyPool, shared=False)
@@ -362,8 +384,7 @@ def test_a_hundred_vms(page, pool):
                 page.look(f"hundred-{tab}-{style}-{width}".lower())
 
 
-@pytest.mark.pool(shared=False)
-def test_rules_and_more_settings(page, pool):
+def rules_and_more_settings(page, pool):
     page.click("Rules")
     page.click("Add a rule")
     page.find("#rule-name").send_keys("split")
@@ -386,8 +407,7 @@ def test_rules_and_more_settings(page, pool):
     assert page.vms()["vm-web"]["settings"]["on-host-shutdown"] == "wait"
 
 
-@pytest.mark.pool(shared=False)
-def test_reboots(page):
+def reboots(page):
     """A lab host cannot reboot, so the first one waits for that, and says why."""
     page.click("Reboot all hosts")
     page.sees("dialog table", "lab3")
@@ -399,8 +419,7 @@ def test_reboots(page):
     page.sees("main > header", "Reboot all hosts")
 
 
-@pytest.mark.pool(shared=False)
-def test_refusal(page):
+def refusal(page):
     """A refused request shows the master's reason, and the dialog stays open for a better one."""
     page.click("Change: failures to tolerate")
     page.find("#failures").send_keys(Keys.BACKSPACE, "3", Keys.ENTER)
@@ -410,6 +429,15 @@ def test_refusal(page):
     page.closes()
     page.sees("#promise", "1 failure configured")
     page.click("Dismiss")
+
+
+@pytest.mark.pool(shared=False)
+def test_changes_of_the_pool(page, pool):
+    rules_and_more_settings(page, pool)
+    page.click("Dismiss")
+    page.click("Overview")
+    refusal(page)
+    reboots(page)
 
 
 @pytest.mark.pool(shared=False)

@@ -9,6 +9,7 @@ import pytest
 from lab import TREE, expect, run, within
 from lab.guest import Guest
 from lab.pool import EmptyPool
+from lab.selection import repeats
 
 pytestmark = pytest.mark.pool(kind=EmptyPool)
 CARD = "<interface type='bridge'><source bridge='br-lan'/><model type='virtio'/><rom enabled='no'/></interface>"
@@ -82,7 +83,7 @@ def test_maintenance_restarts_what_cannot_migrate(pool):
     guest.counts_on()
 
 
-@pytest.mark.parametrize("by", ["each host", "one command"])
+@pytest.mark.parametrize("by", ["each host", repeats("one command")])
 def test_a_ups_stops_the_vms_in_reverse_order(pool, by):
     def shut_down(host):
         units = [(TREE / f"systemd/holdfast-{unit}.service").read_text() for unit in ("evacuate", "leave")]

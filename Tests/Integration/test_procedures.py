@@ -50,17 +50,13 @@ def run_web(pool):
     pool.virsh("lab1", "start", Guest(pool, "web").define("lab1").uuid)
 
 
-def protect_web(pool):
-    Guest(pool, "web").at_work("lab1")
-    return {"/srv/vms": str(pool.shared)}
-
-
 def keep_web(pool):
     """The lab's guests ignore the power button, so they get little time to shut down."""
     if "web" not in pool.known():
-        protect_web(pool)
+        Guest(pool, "web").at_work("lab1")
         pool.set("stop-grace=2s")
     within(60, "its host has defined it", lambda: not pool.vm("web").get("awaitsHome"))
+    return {"/srv/vms": str(pool.shared)}
 
 
 def name_receiver(pool):
@@ -128,7 +124,7 @@ def wire_board(pool):
 # with the words that replace them, and the host on which the operator types.
 PLAYED = {
     "protect-vms: Reserve room for failures": (None, {}),
-    "move-disks: Move the disks": (protect_web, {}),
+    "move-disks: Move the disks": (keep_web, {}),
     "manage-vms: Look at a VM": (keep_web, {}),
     "manage-vms: Start, stop, restart and migrate": (keep_web, {}),
     "manage-vms: Set a VM aside": (keep_web, {}),
@@ -231,9 +227,11 @@ WALKS = {"reading": ["protect-vms: Prove a failover", "networks: The gate", "upg
          "changing": ["pool: rotate the key", "pool: change alerts.*, or a key without a section", "maintenance: The whole pool",
                       "pool: change heartbeat.*, policy.* or fencing.*", "configure: Change a host's configuration",
                       "pool: change an address", "pool: add a network", "move-statefile: Move the statefile", "pool: change the times"],
-         "managing": ["manage-vms: Look at a VM", "test-failures: Ask first", "manage-vms: Start, stop, restart and migrate",
+         "managing": ["move-disks: Move the disks", "manage-vms: Look at a VM", "test-failures: Ask first", "manage-vms: Start, stop, restart and migrate",
                       "manage-vms: Set a VM aside", "placement: Rebalance", "test-failures: Afterwards", "manage-vms: Delete a VM"],
-         "placing": ["placement: Rules", "placement: Racks", "placement: Bound VMs"]}
+         "placing": ["placement: Rules", "placement: Racks", "placement: Bound VMs"],
+         "repairing": ["lost-statefile: Replace a lost statefile", "pool: drop a network", "fence-agents: Set them up"],
+         "replacing": ["ups: Shut down on a UPS", "pool: replace a dead host", "pool: remove a host for good"]}
 WALKS |= {name: [name] for name in PLAYED if name not in sum(WALKS.values(), [])}
 
 
@@ -248,7 +246,8 @@ def test_procedures(new_pool, walk):
         play(pool, section, loses_power=False)
 
 
-@pytest.mark.parametrize("section", [name if name == "maintenance: One host" else repeats(name) for name in PLAYED], ids=short)
+@pytest.mark.soak("test_procedures, and the swarm's faults during maintenance and changes")
+@pytest.mark.parametrize("section", PLAYED, ids=short)
 def test_a_power_loss_in_a_procedure(new_pool, section):
     play(new_pool(kind=RecoveringPool, **PLAYED[section][1]), section, loses_power=True)
 

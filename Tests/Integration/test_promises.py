@@ -77,6 +77,7 @@ def test_a_statefile_that_a_host_serves(pool):
     assert "serves the statefile" in stays_down(pool, "lab1")["db"]
 
 
+@pytest.mark.pool(shared=True)
 def test_a_guest_that_never_reaches_its_agent(pool):
     guest = Guest(pool, "shop", "<channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>").protect("lab1")
     guest.ask("set", "guest-heartbeat=10s", "ready-timeout=5s")
@@ -153,6 +154,7 @@ def test_a_host_whose_system_disk_has_died(pool):
     within(90, "wiki runs on lab2", lambda: [pool.vm("wiki", "lab2").get(key) for key in ("host", "state")] == ["lab2", "running"])
 
 
+@pytest.mark.pool(shared=True)
 def test_a_vm_leaves_a_host_that_keeps_killing_it(pool):
     guest = Guest(pool, "ledger").at_work("lab1")
     for host in "lab1", "lab1", "lab2":

@@ -4,6 +4,7 @@ import os
 import signal
 import time
 
+import pytest
 
 from lab import expect, happens, within
 
@@ -59,6 +60,7 @@ def test_all_hosts_reboot(pool):
     assert places(pool) == before and not pool.ask("history")["outages"]
 
 
+@pytest.mark.soak("EmptyingTests.lateFailure, test_a_reboot_is_checked_until_its_host_goes")
 def test_the_reboots_stop_at_a_power_loss(pool):
     spread(pool)
     job = pool.begin(pool.command("lab1", "pool", "reboot", "--yes"))
@@ -86,6 +88,7 @@ def test_a_reboot_is_checked_until_its_host_goes(pool):
     assert not is_told_to_reboot(pool, "lab2")
 
 
+@pytest.mark.soak("EmptyingTests.switchedOff")
 def test_the_reboots_end_when_high_availability_is_switched_off(pool):
     spread(pool)
     pool.holdfast("pool", "reboot", "lab2", "lab3", "--yes", "--no-wait")
@@ -98,6 +101,7 @@ def test_the_reboots_end_when_high_availability_is_switched_off(pool):
     assert not happens(20, lambda: is_told_to_reboot(pool, "lab3"))
 
 
+@pytest.mark.pool(shared=True)
 def test_no_reboots_without_the_statefile_or_high_availability(pool):
     pool.holdfast("pool", "ha-disable", "--yes")
     within(30, "it is off", lambda: not pool.status("lab1")["fencing"]["isArmed"])
@@ -113,13 +117,17 @@ def test_no_reboots_without_the_statefile_or_high_availability(pool):
     pool.heal()
 
 
+@pytest.mark.pool(shared=True)
 def test_remove_says_what_it_breaks(pool):
     spread(pool)
     assert "with this rule" in pool.holdfast("rule", "add", "split", "vm-web", "vm-db", "--apart", "--required").stdout
     pool.set("ha-host-failures-to-tolerate=1")
     pool.refuses("instead of 1, and ha-host-failures-to-tolerate is 1", "pool", "remove", "lab3")
+    pool.holdfast("rule", "remove", "split")
+    pool.set("ha-host-failures-to-tolerate=none")
 
 
+@pytest.mark.pool(shared=True)
 def test_start_says_what_it_costs(pool):
     spread(pool)
     pool.holdfast("vm", "stop", "vm-db", "--force")
@@ -128,3 +136,4 @@ def test_start_says_what_it_costs(pool):
     said = pool.holdfast("vm", "start", "vm-db").stdout
     expect("once it runs, the pool tolerates" in said, said)
     assert "tolerates" not in pool.holdfast("vm", "start", "vm-db").stdout
+    pool.holdfast("vm", "set", "vm-db", "memory=16MiB")

@@ -51,7 +51,7 @@ def test_a_running_pool_is_recovered(pool):
     pool.heal()
 
 
-@pytest.mark.parametrize("kind", ["iscsi", "nfs"])
+@pytest.mark.parametrize("kind", ["iscsi", repeats("nfs")])
 def test_on_a_server(new_pool, kind):
     """The server forgets the statefile; the pool is recovered once it answers again, and then at the same address."""
     pool = new_pool(statefile=kind, why="each transport formats in its own way")
@@ -149,6 +149,7 @@ def test_two_commands_at_once(pool):
 
 
 @pytest.mark.pool(statefile="iscsi", vms=3, why="only iSCSI has portals")
+@pytest.mark.soak("the template change-with-a-dead-portal")
 def test_a_change_waits_for_a_dead_portal(pool):
     """Nothing restarts while a portal is down, so a failover still works. The change goes on once it is back."""
     pool.fault("server", "portal")
@@ -167,6 +168,7 @@ def test_a_change_waits_for_a_dead_portal(pool):
     pool.expect_recovered()
 
 
+@pytest.mark.soak("the template death-in-a-change, and test_a_host_leaves_during_a_start")
 def test_a_death_during_a_change(pool):
     """The master dies as a change begins. Its second restart group is not later than the first one and its delay."""
     master = pool.master()
@@ -190,6 +192,7 @@ def test_a_death_during_a_change(pool):
     pool.heal()
 
 
+@pytest.mark.pool(shared=True)
 def test_unknown_is_not_empty(pool):
     """No answer of a manager that has just started claims that the pool has no VMs, with or without its copy."""
     for loses_copy in (False, True):
@@ -206,6 +209,7 @@ def test_unknown_is_not_empty(pool):
         pool.wait_until_whole()
 
 
+@pytest.mark.pool(shared=True)
 def test_a_pool_that_waits_for_confirm_dead_alerts(pool):
     pool.holdfast("host", "emergency-ha-disable", "--yes", "--by", "me", on="lab3")
     within(30, "lab3 is unguarded", lambda: not pool.status("lab3")["fencing"]["isArmed"])
@@ -233,6 +237,7 @@ def test_a_pool_without_daemons_alerts(pool):
     pool.expect_recovered()
 
 
+@pytest.mark.pool(shared=True)
 def test_an_import_waits_for_the_hosts_of_its_export(pool):
     backup = pool.backup()
     backup["hosts"].append("former")
@@ -247,6 +252,7 @@ def test_an_import_waits_for_the_hosts_of_its_export(pool):
     pool.expect_recovered()
 
 
+@pytest.mark.pool(shared=True)
 def test_host_fence_waits_for_the_certificate(pool):
     pool.may_reset("lab3")
     pool.fault("stop-daemon", "lab3", "--seconds", 60)

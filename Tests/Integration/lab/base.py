@@ -7,6 +7,7 @@ import shutil
 import socket
 import subprocess
 import tempfile
+import time
 import tomllib
 from contextlib import suppress
 from functools import cached_property
@@ -73,6 +74,8 @@ class Lab:
         self.has_failed = False
         # The hosts that may reset themselves at the moment, and how many such resets have been judged.
         self.resettable, self.judged_resets = set(), 0
+        # Where the present case begins in a shared lab: its time, the former length of each log, and the former incidents.
+        self.begun, self.former_lengths, self.former_incidents = 0, {}, 0
 
     # --- The lab's life
 
@@ -121,6 +124,18 @@ class Lab:
                 raise Broken(f"a program has crashed: {crash[0]}")
         if self.has_lab_vms and not report["writeCount"]:
             raise Failed("no VM ever wrote, so the checker has nothing to judge")
+
+    def hand_on(self):
+        """Repairs the lab for the next case, which gets no event, log line or reset of this one."""
+        self.repair()
+        self.check()
+        # `history` counts whole seconds.
+        time.sleep(2)
+        self.begun, self.former_incidents = time.time(), len(self.incidents())
+        self.former_lengths = {log: len(log.read_text()) for log in self.root.glob("lab*/log/holdfast*.log")}
+
+    def repair(self):
+        self.heal()
 
     def may_reset(self, *hosts):
         """Declares that these hosts may reset themselves from now on, until `heal` or `forbid_resets`."""
@@ -292,7 +307,7 @@ class Lab:
         hosts = [on] if on else [host for host in self.hosts if host not in self.away]
         texts = [self.holdfast("events", "--last", "2000", "--json", on=host).stdout for host in hosts]
         events = [json.loads(line) for text in texts for line in text.splitlines() if line.startswith("{")]
-        found = [one for one in events if name in (None, one["name"]) and one["wallMilliseconds"] >= since * 1000]
+        found = [one for one in events if name in (None, one["name"]) and one["wallMilliseconds"] >= max(since, self.begun) * 1000]
         return sorted(found, key=lambda event: event["wallMilliseconds"])
 
     def all_vms_run(self, on=None):
@@ -348,7 +363,8 @@ class Lab:
         return tomllib.loads(self.configuration(host).read_text())
 
     def log(self, host, program="holdfastd"):
-        return (self.root / host / f"log/{program}.log").read_text()
+        log = self.root / host / f"log/{program}.log"
+        return log.read_text()[self.former_lengths.get(log, 0):]
 
     def boot_id(self, host):
         return (self.root / host / "boot_id").read_text()
@@ -362,7 +378,7 @@ class Lab:
 
     def resets(self):
         """The hosts that a watchdog, sysrq or the reset button has reset, in order."""
-        return [incident["host"] for incident in self.incidents() if incident["kind"] == "reset"]
+        return [incident["host"] for incident in self.incidents()[self.former_incidents:] if incident["kind"] == "reset"]
 
     def incidents(self):
         return [json.loads(line) for line in (self.root / "incidents.log").read_text().split("\n")[:-1]]

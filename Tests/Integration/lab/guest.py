@@ -4,6 +4,7 @@ import itertools
 import re
 import subprocess
 import tempfile
+import time
 import uuid
 from pathlib import Path
 
@@ -149,7 +150,8 @@ class Guest:
         return self.pool.holdfast("vm", verb, self.entry["name"], *words, **options).stdout
 
     def history(self):
-        return self.pool.holdfast("history", self.entry["name"], "--steps", check=False).stdout
+        since = ["--since", f"{time.time() - self.pool.begun + 1:.0f}s"] if self.pool.begun else []
+        return self.pool.holdfast("history", self.entry["name"], "--steps", *since, check=False).stdout
 
     def virsh(self, verb, *words, **options):
         return self.pool.virsh(self.entry.get("host") or self.entry["home"], verb, self.uuid, *words, **options)

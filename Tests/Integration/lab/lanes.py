@@ -41,7 +41,7 @@ def pytest_collection_modifyitems(items):
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_protocol(item, nextitem):
-    if nextitem and nextitem.path == item.path and all(case.get_closest_marker("xdist_group") for case in (item, nextitem)):
+    if nextitem and (group := item.get_closest_marker("xdist_group")) and group == nextitem.get_closest_marker("xdist_group"):
         nextitem.stash[INHERITS_LAB] = True
     if INHERITS_LAB in item.stash or int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw")) < FREE_LANES:
         return

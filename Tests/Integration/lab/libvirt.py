@@ -24,6 +24,11 @@ class LibvirtLab(Lab):
     # The pause between two records of a `FileGuest`, in ticks of 55 ms.
     ticks = 9
 
+    def __init__(self, *words, **options):
+        super().__init__(*words, **options)
+        # The hosts that `hide_libvirt` has changed.
+        self.hidden = set()
+
     @property
     def shared(self):
         return self.work / "shared"
@@ -143,7 +148,7 @@ class LibvirtLab(Lab):
 
     def alerted(self, name, phrase, on=None):
         lines = self.holdfast("events", "--last", "1000", "--json", on=on).stdout.splitlines()
-        return any(f'"{name}"' in line and phrase in line for line in lines)
+        return any(f'"{name}"' in line and phrase in line and json.loads(line)["wallMilliseconds"] >= self.begun * 1000 for line in lines)
 
     def stop_manager(self, host):
         run("kill", "-STOP", self.pid(host, "holdfast-manager"))
@@ -152,6 +157,7 @@ class LibvirtLab(Lab):
     def hide_libvirt(self, host, peers="0.0.0.0/0", verdict="drop"):
         """Keeps other hosts from this host's libvirtd, and from its events on a connection that is open already."""
         port = re.search(r":(\d+)/", self.migration_uri(host))[1]
+        self.hidden.add(host)
         run(*self.on_network(host), "nft", "add table ip hide; add chain ip hide in { type filter hook input priority 0; };"
             f"add rule ip hide in ip saddr {peers} tcp dport {port} {verdict};"
             "add chain ip hide out { type filter hook output priority 0; };"
