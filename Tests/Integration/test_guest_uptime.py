@@ -32,7 +32,6 @@ def test_hung_manager(pool):
     expect("EROFS" in text and "another" not in text, f"a read-only directory is named: {text}")
 
 
-@pytest.mark.pool(shared=True)
 def test_failed_starts(pool):
     """A start that fails waits before the next, and an order leaves a host whose libvirtd hangs."""
     bad = Guest(pool, "bad", machine="pc-q35-99.0")

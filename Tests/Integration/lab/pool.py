@@ -37,7 +37,6 @@ class EmptyPool(Pool):
             for uuid in self.virsh(host, "list", "--all", "--uuid").split():
                 self.virsh(host, f"destroy {uuid}; undefine {uuid} --managed-save --snapshots-metadata", check=False)
         for vm in self.vms():
-            self.holdfast("vm", "stop", vm["name"], "--force", "--wait", 0, check=False)
             self.holdfast("vm", "remove", vm["name"], "--yes", check=False)
         return not self.vms() and not self.emulators()
 
