@@ -137,6 +137,31 @@ def test_the_plug_is_pulled(pool, step):
     pool.expect_recovered()
 
 
+@pytest.mark.pool(hosts=2, vms=1)
+def test_two_recoveries_without_each_other_leave_one_pool(pool):
+    """Each host is recovered while the other one is off. Then the first one boots on a statefile that works [RECOVER-4]."""
+    guest = pool.lab_vms["vm-db"]
+    pool.bury("lab2")
+    pool.hosts = ["lab1"]
+    pool.wipe_statefile()
+    pool.recover("--off", "lab2")
+    within(60, "lab1 is armed", lambda: pool.status("lab1")["fencing"]["isArmed"])
+    time.sleep(10)
+    pool.power_off("lab1")
+    pool.hosts = ["lab2"]
+    pool.power_on("lab2")
+    within(90, "lab2 is recovered", lambda: pool.recover("--off", "lab1", "--wipe", place=pool.first, on="lab2"))
+    within(60, "the operator starts the VM", lambda: guest.ask("start", "--force"))
+    guest.counts_on()
+    pool.power_on("lab1")
+    guest.stays_single(60)
+    assert "recovered twice" in pool.status("lab1")["statefile"]["error"]
+    pool.holdfast("pool", "remove", "lab1", "--yes")
+    pool.wipe("lab1")
+    pool.join("lab1", pool.token()["token"])
+    pool.expect_recovered()
+
+
 def test_two_commands_at_once(pool):
     before = pool.guests()
     pool.wipe_statefile()

@@ -6,6 +6,8 @@ package struct PoolRecovery: Codable, Equatable, Sendable {
     package var count: Int
     /// The random number of the command that made it.
     package var attempt: UInt32
+    /// When it was made, in seconds since 1970; always later than the recovery before it.
+    package var at: Int64
     /// The UUID of the statefile that it formatted; nil in the simulator, whose statefiles all have one UUID.
     package var generation: String?
     /// The rows of the hosts that the operator confirmed off.
@@ -38,6 +40,8 @@ package struct RecoveryOrder: Codable, Equatable, Sendable {
     /// Where the new statefile is.
     package var address: String
     package var step = Step.survey
+    /// Set if the peers were recovered later, and without this host's recovery; no statefile completes it.
+    package var isOverruled: Bool?
 
     package init(count: Int, attempt: UInt32, address: String) {
         (self.count, self.attempt, self.address) = (count, attempt, address)
@@ -84,7 +88,7 @@ package struct RecoveryAnswer: Codable, Equatable, Sendable {
     package var done: RecoveryOrder.Step?
     /// Why the host cannot take part.
     package var obstacle: String?
-    package var recoveryCount = 0
+    package var recovery: PoolRecovery?
     package var configurationEpoch = 0
     package var statefile = ""
     /// The host is an armed member of an active pool, and has the statefile.

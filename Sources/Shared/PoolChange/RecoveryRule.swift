@@ -34,16 +34,20 @@ package enum RecoveryRule {
     }
 
     /// The order that a peer's answer implies for a host that has missed a recovery; nil if it has not.
+    ///
+    /// Of two recoveries that were made without each other's hosts, the later one counts ([RECOVER-4]).
     package static func order(
         following answer: RecoveryAnswer,
         _ configuration: PoolConfiguration,
         _ memory: StatefileMemory
     ) -> RecoveryOrder? {
-        guard !answer.hasAbandoned, answer.recoveryCount > configuration.recoveryCount,
-            answer.recoveryCount >= memory.order?.count ?? 0
-        else { return nil }
-        var order = RecoveryOrder(count: answer.recoveryCount, attempt: 0, address: answer.statefile)
+        guard !answer.hasAbandoned, let other = answer.recovery else { return nil }
+        if let own = configuration.recovery, (other.at, other.attempt) <= (own.at, own.attempt) { return nil }
+        let count = max(other.count, configuration.recoveryCount + 1)
+        guard count >= memory.order?.count ?? 0 else { return nil }
+        var order = RecoveryOrder(count: count, attempt: 0, address: answer.statefile)
         order.step = .release
+        if count > other.count { order.isOverruled = true }
         return order
     }
 
@@ -113,7 +117,8 @@ package enum RecoveryRule {
     ) -> (configuration: PoolConfiguration, view: View) {
         var next = pool
         (next.id, next.parent, next.epoch) = (order.attempt, pool.id, pool.epoch + configurationLeap)
-        next.recovery = PoolRecovery(count: order.count, attempt: order.attempt, off: off)
+        let at = max(entry.at, (pool.recovery?.at ?? 0) &+ 1)
+        next.recovery = PoolRecovery(count: order.count, attempt: order.attempt, at: at, off: off)
         next.history = (pool.history + [entry]).suffix(ChangeRule.historyLimit)
         next.history[next.history.count - 1].epoch = next.epoch
         var view = View.first(configuration: next.id, vacant: next.vacant)

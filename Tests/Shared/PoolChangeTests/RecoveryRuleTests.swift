@@ -56,8 +56,38 @@ struct RecoveryRuleTests {
     func following() {
         var answer = RecoveryAnswer()
         #expect(RecoveryRule.order(following: answer, pool, StatefileMemory()) == nil)
-        (answer.recoveryCount, answer.statefile) = (1, "new")
+        (answer.recovery, answer.statefile) = (recovered(at: 100).recovery, "new")
         #expect(RecoveryRule.order(following: answer, pool, StatefileMemory())?.address == "new")
+    }
+
+    /// The configuration after one recovery at each of these times.
+    private func recovered(at times: Int64...) -> PoolConfiguration {
+        times.reduce(pool) { pool, at in
+            let order = RecoveryOrder(count: pool.recoveryCount + 1, attempt: UInt32(at), address: "new")
+            let entry = ChangeEntry(epoch: 0, ticket: "t", text: "recover", by: "test", at: at)
+            return RecoveryRule.outcome(of: order, [:], off: [], pool, entry: entry).configuration
+        }
+    }
+
+    @Test("of two recoveries without each other's hosts, only the later one goes on [RECOVER-4]")
+    func rivals() throws {
+        func order(of own: PoolConfiguration, hearing other: PoolConfiguration) -> RecoveryOrder? {
+            var answer = RecoveryAnswer()
+            answer.recovery = other.recovery
+            return RecoveryRule.order(following: answer, own, StatefileMemory())
+        }
+        let later = recovered(at: 300)
+        for earlier in [recovered(at: 100), recovered(at: 100, 200)] {
+            #expect(order(of: later, hearing: earlier) == nil)
+            let ending = try #require(order(of: earlier, hearing: later))
+            #expect(ending.isOverruled == true && ending.count > earlier.recoveryCount)
+            #expect(!RecoveryRule.completes(ending, later))
+        }
+        #expect(order(of: later, hearing: later) == nil)
+        // A clock that is behind does not turn a successor into a rival.
+        let next = recovered(at: 300, 50)
+        let following = try #require(order(of: later, hearing: next))
+        #expect(following.isOverruled == nil && RecoveryRule.completes(following, next))
     }
 
     @Test("the first view is later than all known ones, and carries the hosts that may run VMs [RECOVER-2]")

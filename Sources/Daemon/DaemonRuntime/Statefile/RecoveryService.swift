@@ -95,7 +95,7 @@ final class RecoveryService: Sendable {
             answer.attempt = order.attempt
             answer.done = probe == nil ? nil : .survey
         }
-        answer.recoveryCount = pool.recoveryCount
+        answer.recovery = pool.recovery
         answer.configurationEpoch = pool.epoch
         answer.epoch = next.epoch
         answer.numbers = next.numbers

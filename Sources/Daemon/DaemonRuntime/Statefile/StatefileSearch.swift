@@ -132,6 +132,15 @@ struct StatefileSearch {
         {
             return .reconfigured
         }
+        guard order.isOverruled != true else {
+            let name = settings.host.name
+            return refuse(
+                "the pool was recovered twice, each time without the hosts of the other recovery. The later"
+                    + " one, at \(order.address), counts, so this host stays out. Run 'holdfast pool remove"
+                    + " \(name)' on a host that works, and join \(name) again",
+                reason: "recovery"
+            )
+        }
         return refuse(
             "this host has abandoned its statefile, and waits for a new one at \(order.address); if 'holdfast pool"
                 + " recover' or 'holdfast statefile move' was interrupted, run it again",
