@@ -103,6 +103,10 @@ def pytest_itemcollected(item):
         item.add_marker(pytest.mark.xdist_group(f"shared-{list(SHAPES).index(shape)}-{(SHAPES[shape] - 1) // CASES_PER_LAB}"))
 
 
+def lab_of(case):
+    return case.get_closest_marker("xdist_group")
+
+
 def pool_for(case, programs, name, **arguments):
     options = options_of(case) | arguments
     kind = options.pop("kind", Pool)
@@ -153,7 +157,7 @@ def pool(request, programs, lab_id, handed_on):
         stack.push(pool)
         yield pool
         pool.has_failed, following = HAS_FAILED in case.stash, case.stash[NEXT_CASE]
-        if options.get("shared") and not pool.has_failed and following and options_of(following) == options:
+        if options.get("shared") and not pool.has_failed and following and lab_of(following) == lab_of(case):
             pool.hand_on()
             handed_on.append((options, pool))
             stack.pop_all()

@@ -113,7 +113,6 @@ def test_a_session_is_opened_over_a_busy_link(new_pool, statefile):
 
 
 @pytest.mark.pool(kind=TwoNetworks)
-@pytest.mark.soak("test_a_full_root_disk_keeps_no_host_out, test_an_outage_of_the_server_stops_no_host")
 def test_a_full_root_disk_and_a_reboot_of_the_nas(pool):
     """Rows 25 and 15. The outage outlasts the majority lease, so every host has to take part."""
     pool.fill_root_disk("lab2")

@@ -156,7 +156,6 @@ def test_spared(pool):
 
 
 @WITHOUT_GATE
-@pytest.mark.soak("PowerOffTests.liar, AgentCheckTests.distrust, and the template lying-agent")
 def test_liar(pool):
     """A board that says off for a running host is alerted, and no host asks it again until the operator trusts it."""
     boards = pool.boards(IPMI)

@@ -234,12 +234,7 @@ def test_new_pool(pool):
         guest.counts_on()
         guest.stop()
     pool.holdfast("pool", "ha-disable", "--yes")
-    for host in pool.hosts:
-        within(20, "it is disarmed", lambda: not pool.status(host)["fencing"]["isArmed"])
-        # Without this file, the host's services do not start again.
-        pool.configuration(host).unlink()
-    for program in "daemon", "manager":
-        pool.fault(f"kill-{program}", "all")
+    pool.stop_services(*pool.hosts)
     token = pool.create("--force")
     for host in pool.machines[1:]:
         pool.join(host, token)

@@ -101,7 +101,6 @@ def test_a_host_loses_power_while_the_hosts_abandon_the_statefile(pool):
     pool.wait_for_vms()
 
 
-@pytest.mark.soak("the template recovery-interrupted, and test_the_plug_is_pulled")
 def test_a_host_loses_power_once_the_new_statefile_is_declared(pool):
     target = pool.other()
     command = pool.move_until(target, "the hosts follow")

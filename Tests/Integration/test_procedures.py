@@ -323,15 +323,6 @@ def test_from_one_host_to_a_pool(pool):
     web.counts_on()
 
 
-def stop_services(pool):
-    """The lab starts a host's services again for as long as it has a configuration."""
-    for host in pool.machines:
-        within(60, "it is disarmed", lambda: not pool.status(host)["fencing"]["isArmed"])
-        pool.configuration(host).unlink()
-    for program in "daemon", "manager":
-        pool.fault(f"kill-{program}", "all")
-
-
 @pytest.mark.parametrize("loses_power", [False, repeats(True)], ids=["plainly", "with-a-power-loss"])
 @pytest.mark.parametrize("section", MAKING, ids=short)
 def test_making_a_pool(new_pool, section, loses_power):
@@ -346,7 +337,7 @@ def test_making_a_pool(new_pool, section, loses_power):
         command, host, words = step
         print(f"{host}$ {command}")
         if command.startswith("systemctl stop"):
-            stop_services(pool)
+            pool.stop_services(*pool.machines)
             continue
         if "ha-disable" in command:
             pool.wait_until_whole()

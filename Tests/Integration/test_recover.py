@@ -157,8 +157,8 @@ def test_two_recoveries_without_each_other_leave_one_pool(pool):
     guest.stays_single(60)
     assert "recovered twice" in pool.status("lab1")["statefile"]["error"]
     pool.holdfast("pool", "remove", "lab1", "--yes")
-    pool.wipe("lab1")
-    pool.join("lab1", pool.token()["token"])
+    pool.stop_services("lab1")
+    pool.join("lab1", pool.token()["token"], "--force")
     pool.expect_recovered()
 
 
@@ -174,7 +174,6 @@ def test_two_commands_at_once(pool):
 
 
 @pytest.mark.pool(statefile="iscsi", vms=3, why="only iSCSI has portals")
-@pytest.mark.soak("the template change-with-a-dead-portal")
 def test_a_change_waits_for_a_dead_portal(pool):
     """Nothing restarts while a portal is down, so a failover still works. The change goes on once it is back."""
     pool.fault("server", "portal")
@@ -193,7 +192,7 @@ def test_a_change_waits_for_a_dead_portal(pool):
     pool.expect_recovered()
 
 
-@pytest.mark.soak("the template death-in-a-change, and test_a_host_leaves_during_a_start")
+@pytest.mark.soak("the template death-in-a-change, RestartDeciderTests.orders, test_a_host_leaves_during_a_start")
 def test_a_death_during_a_change(pool):
     """The master dies as a change begins. Its second restart group is not later than the first one and its delay."""
     master = pool.master()

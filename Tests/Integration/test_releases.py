@@ -124,7 +124,7 @@ if __name__ == "__main__":
 
 
 class FormerPool(MixedBuilds, EmptyPool):
-    def stop_services(self, programs):
+    def exchange_services(self, programs):
         """The lab has no systemctl. Its services now wait until a command has replaced their file, and then run `programs`."""
         for name in "holdfastd", "holdfast-manager":
             (self.work / name).unlink()
@@ -159,7 +159,7 @@ def test_the_way_from_version_2_stops_no_vm(new_pool, programs, former_programs)
 
     pool.holdfast("pool", "export", file)
     pool.disable()
-    pool.stop_services(programs)
+    pool.exchange_services(programs)
     for host in pool.hosts:
         pool.hook(host).write_text(hook)
     text = pool.set_up("lab1", "create", "--network", "10.77.0.0/24", "--uses", 2, "--statefile")

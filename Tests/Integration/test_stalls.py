@@ -85,7 +85,6 @@ def test_a_death_that_stalls_the_storage_costs_no_other_host(new_pool, statefile
 
 
 @pytest.mark.pool(kind=GlusterPool)
-@pytest.mark.soak("test_a_death_that_stalls_the_storage_costs_no_other_host, test_guests_on_a_real_glusterfs")
 def test_a_death_on_a_real_glusterfs(pool):
     """The master loses power with its GlusterFS brick, and nobody else is reset. As a pool of two, it was warned."""
     token = pool.create()

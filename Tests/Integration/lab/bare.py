@@ -110,6 +110,15 @@ class BarePool(LibvirtLab):
         self.power_off(host)
         within(120, f"{host} is certified dead", lambda: host not in self.status()["liveset"])
 
+    def stop_services(self, *hosts):
+        """The lab starts a host's services again for as long as it has a configuration."""
+        for host in hosts:
+            within(60, f"{host} is disarmed", lambda: not self.status(host)["fencing"]["isArmed"])
+            self.configuration(host).unlink()
+        for host in hosts:
+            for program in "daemon", "manager":
+                self.fault(f"kill-{program}", host)
+
     def wipe(self, host):
         """Turns a machine into a new one without Holdfast's files, and boots it."""
         self.fault("power-off", host)

@@ -6,6 +6,7 @@ import subprocess
 import tempfile
 import time
 import uuid
+from functools import partial
 from pathlib import Path
 
 from lab.commands import Broken, expect, happens, run, within
@@ -245,6 +246,7 @@ class FileGuest(Guest):
         """Names a file of the shared folder as a volume of a storage pool, which it starts on these hosts."""
         for host in hosts:
             self.pool.virsh(host, "pool-create-as", "images", "dir", "--target", self.pool.shared)
+            self.pool.undoings.append(partial(self.pool.virsh, host, "pool-destroy", "images"))
         return self.with_source(disk, "volume", f"<source pool='images' volume='{disk.name}'/>")
 
     def without_locks(self):

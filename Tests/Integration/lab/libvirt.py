@@ -26,8 +26,8 @@ class LibvirtLab(Lab):
 
     def __init__(self, *words, **options):
         super().__init__(*words, **options)
-        # The hosts that `hide_libvirt` has changed.
-        self.hidden = set()
+        # What takes back the case's changes of the hosts, before the lab is handed on.
+        self.undoings = []
 
     @property
     def shared(self):
@@ -157,7 +157,7 @@ class LibvirtLab(Lab):
     def hide_libvirt(self, host, peers="0.0.0.0/0", verdict="drop"):
         """Keeps other hosts from this host's libvirtd, and from its events on a connection that is open already."""
         port = re.search(r":(\d+)/", self.migration_uri(host))[1]
-        self.hidden.add(host)
+        self.undoings.append(lambda: run(*self.on_network(host), "nft", "delete table ip hide"))
         run(*self.on_network(host), "nft", "add table ip hide; add chain ip hide in { type filter hook input priority 0; };"
             f"add rule ip hide in ip saddr {peers} tcp dport {port} {verdict};"
             "add chain ip hide out { type filter hook output priority 0; };"

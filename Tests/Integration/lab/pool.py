@@ -42,9 +42,8 @@ class EmptyPool(Pool):
 
     def repair(self):
         """Also takes away the case's guests with their servers and files."""
-        for host in self.hidden:
-            run(*self.on_network(host), "nft", "delete table ip hide")
-        self.hidden.clear()
+        while self.undoings:
+            self.undoings.pop()()
         self.heal()
         within(90, "the VMs are gone", self.remove_guests)
         while len(self.children) > self.own_children:
