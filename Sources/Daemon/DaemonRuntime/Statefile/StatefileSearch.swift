@@ -136,8 +136,9 @@ struct StatefileSearch {
             let name = settings.host.name
             return refuse(
                 "the pool was recovered twice, each time without the hosts of the other recovery. The later"
-                    + " one, at \(order.address), counts, so this host stays out. Run 'holdfast pool remove"
-                    + " \(name)' on a host that works, and join \(name) again",
+                    + " one, at \(order.address), counts, so this host stays out. Stop the VMs that still"
+                    + " run here. Run 'holdfast pool remove \(name)' on a host that works. Then stop holdfastd"
+                    + " and holdfast-manager here, and join again with 'holdfast pool join --force'",
                 reason: "recovery"
             )
         }

@@ -22,8 +22,10 @@ final class Inspector: Sendable {
         var unregistered: Set<String> = []
         var files: [String: [String]] = [:]
         var inspection = Inspection()
-        /// By UUID: why this host cannot start the VM's present definition.
-        var obstacles: [String: String] = [:]
+        /// By UUID: why this host cannot start the VM.
+        ///
+        /// After an edit, a reason counts again only if the new inspection is overdue, for it may hang.
+        var obstacles: [String: (reason: String, countsFrom: MonotonicInstant)] = [:]
 
         var volumes: [String: VolumePlace] = [:]
         /// By UUID: the processors with which other hosts run the VMs.
@@ -104,7 +106,9 @@ final class Inspector: Sendable {
 
     /// By UUID: why this host cannot start the VM.
     var obstacles: [String: String] {
-        shared.withLock { $0.obstacles }.merging(rbd.state.withLock { $0.obstacles }) { own, _ in own }
+        let now = BootClock().now()
+        return shared.withLock { $0.obstacles.compactMapValues { $0.countsFrom <= now ? $0.reason : nil } }
+            .merging(rbd.state.withLock { $0.obstacles }) { own, _ in own }
     }
 
     var volumes: [String: VolumePlace] { shared.withLock { $0.volumes } }
@@ -135,7 +139,7 @@ final class Inspector: Sendable {
                 shared.changes.count += 1
                 guard former[vm.uuid]?.definition != vm.definition else { continue }
                 shared.unregistered.insert(vm.uuid)
-                shared.obstacles[vm.uuid] = nil
+                shared.obstacles[vm.uuid]?.countsFrom = BootClock().now() + Inspector.retryInterval
             }
 
             for uuid in former.keys where shared.vms[uuid] == nil {
@@ -349,7 +353,7 @@ final class Inspector: Sendable {
             shared.register(vm, paths: domain?.diskPaths(volumes: volumes) ?? [], files: files)
             shared.inspection.note(vm.uuid, homes: homes, isSaved: isSaved)
             shared.inspection.note(vm.uuid, mobility ?? Mobility())
-            shared.obstacles[vm.uuid] = obstacle.map { String($0.prefix(300)) }
+            shared.obstacles[vm.uuid] = obstacle.map { (String($0.prefix(300)), .distantPast) }
             for path in shared.files.updateValue(serials.map(\.0), forKey: vm.uuid) ?? [] {
                 shared.inspection.firmware[path] = nil
             }
