@@ -17,6 +17,8 @@ from lab.linux import linux_kernel, make_initrd
 
 NETWORK = "10.77.0."
 SERVER = NETWORK + "200"
+# Lanes begin at different processors.
+PROCESSORS = itertools.islice(itertools.cycle(os.sched_getaffinity(0)), int(os.environ.get("PYTEST_XDIST_WORKER", "gw0")[2:]), None)
 # The loop runs one command for each line of the second serial port, and ends its output with the exit status.
 SHELL = """export PATH=/usr/sbin:/usr/bin:/sbin:/bin LD_LIBRARY_PATH=/usr/lib/x86_64-linux-gnu
     ip link set lo up; ip link set eth0 up; exec </dev/ttyS1 >/dev/ttyS1 2>&1; stty raw -echo; echo @ready
@@ -121,7 +123,8 @@ class UserModeMachine(Machine):
     def words(self, initrd, megabytes, mac):
         # To reboot, it executes its own name. The name `true` makes a reset end it, as it ends QEMU.
         # Its consoles must be pipes, which it can poll.
-        return ["bash", "-c", f'exec -a true "$@" 3> >(cat >{self.log}) &> >(cat >{self.console_file})', "bash",
+        # Its processes only run in turn. On one processor they need a fifth less time, and on a busy machine half.
+        return ["taskset", "-c", next(PROCESSORS), "bash", "-c", f'exec -a true "$@" 3> >(cat >{self.log}) &> >(cat >{self.console_file})', "bash",
                 linux_kernel("uml"), f"mem={megabytes}M", f"initrd={initrd}", f"uml_dir={self.pool.work}", "quiet",
                 "con=null", "con0=null,fd:1", "ssl=null", "ssl1=fd:0,fd:3", f"eth0=tuntap,{self.tap},{mac}",
                 # Its own watchdog driver needs a helper outside, and would take /dev/watchdog from softdog.
