@@ -382,6 +382,22 @@ struct RestartDeciderTests {
         #expect(pool.place("m0") == 0)
     }
 
+    @Test("a start on a named host waits 3 s at most for that host's report in a new view")
+    func lateNamedHost() {
+        for (isLate, place) in [(false, 2), (true, 0)] {
+            var (pool, decider) = (PoolFixture(), RestartDecider())
+            pool.reports[1]?.totalMiB = 0
+            pool.register("web", host: 2, with: &decider)
+            pool.record.update("web") { $0.startOrders = [] }
+            pool.reports[2]?.epoch -= 1
+            pool.decide(&decider)
+            #expect(pool.place("web") == nil)
+            if isLate { pool.seconds += 3 } else { pool.reports[2]?.epoch += 1 }
+            pool.decide(&decider)
+            #expect(pool.place("web") == place)
+        }
+    }
+
     @Test("with nothing to change nothing is changed")
     func calm() {
         var (pool, decider) = running { $0.register("db", host: 1, with: &$1) }

@@ -43,7 +43,10 @@ extension RestartDecider {
             if vm.spec.priority == .restart { ordering.expected.append(need(of: vm, transaction)) }
         }
         var ready = waiting.filter { !pacing.mustWait($0.name, now: now) }
-        let kept = keepRoom(ready, transaction)
+        var kept = keepRoom(ready, transaction)
+        for vm in ready where awaitsNamedHost(vm, transaction) {
+            kept[vm.name] = "waits for the report of the host that was named for it"
+        }
         ready.removeAll { kept[$0.name] != nil }
         ordering.reasons.merge(kept) { _, reason in reason }
         let plan = transaction.plan(ready.map { need(of: $0, transaction) })
@@ -71,6 +74,14 @@ extension RestartDecider {
         }
         give(plan, to: ready, &transaction, &ordering)
         return ordering
+    }
+
+    /// In a new view, the host that the operator has named may only be late with its report.
+    private func awaitsNamedHost(_ vm: VMEntry, _ transaction: RecordTransaction) -> Bool {
+        guard let host = vm.homeHost, vm.release?.cause ?? .requested == .requested else { return false }
+        let input = transaction.input
+        return isViewNew(at: input.now) && !input.isForecast && input.liveset.members[host] != nil
+            && transaction.evidence.hasShownEpoch(host) == nil
     }
 
     /// Gives all orders of the first rank that has something to start; each host limits its own starts.
