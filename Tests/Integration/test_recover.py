@@ -146,7 +146,8 @@ def test_two_recoveries_without_each_other_leave_one_pool(pool):
     pool.wipe_statefile()
     pool.recover("--off", "lab2")
     within(60, "lab1 is armed", lambda: pool.status("lab1")["fencing"]["isArmed"])
-    time.sleep(10)
+    stored = pool.root / "lab1/state/pool/configuration.json"
+    within(60, "its recovery has ended", lambda: not json.loads(stored.read_text())["recovery"]["isOpen"])
     pool.power_off("lab1")
     pool.hosts = ["lab2"]
     pool.power_on("lab2")
