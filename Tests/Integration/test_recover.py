@@ -163,6 +163,31 @@ def test_two_recoveries_without_each_other_leave_one_pool(pool):
     pool.expect_recovered()
 
 
+@pytest.mark.pool(hosts=2, vms=1)
+def test_a_recovery_on_a_removed_host_leaves_one_pool(pool):
+    """lab2 was off, and never hears of its removal. lab1 then boots on a statefile that works, and has no peer to ask [RECOVER-4]."""
+    guest, place = pool.lab_vms["vm-db"], pool.root / "disks/of-lab2"
+    pool.bury("lab2")
+    pool.holdfast("pool", "remove", "lab2", "--yes")
+    pool.power_off("lab1")
+    pool.hosts = ["lab2"]
+    pool.fault("cut-storage", "lab2", "--error")
+    pool.power_on("lab2")
+    within(90, "lab2 is recovered", lambda: pool.recover("--off", "lab1", place=place, on="lab2"))
+    within(60, "the operator starts the VM", lambda: guest.ask("start", "--force"))
+    guest.counts_on()
+    before = pool.guests()
+    pool.power_on("lab1")
+    guest.stays_single(45)
+    assert "a host that this one has removed" in pool.status("lab1")["statefile"]["error"]
+    pool.holdfast("pool", "remove", "lab1", "--yes")
+    pool.stop_services("lab1")
+    pool.place = lambda _: place
+    pool.join("lab1", pool.token()["token"], "--force")
+    pool.expect_recovered()
+    pool.expect_untouched(before)
+
+
 def test_two_commands_at_once(pool):
     before = pool.guests()
     pool.wipe_statefile()

@@ -48,7 +48,8 @@ extension FuzzTarget {
         }
         var answer = RecoveryAnswer()
         answer.numbers = [1]
-        return [Array(datagram.prefix(count)), try order.jsonBytes(), try answer.jsonBytes()]
+        let message = RecoveryMessage.order(order)
+        return [Array(datagram.prefix(count)), try message.jsonBytes(), try answer.jsonBytes()]
     } run: { input in
         if let keys {
             var authenticator = HMACAuthenticator(following: LiveValue(keys))
@@ -69,7 +70,7 @@ extension FuzzTarget {
         var authenticator = TrustingAuthenticator()
         return verifier.admit(input.span, from: HostIndex(1), into: &heartbeat, authenticator: &authenticator)
             == .accepted
-            || (try? RecoveryOrder(jsonBytes: input)) != nil
+            || (try? RecoveryMessage(jsonBytes: input)) != nil
     }
 
     static let statefile = FuzzTarget(description: "statefile") {

@@ -82,7 +82,7 @@ struct Recovering: ~Copyable {
         order.step = step
         let (begun, attempt) = (clock.now(), order.attempt)
         while true {
-            call.ask(order)
+            call.ask(.order(order))
             answers = call.answers
             let missing = pool.hosts.map(\.row).filter { row in
                 !off.contains(row)

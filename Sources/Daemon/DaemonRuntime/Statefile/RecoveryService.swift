@@ -28,6 +28,9 @@ final class RecoveryService: Sendable {
         /// Since when the probe waits for a system call on the former statefile.
         var hangsSince: MonotonicInstant?
         var askedAt = MonotonicInstant.distantPast
+
+        /// Whether a command has told this host to abandon its statefile.
+        var obeysCommand: Bool { order.map { $0.attempt != 0 && $0.step != .survey } ?? false }
     }
 
     let mailbox: RecoveryMailbox
@@ -73,8 +76,18 @@ final class RecoveryService: Sendable {
         let status = shared.parts?.engine.status.read()
         var answer = RecoveryAnswer()
         answer.isWorking = status?.isMember == true && status?.isStorageLive == true
-        if let order = mailbox.takeOrder(), order.count > pool.recoveryCount { take(order) }
-        if status?.isMember != true || status?.view.members.count != pool.hosts.count { askPeers(pool) }
+        answer.recovery = pool.recovery
+        answer.statefile = shared.settings.statefile.path
+        switch mailbox.take() {
+        case .order(let order) where order.count > pool.recoveryCount: take(order)
+        case .notice(let peer): follow([peer], pool)
+        default: break
+        }
+        let missesHosts = status?.isMember != true || status?.view.members.count != pool.hosts.count
+        let notifies =
+            missesHosts && status?.isMember == true && pool.recovery != nil
+            && memory.pending(for: pool) == nil
+        if missesHosts { askPeers(pool, notice: notifies ? answer : nil) }
         var next = memory
         next.recordBytes = shared.parts?.header.geometry.poolCopyBytes ?? next.recordBytes
         if let status { next.note(epoch: status.newestEpoch, status.view, rows: pool.rowsUsed) }
@@ -95,18 +108,16 @@ final class RecoveryService: Sendable {
             answer.attempt = order.attempt
             answer.done = probe == nil ? nil : .survey
         }
-        answer.recovery = pool.recovery
         answer.configurationEpoch = pool.epoch
         answer.epoch = next.epoch
         answer.numbers = next.numbers
         answer.recordBytes = next.recordBytes
-        answer.statefile = shared.settings.statefile.path
         if answer.attempt != nil || order != nil {
             answer.heldNumber = heldNumber
             answer.obstacle = failure ?? obstacle(probe, holdsNumber: answer.heldNumber > 0)
         }
         mailbox.publish(answer)
-        if answer.hasAbandoned || order != nil && probe == nil { return .milliseconds(200) }
+        if notifies || answer.hasAbandoned || order != nil && probe == nil { return .milliseconds(200) }
         return .seconds(answer.isWorking ? 5 : 1)
     }
 
@@ -204,25 +215,29 @@ final class RecoveryService: Sendable {
     }
 
     /// Asks the peers whether the pool was recovered without this host, or this host without the pool.
-    private func askPeers(_ pool: PoolConfiguration) {
+    private func askPeers(_ pool: PoolConfiguration, notice: RecoveryAnswer?) {
         let now = BootClock().now()
+        // A notice has to reach a booting host before that starts a VM.
+        let pause: TimeSpan = notice == nil ? .seconds(2) : .milliseconds(400)
         let isDue = state.withLock { state in
-            guard now - state.askedAt >= .seconds(2),
-                state.order?.attempt ?? 0 == 0 || state.order?.step == .survey
-            else { return false }
+            guard now - state.askedAt >= pause, !state.obeysCommand else { return false }
             state.askedAt = now
             return true
         }
         guard isDue, var call = try? RecoveryCall(shared.settings.endpoints(pool.names), keys: keys) else {
             return
         }
-        call.ask(nil)
+        call.ask(notice.map { .notice($0) })
         let answers = call.answers.sorted { $0.key < $1.key }
         let working = answers.filter(\.value.isWorking)
         shared.note(workingHosts: working.map { pool.list([HostIndex($0.key)]) })
         // A host that does not work may itself look at a former address.
-        let order = (working + answers).lazy
-            .compactMap { RecoveryRule.order(following: $0.value, pool, self.memory) }.first
-        if let order { state.withLock { $0.order = order } }
+        follow((working + answers).map(\.value), pool)
+    }
+
+    /// Abandons the statefile if one of these peers has a later recovery.
+    private func follow(_ peers: [RecoveryAnswer], _ pool: PoolConfiguration) {
+        let order = peers.lazy.compactMap { RecoveryRule.order(following: $0, pool, self.memory) }.first
+        if let order { state.withLock { if !$0.obeysCommand { $0.order = order } } }
     }
 }

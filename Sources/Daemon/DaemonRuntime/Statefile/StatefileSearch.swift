@@ -132,12 +132,17 @@ struct StatefileSearch {
         {
             return .reconfigured
         }
-        guard order.isOverruled != true else {
-            let name = settings.host.name
+        guard order.attempt != 0 else {
+            let cause =
+                order.isOverruled == true
+                ? "the pool was recovered twice, each time without the hosts of the other recovery. The later"
+                    + " one, at \(order.address), counts, so this host stays out."
+                : "the pool was recovered at \(order.address) without this host, which cannot use that"
+                    + " statefile yet. Check that this host reaches it. If it does, the pool was recovered on"
+                    + " a host that this one has removed or never known, and this host stays out."
             return refuse(
-                "the pool was recovered twice, each time without the hosts of the other recovery. The later"
-                    + " one, at \(order.address), counts, so this host stays out. Stop the VMs that still"
-                    + " run here. Run 'holdfast pool remove \(name)' on a host that works. Then stop holdfastd"
+                "\(cause) To return, stop the VMs that still run here. Run 'holdfast pool remove"
+                    + " \(settings.host.name)' on a host that works. Then stop holdfastd"
                     + " and holdfast-manager here, and join again with 'holdfast pool join --force'",
                 reason: "recovery"
             )

@@ -7,7 +7,15 @@ package import PoolChange
 import PoolModel
 import Synchronization
 
-/// Holds a daemon's answer to `pool recover`, and the last order, between its sockets and a thread.
+/// What a question on the heartbeat ports may carry.
+package enum RecoveryMessage: Codable, Sendable {
+    /// From `pool recover`.
+    case order(RecoveryOrder)
+    /// From a recovered host, for peers that have removed it and so never ask it ([RECOVER-4]).
+    case notice(RecoveryAnswer)
+}
+
+/// Holds a daemon's answer to `pool recover`, and the last message, between its sockets and a thread.
 ///
 /// The engine's thread reads and writes it without waiting or allocating.
 package final class RecoveryMailbox: Sendable {
@@ -21,7 +29,7 @@ package final class RecoveryMailbox: Sendable {
         }
     }
 
-    /// Wakes the mailbox's reader for each order.
+    /// Wakes the mailbox's reader for each message.
     package let waker: Waker
     private let letters = Mutex((order: Letter(), answer: Letter()))
 
@@ -32,10 +40,10 @@ package final class RecoveryMailbox: Sendable {
         letters.withLock { $0.answer.fill(from: bytes.span) }
     }
 
-    /// Removes the newest order.
-    package func takeOrder() -> RecoveryOrder? {
+    /// Removes the newest message.
+    package func take() -> RecoveryMessage? {
         let letter = letters.withLock { exchange(&$0.order, with: Letter()) }
-        return try? RecoveryOrder(jsonBytes: (0..<letter.count).map { letter.bytes[$0] })
+        return try? RecoveryMessage(jsonBytes: (0..<letter.count).map { letter.bytes[$0] })
     }
 
     /// Keeps the order in `payload` of `bytes`, and puts the answer in its place; returns the answer's size.
@@ -70,9 +78,9 @@ package struct RecoveryCall: ~Copyable {
         authenticator = HMACAuthenticator(following: keys)
     }
 
-    /// Sends `order` to every peer, or only a question if it is nil; then collects answers for 200 ms.
-    package mutating func ask(_ order: RecoveryOrder?) {
-        let payload = (try? order?.jsonBytes()) ?? []
+    /// Sends `message` to every peer, or only a question if it is nil; then collects answers for 200 ms.
+    package mutating func ask(_ message: RecoveryMessage?) {
+        let payload = (try? message?.jsonBytes()) ?? []
         var buffer = [UInt8](repeating: 0, count: max(4096, Probe.byteCount + payload.count))
         buffer.replaceSubrange(Probe.signedBytes..<Probe.signedBytes + payload.count, with: payload)
         var bytes = buffer.mutableSpan
