@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the integration suite on the release build: the emulated machines, three cases at a time, and then labs side by side.
+# Runs the integration suite on the release build: the emulated machines, up to four cases at a time, and then labs side by side.
 #
 # usage: scripts/integration.sh soak|"not soak" MARKERS [OPTION OF PYTEST...]      (make integration, make soak)
 # Exit status: 0 a case ran, and none failed; otherwise 1.
@@ -22,6 +22,6 @@ group() {
     [ "$status" -eq 5 ] || results+=$status
 }
 
-group kernels 3 kernel
+group kernels 4 kernel
 group labs "${LANES:-16}" "not kernel"
 [[ $results =~ ^0+$ ]]

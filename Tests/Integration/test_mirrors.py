@@ -47,7 +47,7 @@ def stands_still(pair, seconds=20):
 
 
 def restarts_on(pair, host):
-    within(200, f"web starts on {host.name}", lambda: emulator_of(host, "web"), every=1)
+    within(200, f"web starts on {host.name}", lambda: emulator_of(host, "web"), every=2)
     pair.web.wait_for_write()
 
 

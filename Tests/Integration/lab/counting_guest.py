@@ -3,6 +3,8 @@
 import re
 import struct
 import subprocess
+import tempfile
+from pathlib import Path
 
 from lab.commands import Broken, run, within
 
@@ -14,17 +16,10 @@ def boot_sector(ticks, reports=False):
 
     With `reports`, it repeats a write that fails, and then sends the lowest byte of its number to the serial port.
     """
-    report, back = ("72f9 52 baf803 8a07 ee 5a", "d2") if reports else ("", "dc")
-    return bytes.fromhex(
-        "31c0 8ed8 8ec0"                    # ds = es = 0
-        "b0ff e6a1 52 ba0206 b80001 ef 5a"  # show the power button in its register, without an interrupt
-        "bb007e b90200 b600"                # the buffer, and the second sector
-        "b80102 cd13 ff4704"                # read it, and count a boot
-        f"66ff07 b80103 cd13 {report}"      # again: count a write, and write it
-        f"be{ticks:02x}00 fb f4 4e 75fb"    # sleep
-        "52 ba0006 ed f6c401 7407"          # if the power button was pressed,
-        "ba0406 b80020 ef"                  # power off
-        f"5a eb{back}").ljust(510, b"\0") + b"\x55\xaa"
+    with tempfile.TemporaryDirectory() as folder:
+        run("as", "--32", f"--defsym=TICKS={ticks}", f"--defsym=REPORTS={reports:d}", Path(__file__).with_suffix(".s"), cwd=folder)
+        run("objcopy", "-O", "binary", "-j", ".text", "a.out", cwd=folder)
+        return Path(folder, "a.out").read_bytes()
 
 
 def make_disk(file):
