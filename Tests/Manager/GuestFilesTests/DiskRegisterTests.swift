@@ -1,5 +1,7 @@
 import FoundationEssentials
+import LinuxPlatform
 import ManagerAPI
+import PoolModel
 import Testing
 
 @testable import Hypervisors
@@ -68,6 +70,18 @@ final class DiskRegisterTests {
 
     private func loseHost() {
         pool.unwatched[db] = 1000...1030
+    }
+
+    @Test("an obstacle rests after an edit, and counts again if no inspection follows within 5 s")
+    func hungInspection() throws {
+        let text = definition(db, disk: "missing")
+        let vm = TrackedVM(uuid: db, definition: text, isWantedOn: true, firmware: FirmwarePlan())
+        inspector.track([vm], disks: pool)
+        _ = inspector.inspect(vm, connection)
+        let (reason, before) = (try #require(inspector.obstacles[db]), BootClock().now())
+        #expect(try obstacle(webDisk: nil) == nil)
+        #expect(inspector.obstacles(at: before + .seconds(4)).isEmpty)
+        #expect(inspector.obstacles(at: BootClock().now() + .seconds(5)) == [db: reason])
     }
 
     @Test("another VM's disk is not taken for a block copy, under any name", arguments: ["web", "link"])

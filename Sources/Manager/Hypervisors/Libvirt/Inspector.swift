@@ -105,9 +105,10 @@ final class Inspector: Sendable {
     }
 
     /// By UUID: why this host cannot start the VM.
-    var obstacles: [String: String] {
-        let now = BootClock().now()
-        return shared.withLock { $0.obstacles.compactMapValues { $0.countsFrom <= now ? $0.reason : nil } }
+    var obstacles: [String: String] { obstacles(at: BootClock().now()) }
+
+    func obstacles(at now: MonotonicInstant) -> [String: String] {
+        shared.withLock { $0.obstacles.compactMapValues { $0.countsFrom <= now ? $0.reason : nil } }
             .merging(rbd.state.withLock { $0.obstacles }) { own, _ in own }
     }
 
@@ -324,7 +325,7 @@ final class Inspector: Sendable {
     }
 
     /// Returns when the VM is due again; a VM that is off and fit is inspected only when it changes.
-    private func inspect(_ vm: TrackedVM, _ connection: LibvirtConnection) -> TimeSpan? {
+    func inspect(_ vm: TrackedVM, _ connection: LibvirtConnection) -> TimeSpan? {
         let domain = try? DomainXML(vm.definition)
         let runsHere = monitor.snapshot?.domain(vm.uuid) != nil
         let checks = domain.map { StartChecks(domain: $0, connection: connection) }
