@@ -169,6 +169,9 @@ def test_a_recovery_on_a_removed_host_leaves_one_pool(pool):
     guest, place = pool.lab_vms["vm-db"], pool.root / "disks/of-lab2"
     pool.bury("lab2")
     pool.holdfast("pool", "remove", "lab2", "--yes")
+    # After a clean shutdown, a pool of one starts its VMs without any wait.
+    pool.holdfast("pool", "shutdown", "--yes", "--no-poweroff")
+    pool.holdfast("host", "leave", "--shutdown", "--wait", 60)
     pool.power_off("lab1")
     pool.hosts = ["lab2"]
     pool.fault("cut-storage", "lab2", "--error")
@@ -177,11 +180,13 @@ def test_a_recovery_on_a_removed_host_leaves_one_pool(pool):
     within(60, "the operator starts the VM", lambda: guest.ask("start", "--force"))
     guest.counts_on()
     before = pool.guests()
+    pool.disable()
     pool.power_on("lab1")
     guest.stays_single(45)
     assert "a host that this one has removed" in pool.status("lab1")["statefile"]["error"]
     pool.holdfast("pool", "remove", "lab1", "--yes")
     pool.stop_services("lab1")
+    pool.enable()
     pool.place = lambda _: place
     pool.join("lab1", pool.token()["token"], "--force")
     pool.expect_recovered()

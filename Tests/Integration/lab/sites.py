@@ -44,7 +44,7 @@ def make_vm(host, name, disk=None, prepare=lambda: None):
                          f" && truncate -s 1M {image} && chown libvirt-qemu: {image}")
     prepare()
     host.run("virt-install", "--name", name, "--memory", 32, "--virt-type", "qemu", "--osinfo", "generic", "--import",
-             "--graphics", "none", "--network", "none", "--noautoconsole", "--autostart",
+             "--machine", "pc", "--graphics", "none", "--network", "none", "--noautoconsole", "--autostart",
              "--disk", f"{disk or image},format=raw,bus=virtio,cache=none", timeout=1800)
 
 

@@ -33,6 +33,9 @@ final class RecoveryService: Sendable {
         var obeysCommand: Bool { order.map { $0.attempt != 0 && $0.step != .survey } ?? false }
     }
 
+    /// How often a recovered host tells the hosts that it was recovered without ([RECOVER-4]).
+    static let noticeInterval = TimeSpan.milliseconds(400)
+
     let mailbox: RecoveryMailbox
     private let shared: DaemonSharedState
     private let log: DaemonLog
@@ -83,11 +86,15 @@ final class RecoveryService: Sendable {
         case .notice(let peer): follow([peer], pool)
         default: break
         }
-        let missesHosts = status?.isMember != true || status?.view.members.count != pool.hosts.count
         let notifies =
-            missesHosts && status?.isMember == true && pool.recovery != nil
-            && memory.pending(for: pool) == nil
-        if missesHosts { askPeers(pool, notice: notifies ? answer : nil) }
+            memory.pending(for: pool) == nil
+            && (pool.recovery?.off ?? []).contains { row in
+                pool.hosts.contains { $0.row == row }
+                    && status?.view.members.contains(HostIndex(row)) == false
+            }
+        if status?.isMember != true || status?.view.members.count != pool.hosts.count {
+            askPeers(pool, notice: notifies ? answer : nil)
+        }
         var next = memory
         next.recordBytes = shared.parts?.header.geometry.poolCopyBytes ?? next.recordBytes
         if let status { next.note(epoch: status.newestEpoch, status.view, rows: pool.rowsUsed) }
@@ -217,8 +224,7 @@ final class RecoveryService: Sendable {
     /// Asks the peers whether the pool was recovered without this host, or this host without the pool.
     private func askPeers(_ pool: PoolConfiguration, notice: RecoveryAnswer?) {
         let now = BootClock().now()
-        // A notice has to reach a booting host before that starts a VM.
-        let pause: TimeSpan = notice == nil ? .seconds(2) : .milliseconds(400)
+        let pause = notice == nil ? .seconds(2) : RecoveryService.noticeInterval
         let isDue = state.withLock { state in
             guard now - state.askedAt >= pause, !state.obeysCommand else { return false }
             state.askedAt = now

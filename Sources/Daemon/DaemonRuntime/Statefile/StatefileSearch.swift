@@ -30,6 +30,7 @@ struct StatefileSearch {
     private let memory: @Sendable () -> StatefileMemory
     /// Why the pool configuration could not be fetched, as it was last logged.
     private var reported: String?
+    private let begun = BootClock().now()
 
     /// Starts at the location of the last recorded move.
     ///
@@ -53,6 +54,10 @@ struct StatefileSearch {
 
     /// Makes one attempt; call it again until the statefile is found.
     mutating func look(_ authenticator: inout HMACAuthenticator) throws(StatefileError) -> Finding {
+        // A removed host may have recovered the pool. Nobody asks it, so wait for its notice ([RECOVER-4]).
+        if let pool = settings.pool, pool.hosts.count < pool.rowsUsed, !settings.holdsNumber {
+            BootClock().sleep(until: begun + RecoveryService.noticeInterval * 8)
+        }
         if let pool = settings.pool, let order = memory().pending(for: pool) { return follow(order) }
         var device = try statefile.source.device(for: StatefileUse(.read, .tool))
         _ = try device.open(until: ToolTimeouts.deadline)
