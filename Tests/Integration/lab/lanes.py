@@ -5,6 +5,7 @@ Labs mostly wait, but not while they start. Too many at once miss their deadline
 
 import fcntl
 import itertools
+import math
 import os
 import time
 
@@ -33,6 +34,8 @@ def pytest_collection_modifyitems(items):
         markers = {marker.name for marker in item.iter_markers()}
         if "xdist_group" in markers:
             return -1
+        if "last" in markers:
+            return math.inf
         return next(of_xapi if "xapi" in markers and "kernel" not in markers else of_others)
 
     of_xapi, of_others = itertools.count(step=5), itertools.count()

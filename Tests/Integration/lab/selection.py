@@ -1,5 +1,7 @@
 """A plug-in that chooses a part of the cases (docs/internals/lab.md)."""
 
+import os
+import time
 import zlib
 from pathlib import Path
 
@@ -31,8 +33,17 @@ def pytest_collection_modifyitems(config, items):
         names = {line for line in file.read_text().splitlines() if line and not line.startswith("#")}
         # A file whose library is missing has no cases.
         known = {path.name for path in config.rootpath.glob("test_*.py")}.union(*map(names_of, items))
-        if unknown := names - known:
+        if unknown := {name.removeprefix("last: ") for name in names} - known:
             raise pytest.UsageError(f"{file} names cases that do not exist: {', '.join(sorted(unknown))}")
         chosen = [item for item in chosen if not names & names_of(item)]
+        for item in chosen:
+            if any(f"last: {name}" in names for name in names_of(item)):
+                item.add_marker("last")
     config.hook.pytest_deselected(items=[item for item in items if item not in chosen])
     items[:] = chosen
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item):
+    if item.get_closest_marker("last") and float(os.environ.get("HOLDFAST_TEST_UNTIL", "inf")) - time.time() < 600:
+        pytest.skip("this run has no time left for it; see left-out.txt")
