@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from lab import expect, within
+from lab import expect, run, within
 from lab.xapi.pool import LONGER_THAN_D, XAPIPool
 from lab.xapi.shared import uuid_of
 
@@ -173,7 +173,9 @@ def test_a_disabled_host_that_blocks_restarts_is_reported(pool):
     pool.wait_until_whole()
     pool.evacuate("lab3")
     pool.xe("host.disable", "lab3")
-    time.sleep(10)
+    # A child of XAPI has that name until it runs its program. Its end is no start of XAPI.
+    run(*pool.entry("lab1"), "sh", "-c", "printf xapi >/proc/self/comm && sleep 12 && true")
+    time.sleep(6)
     pool.cli("lab1", "status")
     pool.xe("toolstack-restart")
     pool.expect_messages("CRITICAL_CONDITION", "waits up to 30 minutes for each disabled host: Host lab3")

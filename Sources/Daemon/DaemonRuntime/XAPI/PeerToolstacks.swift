@@ -72,12 +72,14 @@ struct PeerToolstacks: ~Copyable {
 
     /// Notices each start of this host's XAPI, which begins its wait for the other hosts anew.
     private mutating func followXAPI(now: MonotonicInstant) {
-        // XAPI's own watchdog process has the same name, and is the older one. It may be alone for a moment.
         guard xapi?.isRunning != true || now >= searchAt else { return }
         searchAt = now + .seconds(10)
-        guard
-            let newest = (try? ProcessIdentity.all(named: "xapi"))?.max(by: { $0.startTicks < $1.startTicks }
-            ),
+        // XAPI's watchdog process is older, and has the same name. So has each child until it runs its
+        // program, but a child has only one thread.
+        let servers = ((try? ProcessIdentity.all(named: "xapi")) ?? []).filter {
+            (try? Folder.names(in: "/proc/\($0.pid)/task"))?.count ?? 0 > 1
+        }
+        guard let newest = servers.max(by: { $0.startTicks < $1.startTicks }),
             let former = exchange(&xapi, with: newest), !former.isRunning
         else { return }
         waitEnd = now + ToolstackRule.coordinatorWait
