@@ -11,7 +11,7 @@ case ${1:-} in
     packages) groups=(packages package-tests servers tools) kernels=() ;;
     ceph) groups=(servers ceph) kernels=() ;;
     xapi) groups=(servers xapi) kernels=(--xen) ;;
-    ci) groups=(docs servers xapi recovery monitoring) kernels=() ;;
+    ci) groups=(docs servers xapi recovery monitoring) kernels=(--short) ;;
     *) groups=(servers ceph xapi recovery monitoring page packages package-tests gluster tools) kernels=("" --xen) ;;
 esac
 for group in "${groups[@]}"; do scripts/install-deps.sh "--$group"; done
