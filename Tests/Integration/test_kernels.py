@@ -127,6 +127,11 @@ def replace_daemon(host, command, seconds=20):
            lambda: (status := host.report())["phase"] == "member" and status["incarnation"]["nonce"] != former, every=1)
 
 
+def own_processor(host):
+    """A fence has one second to stop the guests and save its recording. A real host does not share that with other machines."""
+    return host.preferred(nice=-10)
+
+
 def on_nfs(pool):
     return f"nfs://{ADDRESS}{start_ganesha(pool)}"
 
@@ -174,9 +179,10 @@ def nowayout(drill, host):
 
 # --- Trials in which a host fences itself
 
-def sysrq(drill, _):
-    drill.fence()
-    drill.expect_reset("sysrq", BY_SYSRQ)
+def sysrq(drill, host):
+    with own_processor(host):
+        drill.fence()
+        drill.expect_reset("sysrq", BY_SYSRQ)
 
 
 def told_afterwards(drill, host):
@@ -186,7 +192,8 @@ def told_afterwards(drill, host):
     for asked in drill.hosts:
         assert '"fenced itself at 20' in asked.shell(f"holdfast why {host.name} --host --verbose", check=False)
     assert "this host fenced itself; its last words: fenced itself at 20" in host.console()
-    packed = host.shell("gzip -1 <$(ls /var/lib/holdfast/flight/*self-fence* | tail -n 1) | base64")
+    *_, newest = host.shell("ls /var/lib/holdfast/flight/*self-fence*").split()
+    packed = host.shell(f"gzip -1 <{newest} | base64")
     (file := drill.pool.work / "recording").write_bytes(gzip.decompress(base64.b64decode(packed)))
     replay = run(drill.pool.programs / "holdfast-sim", "replay", file, "--decisions-only", "--from", "-5s").stdout
     assert "selfFence" in replay or "stops itself" in replay
@@ -241,13 +248,14 @@ def kernel_panic(drill, host):
     drill.expect_reset(cause, bound, drill.launch(f"echo {timeout} >/proc/sys/kernel/panic; echo c >/proc/sysrq-trigger"))
 
 
-def forced_reboot(drill, _):
+def forced_reboot(drill, host):
     """As in `systemctl reboot --force`. The host leaves a tombstone, so it is removed before its silence could be noticed."""
     # The permit of a recent start would prevent the tombstone.
     drill.expect_no_reset(GRACE)
     drill.peer.forget_console()
-    begun = drill.launch("exec /lib/systemd/systemd-shutdown reboot --log-target console")
-    assert drill.peer.prints(" adopted (") - begun < UNHEARD - HEARTBEAT
+    with own_processor(host):
+        begun = drill.launch("exec /lib/systemd/systemd-shutdown reboot --log-target console")
+        assert drill.peer.prints(" adopted (") - begun < UNHEARD - HEARTBEAT
     drill.peer.prints("[DEAD-2]", seconds=SLACK)
     drill.expect_reset("reboot", 120, begun)
 

@@ -182,8 +182,9 @@ class Host(PoolMachine):
     def protect(self, name, disk):
         """Starts and protects a counting guest on a file or a device. No lock stops a second emulator."""
         kind, key = ("block", "dev") if disk.startswith("/dev/") else ("file", "file")
-        define(self, name, kind, f"<source {key}='{disk}'/>", WITHOUT_LOCKS)
-        self.shell(f"holdfast vm protect {name}")
+        with self.preferred():
+            define(self, name, kind, f"<source {key}='{disk}'/>", WITHOUT_LOCKS)
+            self.shell(f"holdfast vm protect {name}")
 
     def cable(self, state):
         run("ip", "-n", self.pool.switch, "-batch", "-", input="".join(f"link set {cable} {state}\n" for cable in self.cables))

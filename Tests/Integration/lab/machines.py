@@ -69,15 +69,15 @@ class Machine:
         self.process.wait()
 
     @contextmanager
-    def preferred(self):
-        """Meanwhile it gets three times the share of another machine, if this kernel has autogroups."""
+    def preferred(self, nice=-5):
+        """If this kernel has autogroups, -5 gives it three times the share of another machine meanwhile, and -10 nine times."""
         def set_nice(value):
             with suppress(FileNotFoundError), open(f"/proc/{self.process.pid}/autogroup", "w") as file:
-                file.write(value)
+                file.write(str(value))
 
-        set_nice("-5")
+        set_nice(nice)
         yield
-        set_nice("0")
+        set_nice(0)
 
     def is_on(self):
         return self.process.poll() is None
