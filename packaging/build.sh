@@ -29,7 +29,7 @@ tar -c --exclude='./.*' --exclude="./${SCRATCH:-.build}*" . | tar -x -C "$tree"
 case $kind in
     deb)
         mv "$tree/packaging/debian" "$tree/debian"
-        # Packages for two releases need different versions: 3.0.0+debian12.
+        # Packages for two releases need different versions: 4.0.0+debian12.
         release=$(packaging/this-release.sh)
         sed -i "1s/($version)/($version+$release)/" "$tree/debian/changelog"
         (cd "$tree" && HOLDFAST_BINARIES=$binaries dpkg-buildpackage --build=binary --no-sign) >"$output/build.log" 2>&1

@@ -2,7 +2,7 @@
 #
 # packaging/build.sh defines holdfast_version, and holdfast_binaries for programs that are ready. Without that, they are
 # compiled here, which needs Swift 6.2 or newer in PATH, and the network for two Swift packages.
-%{!?holdfast_version: %global holdfast_version 3.0.0}
+%{!?holdfast_version: %global holdfast_version 4.0.0}
 %global binaries %{?holdfast_binaries}%{!?holdfast_binaries:.build/release}
 %global step /usr/libexec/holdfast/package-step
 %global _binary_payload w3.zstdio
@@ -131,11 +131,5 @@ fi
 %doc docs/how-to/page.md
 
 %changelog
-* Fri Jan 01 2027 Holdfast maintainers <maintainers@holdfast.example.org> - 3.0.0-1
-- Mends ways in which 2.0.0 could lose data, and needs a new pool. See CHANGELOG.md.
-
-* Wed Dec 30 2026 Holdfast maintainers <maintainers@holdfast.example.org> - 2.0.0-1
-- Mends ways in which 1.0.0 could run a VM twice. CHANGELOG.md lists them.
-
-* Mon Dec 28 2026 Holdfast maintainers <maintainers@holdfast.example.org> - 1.0.0-1
+* Mon Jan 04 2027 Holdfast maintainers <maintainers@holdfast.example.org> - 4.0.0-1
 - The first packages. CHANGELOG.md lists the changes of each version.

@@ -27,7 +27,6 @@ SHAPES, CASES_PER_LAB = Counter(), 12
 def pytest_addoption(parser):
     add = parser.getgroup("holdfast").addoption
     add("--programs", default=TREE / ".build-quick/release", type=Path, help="the folder with Holdfast's programs")
-    add("--former-programs", type=Path, help="those of 2.0.0, for the case that leaves that version")
     add("--packages", type=Path, help="the folder debian13 of 'make packages', for test_quick_start.py")
     add("--lab-id", default="it", help="what the ids of this run's labs begin with; at most 9 letters")
     add("--lab", action="append", default=[], metavar="KEY=VALUE",
@@ -70,11 +69,6 @@ def programs(pytestconfig):
     if not (folder / "holdfast-lab").exists():
         pytest.fail(f"{folder} has no holdfast-lab; build it, or name another folder with --programs", pytrace=False)
     return folder
-
-
-@pytest.fixture
-def former_programs(pytestconfig):
-    return (pytestconfig.getoption("former_programs") or pytest.skip("it needs --former-programs")).resolve()
 
 
 @pytest.fixture(scope="session")

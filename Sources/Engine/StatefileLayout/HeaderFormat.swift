@@ -36,8 +36,6 @@ enum HeaderFormat {
     struct Contents: Sendable {
         var header: StatefileHeader
         var state: State
-        /// A Holdfast before 3.0.0 has written the header.
-        var isOlder: Bool
     }
 
     static let rowBytes = 64
@@ -131,9 +129,7 @@ enum HeaderFormat {
                 geometry: geometry
             )
         else { return nil }
-        var versionReader = ByteReader(4..<6)
-        let isOlder = versionReader.readUInt16(from: record) < RecordEnvelope.headerVersion
-        return Contents(header: header, state: state, isOlder: isOlder)
+        return Contents(header: header, state: state)
     }
 
     private static func names(hostCount: Int, reader: inout ByteReader, from record: Span<UInt8>) -> [String]?

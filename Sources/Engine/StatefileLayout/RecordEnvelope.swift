@@ -54,8 +54,6 @@ struct RecordPlace: BitwiseCopyable, Equatable, Sendable {
 enum RecordEnvelope {
     static let version: UInt16 = 1
     /// The version of the header; it stands for the whole statefile.
-    ///
-    /// Holdfast 2.0.0 wrote 1 to 3.
     static let headerVersion: UInt16 = 4
     static let bodyOffset = 32
     static let trailerBytes = MessageCode.byteCount + 4

@@ -11,8 +11,6 @@ public enum StatefileContent: Equatable, Sendable {
     case unfinishedFormat(StatefileHeader)
     /// The header of a statefile, torn or damaged.
     case damaged(RecordRejection)
-    /// A statefile of an older Holdfast, whose hosts may still use it.
-    case olderFormat(StatefileHeader)
     /// A statefile of a newer Holdfast.
     case newerFormat
     /// Other data that must not be touched, such as a filesystem, a partition table or a disk image.
@@ -32,7 +30,6 @@ public enum StatefileRecognition {
     public static func recognise(_ first: Span<UInt8>) -> StatefileContent {
         switch readHeader(first) {
         case .contents(let contents, body: _):
-            if contents.isOlder { return .olderFormat(contents.header) }
             return contents.state == .ready ? .ready(contents.header) : .unfinishedFormat(contents.header)
         case .rejected(.blank):
             return RecordEnvelope.areZeros(first, in: 0..<first.count) ? .empty : .foreign
@@ -97,7 +94,6 @@ extension StatefileHeader {
         case .rejected(let cause):
             throw .unreadable(cause)
         case .contents(let contents, let body):
-            guard !contents.isOlder else { throw .olderFormat }
             let header = contents.header
             if let cause = RecordEnvelope.check(
                 first,
@@ -123,8 +119,6 @@ public enum StatefileHeaderError: Error, BitwiseCopyable, Hashable, CustomString
     case unreadable(RecordRejection)
     /// *Format* was interrupted.
     case unfinishedFormat
-    /// A Holdfast before 3.0.0 has made the statefile.
-    case olderFormat
     /// The device has become smaller than the statefile on it.
     case deviceShrank(deviceBytes: Int, usedBytes: Int)
 
@@ -137,10 +131,6 @@ public enum StatefileHeaderError: Error, BitwiseCopyable, Hashable, CustomString
         case .unfinishedFormat:
             "the statefile's format was interrupted before it was complete; no host can join; "
                 + "run the command that formatted it again"
-        case .olderFormat:
-            "an older Holdfast has made the statefile, and this version does not use it. With the older version, run"
-                + " 'holdfast pool export FILE'. Then make a new pool, and run 'holdfast pool import FILE'; the VMs"
-                + " keep running (docs/how-to/upgrade.md). Under XAPI, disable HA and enable it again"
         case .deviceShrank(let device, let used):
             "the statefile's device has \(device) bytes, but it was formatted to use \(used); this "
                 + "host does not join; restore the device's size, or make the pool again"

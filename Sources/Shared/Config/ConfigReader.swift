@@ -176,12 +176,6 @@ final class ConfigReader {
                 problem += (problem.hasSuffix("?") ? "" : ".") + " Known here: "
             }
             problem += known.sorted().joined(separator: ", ")
-            // Version 2.0.0 wrote this key into every file.
-            if name(key) == "manager.driver" {
-                problem +=
-                    ". For a pool of an older Holdfast, run 'holdfast pool export FILE' with that version. Then"
-                    + " make a new pool, and run 'holdfast pool import FILE' (docs/how-to/upgrade.md)"
-            }
             mistakes.add(name(key), values[key], problem)
         }
     }

@@ -99,17 +99,6 @@ struct HeaderTests {
         #expect(try device.read().majorityLease == lease)
     }
 
-    @Test("the statefile of an older version is recognised and refused", arguments: [1, 2, 3] as [UInt8])
-    func olderHeader(version: UInt8) throws {
-        let header = try Self.header(names: ["a"], deviceBytes: 1 << 20)
-        var device = MemoryDevice(bytes: [UInt8](repeating: 0, count: 1 << 20))
-        try device.format(header)
-        (device.bytes[4], device.bytes[6]) = (version, version)
-        device.bytes = withChecksum(device.bytes)
-        #expect(device.content == .olderFormat(header))
-        #expect(throws: StatefileHeaderError.olderFormat) { try device.read() }
-    }
-
     @Test(
         "after format every slot is valid and empty, every index has ballot record 1, copies are empty"
     )

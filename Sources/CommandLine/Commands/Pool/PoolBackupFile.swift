@@ -132,43 +132,12 @@ struct PoolImport: RequestCommand {
 
     private func read() throws(CommandFailure) -> PoolBackup {
         do {
-            let bytes = try Data(contentsOf: URL(filePath: file))
-            if let reason = try ExportedVMs(jsonBytes: bytes).refusal {
-                throw CommandFailure(.badData, "nothing was imported from \(file): \(reason)")
-            }
-            return try PoolBackup(jsonBytes: bytes)
-        } catch let failure as CommandFailure {
-            throw failure
+            return try PoolBackup(jsonBytes: Data(contentsOf: URL(filePath: file)))
         } catch let error as DecodingError {
             throw CommandFailure(.badData, "\(file) is not a backup of a pool: \(error)")
         } catch {
             throw CommandFailure(.missing, "\(file) cannot be read: \(FileWords.of(error))")
         }
-    }
-}
-
-/// Finds what an older version has exported and this one cannot take, before the first portion is sent.
-struct ExportedVMs: Decodable {
-    private struct Entry: Decodable {
-        var name: String
-        var definition: String
-        /// Version 1.0.0 wrote only this sentence; 2.0.0 wrote `holds` beside it.
-        var doubt: String?
-        var holds: [Hold]?
-    }
-
-    private var vms: [Entry]
-
-    var refusal: String? {
-        if let vm = vms.first(where: { $0.doubt != nil && $0.holds == nil }) {
-            return
-                "it is an export of version 1.0.0, and '\(vm.name)' would lose its hold (\(vm.doubt ?? ""));"
-                + " resolve that in the former pool, and export again"
-        }
-        let others = vms.filter { !$0.definition.contains("<domain") }.map { "'\($0.name)'" }
-        guard !others.isEmpty else { return nil }
-        return "it has no libvirt definition for \(others.joined(separator: ", ")), and Holdfast runs only"
-            + " libvirt VMs; import a copy of the file that has no other VMs"
     }
 }
 

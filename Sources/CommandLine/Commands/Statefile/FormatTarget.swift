@@ -51,7 +51,7 @@ struct FormatTarget {
         switch try device.recognise(until: ToolTimeouts.deadline) {
         case .empty:
             return false
-        case .ready(let header), .olderFormat(let header):
+        case .ready(let header):
             if isForRecovery {
                 guard
                     (try? device.readHeader(authenticator: &authenticator, until: ToolTimeouts.deadline))

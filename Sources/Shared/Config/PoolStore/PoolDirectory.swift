@@ -40,9 +40,6 @@ package final class PoolDirectory {
         } catch {
             throw ChangeRefusal(error.description)
         }
-        if case .olderFormat = content {
-            throw ChangeRefusal("\(source): \(StatefileHeaderError.olderFormat)")
-        }
         guard case .ready(let found) = content else {
             throw ChangeRefusal("\(source) is not the statefile of a pool; check the address")
         }

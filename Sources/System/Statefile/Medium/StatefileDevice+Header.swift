@@ -57,8 +57,6 @@ extension StatefileDevice where Self: ~Copyable {
             throw .header(.unreadable(cause), path: place)
         case .empty:
             throw .header(.unreadable(.blank), path: place)
-        case .olderFormat:
-            throw .header(.olderFormat, path: place)
         case .newerFormat:
             throw .header(.unreadable(.newerFormat), path: place)
         case .foreign:

@@ -93,7 +93,6 @@ package enum StatefileError: Error, Equatable, Sendable, CustomStringConvertible
         case .ready(let header): "is the statefile of a pool of \(header.hostList)"
         case .unfinishedFormat: "is a statefile whose format was interrupted"
         case .damaged(let cause): "is a damaged statefile (\(cause))"
-        case .olderFormat: "is the statefile of an older Holdfast"
         case .newerFormat: "is the statefile of a newer Holdfast"
         case .foreign: "holds somebody else's data: a filesystem, a partition table or a disk image"
         }

@@ -180,7 +180,7 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
         let header: StatefileHeader
         let isReady: Bool
         switch first.withBytes(in: 0..<count, { StatefileRecognition.recognise($0) }) {
-        case .ready(let found), .olderFormat(let found): (header, isReady) = (found, true)
+        case .ready(let found): (header, isReady) = (found, true)
         case .unfinishedFormat(let found): (header, isReady) = (found, false)
         case .empty, .damaged, .newerFormat, .foreign:
             layout = nil
