@@ -127,8 +127,8 @@ let package = Package(
         .library(name: "holdfast-lab-clock", type: .dynamic, targets: ["CLabClock"])
     ],
     dependencies: [
-        .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
-        .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
+        .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
+        .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
     ],
     targets: [
         library("Engine/ByteFormat", []),

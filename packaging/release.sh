@@ -1,17 +1,16 @@
 #!/usr/bin/env bash
 # Builds what a release offers in SCRATCH/packages: a signed repository of each kind, and signed checksums.
+# The packages also stay in SCRATCH/unsigned, so that another machine can sign them.
 #
 # usage: packaging/release.sh KIND...      (make packages; the Makefile explains the kinds and the variables)
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export SCRATCH=${SCRATCH:-.build}
-output=$SCRATCH/packages
 for kind; do
     [[ $kind =~ ^((debian|ubuntu)[0-9a-z.]+|xcp|source)$ ]] || { echo "KINDS takes releases such as debian13, xcp and source, not $kind" >&2; exit 2; }
 done
 scripts/install-deps.sh --packages
 scripts/install-deps.sh --repositories
-. packaging/key.sh
 
 # pack RELEASE SCRIPT NAME: compiles against the libraries of that release, and packs. `packed` is then the script's output.
 pack() {
@@ -29,15 +28,12 @@ pack() {
 
 for kind; do
     case $kind in
-        debian* | ubuntu*) format=apt; pack "$kind" "packaging/build.sh deb" deb ;;
-        xcp) format=yum; pack debian12 packaging/xcp/build.sh xcp ;;
-        source) format=yum packed=$SCRATCH/srpm; packaging/build.sh srpm - "$packed" ;;
+        debian* | ubuntu*) pack "$kind" "packaging/build.sh deb" deb ;;
+        xcp) pack debian12 packaging/xcp/build.sh xcp ;;
+        source) packed=$SCRATCH/srpm; packaging/build.sh srpm - "$packed" ;;
     esac
-    packaging/repository.sh "$format" "$packed" "$output/$kind"
+    rm -rf "$SCRATCH/unsigned/$kind"
+    mkdir -p "$SCRATCH/unsigned/$kind"
+    find "$packed" -maxdepth 1 \( -name '*.deb' -o -name '*.rpm' \) -exec cp -t "$SCRATCH/unsigned/$kind" {} +
 done
-
-cd "$output"
-# The names have no folders, because people download single files.
-find . \( -name '*.deb' -o -name '*.rpm' \) -exec sha256sum {} + | sed 's|  .*/|  |' | sort -k 2 >SHA256SUMS
-sign --armor --detach-sign SHA256SUMS
-echo "packages: all is in $output; docs/how-to/packages.md says how to install it"
+packaging/sign.sh "$SCRATCH/unsigned" "$SCRATCH/packages"

@@ -12,7 +12,7 @@ tools=$scratch/mkdocs
 
 if ! cmp -s scripts/site/requirements.txt "$tools/requirements.txt"; then
     /usr/bin/python3 -m venv --clear "$tools"
-    "$tools/bin/pip" install --quiet --no-compile --no-deps --requirement scripts/site/requirements.txt
+    "$tools/bin/pip" install --quiet --no-compile --no-deps --require-hashes --only-binary :all: --requirement scripts/site/requirements.txt
     cp scripts/site/requirements.txt "$tools"
 fi
 "$tools/bin/mkdocs" build --strict --site-dir "$scratch/site"
