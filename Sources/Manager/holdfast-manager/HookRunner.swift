@@ -65,10 +65,10 @@ final class HookRunner: Sendable {
 
     private func run(_ event: EventReport) {
         let folder = directory + "/" + event.name
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
+        let names = (try? Folder.names(in: folder)) ?? []
         for name in names.sorted() where !name.hasPrefix(".") {
             let path = folder + "/" + name
-            guard FileManager.default.isExecutableFile(atPath: path) else { continue }
+            guard OwnProcess.mayExecute(path) else { continue }
             run(path, event)
         }
     }

@@ -141,7 +141,7 @@ final class HostProbes: Sendable {
     /// The part of the audit that needs no call to libvirtd.
     static func libvirtFiles() -> HostAudit.Libvirt {
         var libvirt = HostAudit.Libvirt()
-        if !FileManager.default.isExecutableFile(atPath: StartHook.path) {
+        if !OwnProcess.mayExecute(StartHook.path) {
             libvirt.hookError = "its file is missing or not executable"
         }
         libvirt.startsGuestsAtBoot = ["/etc/default/libvirt-guests", "/etc/sysconfig/libvirt-guests"].first {

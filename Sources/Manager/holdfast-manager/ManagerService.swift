@@ -53,7 +53,7 @@ final class ManagerService {
         boot = String(id.rawValue, radix: 16)
         for directory in [settings.paths.runDirectory, settings.paths.guestDirectory] {
             do {
-                try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+                try Folder.make(directory)
             } catch {
                 throw ManagerFailure(
                     .cannotCreate,

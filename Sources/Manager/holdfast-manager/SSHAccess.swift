@@ -25,7 +25,7 @@ struct SSHAccess {
             let own = SSHAccess.keys(settings.paths.stateDirectory + "/ssh-key", log)
         else {
             // The folder exists only if an earlier run in this boot used SSH.
-            try? FileManager.default.removeItem(atPath: home)
+            try? Folder.remove(home)
             return nil
         }
         self.own = own
@@ -77,10 +77,9 @@ struct SSHAccess {
         let folder = home + "/.ssh"
         try Folder.make(folder)
         try WholeFile.write([Array(SSHKeys.knownHosts(keys).utf8)], as: "known_hosts", in: folder)
-        try WholeFile.write([Array(SSHKeys.authorizedKeys(keys).utf8)], as: "authorized_keys", in: folder)
         // Open the permissions: sshd reads as the SSH account, which the manager's umask shuts out.
-        for (path, mode) in [(folder + "/authorized_keys", 0o644), (folder, 0o755), (home, 0o755)] {
-            try FileManager.default.setAttributes([.posixPermissions: mode], ofItemAtPath: path)
-        }
+        let authorized = Array(SSHKeys.authorizedKeys(keys).utf8)
+        try WholeFile.write([authorized], as: "authorized_keys", in: folder, permissions: 0o644)
+        for path in [folder, home] { try Folder.setPermissions(0o755, of: path) }
     }
 }

@@ -1,5 +1,6 @@
 #define _GNU_SOURCE
 #include "clinux_file.h"
+#include "clinux_path.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -10,9 +11,9 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
-#include <sys/syscall.h>
 #include <sys/random.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
@@ -25,33 +26,15 @@ bool hf_is_again(long code) { return code == -EAGAIN || code == -EWOULDBLOCK; }
 
 void hf_error_text(int code, char *text, size_t size) {
     if (size == 0) return;
-    const char *found = strerrordesc_np(code);
+    const char *found = code != HF_UNTRUSTED ? strerrordesc_np(code)
+        : "The path has a link or special file that somebody else could have made; "
+          "remove it, or name the real path";
     snprintf(text, size, "%s", found ? found : "unknown error");
 }
 
 const char *hf_error_name(int code) {
-    const char *found = strerrorname_np(code);
+    const char *found = code == HF_UNTRUSTED ? "EUNTRUSTED" : strerrorname_np(code);
     return found ? found : "E?";
-}
-
-int hf_open(const char *path, unsigned how, unsigned mode) {
-    int flags = O_CLOEXEC | O_NOCTTY;
-    if ((how & HF_READ) && (how & HF_WRITE)) flags |= O_RDWR;
-    else if (how & HF_WRITE) flags |= O_WRONLY;
-    else flags |= O_RDONLY;
-    if (how & HF_CREATE) flags |= O_CREAT;
-    if (how & HF_EXCLUSIVE) flags |= O_EXCL;
-    if (how & HF_TRUNCATE) flags |= O_TRUNC;
-    if (how & HF_DIRECT) flags |= O_DIRECT;
-    if (how & HF_SYNCED) flags |= O_DSYNC;
-    if (how & HF_FULLY_SYNCED) flags |= O_SYNC;
-    if (how & HF_DIRECTORY) flags |= O_DIRECTORY;
-    if (how & HF_NONBLOCK) flags |= O_NONBLOCK;
-    if (how & HF_APPEND) flags |= O_APPEND;
-    if (how & HF_NOFOLLOW) flags |= O_NOFOLLOW;
-    int fd;
-    RETRY(fd, open(path, flags, (mode_t)mode));
-    return fd < 0 ? -errno : fd;
 }
 
 /* close(2) is never retried: on Linux the descriptor is gone even after EINTR. */
@@ -122,15 +105,8 @@ int hf_truncate(int fd, uint64_t size) {
     return result < 0 ? -errno : 0;
 }
 
-int hf_rename(const char *from, const char *to) { return rename(from, to) < 0 ? -errno : 0; }
-int hf_exchange(const char *one, const char *other) {
-    /* The glibc of XCP-ng has no renameat2(). */
-    return syscall(SYS_renameat2, AT_FDCWD, one, AT_FDCWD, other, RENAME_EXCHANGE) < 0 ? -errno : 0;
-}
-int hf_cut(int fd, int64_t length) { return ftruncate(fd, length) < 0 ? -errno : 0; }
-int hf_unlink(const char *path) { return unlink(path) < 0 ? -errno : 0; }
-int hf_make_directory(const char *path, unsigned mode) { return mkdir(path, (mode_t)mode) < 0 ? -errno : 0; }
-int hf_remove_directory(const char *path) { return rmdir(path) < 0 ? -errno : 0; }
+int hf_set_permissions(int fd, unsigned mode) { return fchmod(fd, (mode_t)mode) < 0 ? -errno : 0; }
+int hf_set_owner(int fd, uint32_t user) { return fchown(fd, user, (gid_t)-1) < 0 ? -errno : 0; }
 
 static int store_status(int result, const struct stat *found, struct hf_file_status *status) {
     if (result < 0) return -errno;
@@ -172,9 +148,18 @@ long hf_read_link(const char *path, char *text, size_t size) {
     return result < 0 ? -errno : result;
 }
 
+long hf_real_path(const char *path, char *text) { return realpath(path, text) ? (long)strlen(text) : -errno; }
+
+int64_t hf_free_bytes(const char *path) {
+    struct statvfs found;
+    return statvfs(path, &found) < 0 ? -errno : (int64_t)(found.f_bavail * found.f_frsize);
+}
+
 void *hf_directory_open(const char *path, int *error) {
-    DIR *directory = opendir(path);
-    *error = directory ? 0 : errno;
+    int fd = hf_open(path, HF_READ | HF_DIRECTORY, 0);
+    DIR *directory = fd < 0 ? NULL : fdopendir(fd);
+    *error = directory ? 0 : fd < 0 ? -fd : errno;
+    if (!directory && fd >= 0) close(fd);
     return directory;
 }
 

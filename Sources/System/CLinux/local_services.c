@@ -42,8 +42,8 @@ int ls_listen(const char *path, int backlog, unsigned mode) {
     if (error) return error;
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0) return -errno;
-    if (bind(fd, (struct sockaddr *)&address, length) < 0 || chmod(path, mode) < 0 ||
-        listen(fd, backlog) < 0) {
+    if (bind(fd, (struct sockaddr *)&address, length) < 0 ||
+        fchmodat(AT_FDCWD, path, mode, AT_SYMLINK_NOFOLLOW) < 0 || listen(fd, backlog) < 0) {
         error = errno;
         close(fd);
         return -error;
@@ -57,7 +57,8 @@ int ls_share(const char *path, const char *group) {
     int error = getgrnam_r(group, &found, text, sizeof text, &result);
     if (error) return -error;
     if (!result) return -ENOENT;
-    if (chown(path, (uid_t)-1, found.gr_gid) < 0 || chmod(path, 0660) < 0) return -errno;
+    if (lchown(path, (uid_t)-1, found.gr_gid) < 0 || fchmodat(AT_FDCWD, path, 0660, AT_SYMLINK_NOFOLLOW) < 0)
+        return -errno;
     return 0;
 }
 
@@ -96,8 +97,6 @@ long ls_send(int fd, const void *buffer, size_t offset, size_t count) {
 }
 
 int ls_close(int fd) { return close(fd) < 0 ? -errno : 0; }
-
-int ls_unlink(const char *path) { return unlink(path) < 0 ? -errno : 0; }
 
 int ls_peer(int fd, struct ls_credentials *credentials) {
     struct ucred found;
@@ -236,8 +235,6 @@ int ls_tcp_connect(const char *address, const char *port, int milliseconds) {
 }
 
 const char *ls_environment_entry(long index) { return environ ? environ[index] : NULL; }
-bool ls_may_write(const char *path) { return access(path, W_OK) == 0; }
-
 void ls_trim_heap(void) { malloc_trim(0); }
 void ls_share_heap(void) { mallopt(M_ARENA_MAX, 1); }
 

@@ -141,19 +141,19 @@ int hf_access_as(uint32_t user, uint32_t group, const char *path, int mode) {
 static void run_child(const struct hf_spawn *spawn, int report) {
     int error = 0;
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-    int wanted[5] = {spawn->standard_input, spawn->standard_output, spawn->standard_error, spawn->extra[0],
-                     spawn->extra[1]};
-    int count = spawn->extra[1] >= 0 ? 5 : spawn->extra[0] >= 0 ? 4 : 3;
+    int count = 3 + spawn->extra_count, wanted[count];
+    wanted[0] = spawn->standard_input, wanted[1] = spawn->standard_output, wanted[2] = spawn->standard_error;
+    for (int index = 3; index < count; index++) wanted[index] = spawn->extras[index - 3];
     if (spawn->new_session) setsid();
     if (spawn->cgroup >= 0) {
         int processes = openat(spawn->cgroup, "cgroup.procs", O_WRONLY | O_CLOEXEC);
         if (processes < 0 || write(processes, "0", 1) < 0) error = errno;
     }
-    /* Move the descriptors above 4 first, then into place. */
-    int moved = fcntl(report, F_DUPFD_CLOEXEC, 5);
+    /* Move the descriptors out of the way first, then into place. */
+    int moved = fcntl(report, F_DUPFD_CLOEXEC, count);
     if (moved >= 0) report = moved;
     for (int index = 0; index < count && !error; index++) {
-        wanted[index] = fcntl(wanted[index] < 0 ? null : wanted[index], F_DUPFD_CLOEXEC, 5);
+        wanted[index] = fcntl(wanted[index] < 0 ? null : wanted[index], F_DUPFD_CLOEXEC, count);
         if (wanted[index] < 0) error = errno;
     }
     if (!error) error = close_others_on_exec();

@@ -15,7 +15,7 @@ package struct ChildProcess: ~Copyable, Sendable {
 
     /// Starts a program; nil for a stream means /dev/null, nil for `environment` the parent's.
     ///
-    /// `cgroup` is the cgroup v2 directory to start it in. Up to two `extras` become the descriptors 3 and 4;
+    /// `cgroup` is the cgroup v2 directory to start it in. The `extras` become the descriptors from 3 on;
     /// all others are closed in the child. An urgent child runs before all ordinary processes, if permitted.
     /// Throws if the program cannot be executed. The corresponding C functions are `fork` and `execve`.
     package static func start(
@@ -41,6 +41,10 @@ package struct ChildProcess: ~Copyable, Sendable {
         var pidfd: Int32 = -1
         let argumentList = CStringList([path] + arguments)
         let environmentList = environment.map { CStringList($0) }
+        let numbers = UnsafeMutableBufferPointer<Int32>.allocate(capacity: extras.count)
+        // The buffer has room for all of them, and is not used after this function.
+        _ = unsafe numbers.initialize(fromContentsOf: extras)
+        defer { unsafe numbers.deallocate() }
         let result = unsafe path.withCString { program in
             // All pointers live until the call has returned; the child has its own copy of the memory.
             var spawn = unsafe hf_spawn(
@@ -53,7 +57,8 @@ package struct ChildProcess: ~Copyable, Sendable {
                 cgroup: group,
                 new_session: inNewSession,
                 urgent: isUrgent,
-                extra: (extras.first ?? -1, extras.dropFirst().first ?? -1),
+                extras: numbers.baseAddress,
+                extra_count: Int32(extras.count),
                 changes_user: account != nil,
                 user: account?.user ?? 0,
                 group: account?.group ?? 0

@@ -25,13 +25,36 @@ package struct Descriptor: ~Copyable, Sendable {
 
     /// Opens a file or device.
     ///
-    /// The corresponding C function is `open`, with `O_CLOEXEC`.
+    /// The call follows a link only if no other account could have planted it (decision 0310).
+    /// The corresponding C function is `openat`, with `O_CLOEXEC` and `O_NOFOLLOW`.
     package static func open(_ path: String, _ how: OpenMode, permissions: UInt32 = 0o600) throws(SystemError)
         -> Descriptor
     {
         let number = unsafe hf_open(path, how.rawValue, permissions)
         guard number >= 0 else { throw SystemError("open", path, result: number) }
         return Descriptor(owning: number)
+    }
+
+    /// Creates a file in place of whatever has its name; a link there is removed, not followed.
+    package static func replace(_ path: String, permissions: UInt32 = 0o600) throws(SystemError) -> Descriptor
+    {
+        try SmallFile.remove(path)
+        return try open(path, [.write, .create, .exclusive], permissions: permissions)
+    }
+
+    /// Whether `open` would refuse `path` for its links; the file is not opened.
+    package static func isUntrusted(_ path: String) -> Bool { unsafe hf_check_path(path) == -HF_UNTRUSTED }
+
+    /// The corresponding C function is `fchmod`.
+    package func setPermissions(_ permissions: UInt32, path: String) throws(SystemError) {
+        let result = hf_set_permissions(number, permissions)
+        guard result == 0 else { throw SystemError("fchmod", path, result: result) }
+    }
+
+    /// Brings the file to the medium; the corresponding C function is `fsync`.
+    package func sync(path: String) throws(SystemError) {
+        let result = hf_fsync(number)
+        guard result == 0 else { throw SystemError("fsync", path, result: result) }
     }
 
     /// Another descriptor of the same open file.
@@ -121,6 +144,10 @@ package struct OpenMode: OptionSet, BitwiseCopyable, Sendable {
     /// As `synced`, with O_SYNC.
     package static let fullySynced = OpenMode(rawValue: UInt32(HF_FULLY_SYNCED))
     package static let nonblocking = OpenMode(rawValue: UInt32(HF_NONBLOCK))
+    /// Fails if the last name is a link, even one of root.
+    package static let noFollow = OpenMode(rawValue: UInt32(HF_NOFOLLOW))
+    /// Fails for a device, a FIFO, or a hard link that another account could have made.
+    package static let regular = OpenMode(rawValue: UInt32(HF_REGULAR))
 }
 
 /// The result of `stat` or `fstat`.
@@ -164,7 +191,7 @@ package struct FileStatus: BitwiseCopyable, Sendable, Equatable {
         filesystem = (status.filesystem_major, status.filesystem_minor)
     }
 
-    /// The status of `path`, following links.
+    /// The status of `path`, following all links as the emulator would; nothing is opened.
     ///
     /// The corresponding C function is `stat`.
     package static func of(_ path: String) throws(SystemError) -> FileStatus {

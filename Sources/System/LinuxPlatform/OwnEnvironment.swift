@@ -20,5 +20,11 @@ extension OwnProcess {
     }
 
     /// Whether this process may write to `path`; the corresponding C function is `access`.
-    package static func mayWrite(to path: String) -> Bool { unsafe ls_may_write(path) }
+    package static func mayWrite(to path: String) -> Bool { unsafe hf_access_as(0, 0, path, 2) == 0 }
+
+    /// Whether this process may execute `path`; the corresponding C function is `access`.
+    package static func mayExecute(_ path: String) -> Bool { unsafe hf_access_as(0, 0, path, 1) == 0 }
+
+    /// Where temporary files go.
+    package static var temporaryDirectory: String { environment["TMPDIR"] ?? "/tmp" }
 }

@@ -15,13 +15,14 @@ package struct ProgramRun: Sendable {
     /// Runs the program and blocks until it ends, `deadline` passes or `isWanted` turns false.
     ///
     /// In the last two cases it kills the program's process group.
-    /// The program finds up to two `files` as /dev/fd/3 and /dev/fd/4. `tail` sees the end of the
-    /// output while the program runs.
+    /// The program finds the `files`, and then the `descriptors`, as /dev/fd/3 and so on. `tail` sees the end
+    /// of the output while the program runs.
     package init(
         _ path: String,
         _ arguments: [String] = [],
         input: String = "",
         files: [[UInt8]] = [],
+        descriptors: [Int32] = [],
         environment: [String] = [],
         as account: Account? = nil,
         isUrgent: Bool = false,
@@ -46,7 +47,7 @@ package struct ProgramRun: Sendable {
             output: sink.number,
             errors: sink.number,
             isUrgent: isUrgent,
-            extras: Array(sources.dropFirst()),
+            extras: sources.dropFirst() + descriptors,
             as: account
         )
         let clock = BootClock()

@@ -3,8 +3,10 @@ import CLinux
 /// Whole small files: sysfs entries, keys, boot ids.
 package enum SmallFile {
     /// The content of a file of at most `limit` bytes; a longer one is an error (EFBIG).
-    package static func read(_ path: String, limit: Int = 1 << 16) throws(SystemError) -> [UInt8] {
-        let file = try Descriptor.open(path, .read)
+    package static func read(_ path: String, limit: Int = 1 << 16, _ how: OpenMode = []) throws(SystemError)
+        -> [UInt8]
+    {
+        let file = try Descriptor.open(path, how.union(.read))
         var content = [UInt8](repeating: 0, count: min(limit + 1, 4096))
         var count = 0
         while count < content.count {

@@ -25,6 +25,9 @@ package struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The errno's symbol: `EIO`.
     package var name: String { SystemError.name(of: code) }
 
+    /// Whether the path was refused, because somebody else could have redirected it.
+    package var isUntrustedPath: Bool { code == HF_UNTRUSTED }
+
     /// The message: `open /dev/watchdog: Device or resource busy (EBUSY)`.
     package var description: String { "\(call) \(subject): \(SystemError.text(of: code)) (\(name))" }
 
@@ -36,7 +39,7 @@ package struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
 
     /// The corresponding C function is `strerrordesc_np`.
     package static func text(of code: Int32) -> String {
-        unsafe withUnsafeTemporaryAllocation(of: CChar.self, capacity: 128) { text in
+        unsafe withUnsafeTemporaryAllocation(of: CChar.self, capacity: 160) { text in
             // Writes at most `count` bytes and always ends them with 0.
             unsafe hf_error_text(code, text.baseAddress, text.count)
             return unsafe String(decoding: UnsafeRawBufferPointer(text).prefix { $0 != 0 }, as: UTF8.self)

@@ -119,7 +119,7 @@ package final class UnixListener: Sendable {
     @discardableResult
     package static func removeFile(_ path: String) -> Bool {
         // As in `connect`.
-        unsafe ls_unlink(path) == 0
+        unsafe hf_unlink(path) == 0
     }
 }
 

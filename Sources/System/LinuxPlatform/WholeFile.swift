@@ -6,17 +6,24 @@ package enum WholeFile {
     ///
     /// The call writes a temporary file, syncs it, renames it and syncs the directory. If the write or the
     /// rename fails, the old file remains and the temporary file is removed. The call blocks as long as the
-    /// file system does.
+    /// file system does. The umask does not change `permissions`.
     package static func write(
         _ pieces: [[UInt8]],
         as name: String,
         in directory: String,
-        permissions: UInt32 = 0o600
+        permissions: UInt32 = 0o600,
+        owner: Account? = nil
     ) throws(SystemError) {
         let path = directory + "/" + name
         let temporary = directory + "/." + name + ".new"
         do throws(SystemError) {
-            try writeSynced(pieces, to: temporary, permissions)
+            let file = try Descriptor.replace(temporary, permissions: permissions)
+            for piece in pieces { try SmallFile.writeAll(piece, to: file.number, path: temporary) }
+            if permissions != 0o600 { try file.setPermissions(permissions, path: temporary) }
+            let owned = if let owner { hf_set_owner(file.number, owner.user) } else { Int32(0) }
+            guard owned == 0 else { throw SystemError("fchown", temporary, result: owned) }
+            try file.sync(path: temporary)
+            _ = consume file
             try rename(temporary, to: path)
         } catch {
             // The old file remains even if this fails.
@@ -41,12 +48,11 @@ package enum WholeFile {
     }
 
     private static func overwrite(_ path: String, with bytes: [UInt8]) throws(SystemError) {
-        let file = try Descriptor.open(path, [.write, .create])
+        let file = try Descriptor.open(path, [.write, .create, .noFollow, .regular])
         try SmallFile.writeAll(bytes, to: file.number, path: path)
-        let cut = hf_cut(file.number, Int64(bytes.count))
+        let cut = hf_truncate(file.number, UInt64(bytes.count))
         guard cut == 0 else { throw SystemError("ftruncate", path, result: cut) }
-        let synced = hf_fsync(file.number)
-        guard synced == 0 else { throw SystemError("fsync", path, result: synced) }
+        try file.sync(path: path)
     }
 
     package static func rename(_ old: String, to path: String) throws(SystemError) {
@@ -56,17 +62,6 @@ package enum WholeFile {
 
     /// Brings a file or a folder to the medium.
     package static func sync(_ path: String) throws(SystemError) {
-        let file = try Descriptor.open(path, .read)
-        let synced = hf_fsync(file.number)
-        guard synced == 0 else { throw SystemError("fsync", path, result: synced) }
-    }
-
-    private static func writeSynced(_ pieces: [[UInt8]], to path: String, _ permissions: UInt32)
-        throws(SystemError)
-    {
-        let file = try Descriptor.open(path, [.write, .create, .truncate], permissions: permissions)
-        for piece in pieces { try SmallFile.writeAll(piece, to: file.number, path: path) }
-        let synced = hf_fsync(file.number)
-        guard synced == 0 else { throw SystemError("fsync", path, result: synced) }
+        try Descriptor.open(path, .read).sync(path: path)
     }
 }

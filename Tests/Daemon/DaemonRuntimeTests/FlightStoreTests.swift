@@ -145,15 +145,17 @@ struct FlightStoreTests {
         let directory = FileManager.default.temporaryDirectory.path() + "pipe-\(UUID().uuidString)"
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: directory) }
-        #expect(unsafe mkfifo(directory + "/.stuck.new", 0o600) == 0)
+        #expect(unsafe mkfifo(directory + "/pipe", 0o600) == 0)
         let bench = try FlightStoreBench(timeout: .seconds(1)) { pieces, _, _ throws(SystemError) in
-            try WholeFile.write(pieces, as: "stuck", in: directory)
+            let pipe = try Descriptor.open(directory + "/pipe", .write)
+            try SmallFile.writeAll(Array(pieces.joined()), to: pipe.number, path: "pipe")
+            try pipe.sync(path: "pipe")
         }
         try bench.start()
         bench.fence()
         #expect(throws: AdminFailure.self) { try bench.store.save() }
         // A reader lets the opening end; a pipe cannot be synced, which is an error like any other.
-        let reader = Thread { _ = try? Data(contentsOf: URL(filePath: directory + "/.stuck.new")) }
+        let reader = Thread { _ = try? Data(contentsOf: URL(filePath: directory + "/pipe")) }
         reader.start()
         eventually("the failure is told") {
             bench.log.history.report(since: 0, limit: nil).events.contains {

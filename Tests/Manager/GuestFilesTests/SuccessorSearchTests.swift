@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import LinuxPlatform
 import ManagerAPI
 import Mounts
 import Testing
@@ -14,6 +15,7 @@ final class SuccessorSearchTests {
 
     /// The manager's last sign of life was at second 1000, and the host was certified dead at 1030.
     private var search = SuccessorSearch(unwatched: 1000...1030)
+    private var isExplained: (String, FileStatus) -> Bool = { _, _ in false }
 
     init() throws {
         for folder in ["vms", "other/deep"] {
@@ -42,7 +44,7 @@ final class SuccessorSearchTests {
     }
 
     private var isDoubted: Bool {
-        search.hold(on: disk, images: [ImageLayer(path: disk, isQCOW2: false)]) != nil
+        search.hold(on: disk, images: [ImageLayer(path: disk, isQCOW2: false)], except: isExplained) != nil
     }
 
     @Test(
@@ -64,10 +66,9 @@ final class SuccessorSearchTests {
         try make("vms/larger", at: 1015, bytes: 8192)
         for name in ["web", "unmanaged", "left"] { try make("vms/" + name, at: 1015) }
         search.known = [try #require(DiskFile(root + "/vms/web", use: .write))]
-        search.foreign = [root + "/vms/unmanaged"]
-        search.isLeft = { path, status in path.hasSuffix("/left") && status.modifiedSeconds <= 1015 }
+        isExplained = { $0.hasSuffix("/unmanaged") || $0.hasSuffix("/left") && $1.modifiedSeconds <= 1015 }
         #expect(!isDoubted)
-        search.isLeft = { path, status in path.hasSuffix("/left") && status.modifiedSeconds <= 1014 }
+        isExplained = { $0.hasSuffix("/unmanaged") || $0.hasSuffix("/left") && $1.modifiedSeconds <= 1014 }
         #expect(isDoubted)
     }
 

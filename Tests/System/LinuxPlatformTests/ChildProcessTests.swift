@@ -46,7 +46,7 @@ import Testing
     @Test(.enabled(if: root != nil)) func stopsEveryProcessAndProvesIt() throws {
         let path = try #require(Self.root) + "/holdfast-test-\(KernelRandom.bits64())"
         guard unsafe hf_make_directory(path, 0o755) == 0 else { return }
-        defer { _ = unsafe hf_remove_directory(path) }
+        defer { _ = unsafe hf_remove_tree(path) }
         let group = GuestCgroup(path: path)
         #expect(try !group.isPopulated())
         let child = try ChildProcess.start("/bin/sh", ["-c", "sleep 600 & sleep 600"], cgroup: path)

@@ -10,10 +10,7 @@ final class TemporaryDirectory: Sendable {
         precondition(unsafe hf_make_directory(path, 0o700) == 0, "a test can make a directory in /tmp")
     }
 
-    deinit {
-        for name in names() { _ = unsafe hf_unlink(path + "/" + name) }
-        _ = unsafe hf_remove_directory(path)
-    }
+    deinit { try? Folder.remove(path) }
 
     /// The names in it.
     func names() -> [String] {

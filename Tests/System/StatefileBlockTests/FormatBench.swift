@@ -17,7 +17,7 @@ final class FormatBench {
 
     deinit {
         for name in ["statefile", "aside", "lock"] { _ = unsafe hf_unlink(directory + "/" + name) }
-        _ = unsafe hf_remove_directory(directory)
+        _ = unsafe hf_remove_tree(directory)
     }
 
     /// What shall be formatted, and how.

@@ -132,11 +132,11 @@ struct PoolImport: RequestCommand {
 
     private func read() throws(CommandFailure) -> PoolBackup {
         do {
-            return try PoolBackup(jsonBytes: Data(contentsOf: URL(filePath: file)))
+            return try PoolBackup(jsonBytes: Data(SmallFile.read(file, limit: TextFile.limitBytes)))
         } catch let error as DecodingError {
             throw CommandFailure(.badData, "\(file) is not a backup of a pool: \(error)")
         } catch {
-            throw CommandFailure(.missing, "\(file) cannot be read: \(FileWords.of(error))")
+            throw CommandFailure(.missing, "\(file) cannot be read: \(error)")
         }
     }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Config
 import FoundationEssentials
+import LinuxPlatform
 import ManagerAPI
 import PoolChange
 import PoolModel
@@ -85,7 +86,7 @@ struct PoolSet: RequestCommand {
     }
 
     private func changeInEditor(_ present: AllSettings, _ pool: PoolConfiguration?) throws(CommandFailure) {
-        let file = FileManager.default.temporaryDirectory.path + "/holdfast-\(UUID().uuidString).toml"
+        let file = OwnProcess.temporaryDirectory + "/holdfast-\(UUID().uuidString).toml"
         try TextFile.write(present.tree.toml, to: file)
         do throws(CommandFailure) {
             try TextFile.edit(file)
@@ -100,7 +101,7 @@ struct PoolSet: RequestCommand {
                 "\(error.message); your text is in \(file), for 'holdfast pool set --file'"
             )
         }
-        try? FileManager.default.removeItem(atPath: file)
+        try? SmallFile.remove(file)
     }
 
     private func change(_ present: AllSettings, to goal: AllSettings, _ pool: PoolConfiguration?)

@@ -14,7 +14,7 @@ enum SettingChecks {
         for (key, text) in texts.sorted(by: { $0.key < $1.key }) where !text.isEmpty {
             if key == "guest-state-directory" { try check(folder: text, of: key, output) }
             if key == "ready", case .program(let path) = ReadinessCheck(text),
-                !FileManager.default.isExecutableFile(atPath: path)
+                !OwnProcess.mayExecute(path)
             {
                 output.note("warning: ready: this host has no program \(path), which every host needs")
             }
@@ -37,7 +37,7 @@ enum SettingChecks {
                 "\(key): this host has no folder \(folder); nothing was changed. Make it on shared storage first"
             )
         }
-        let path = URL(filePath: folder).resolvingSymlinksInPath().path
+        let path = Folder.resolved(folder)
         guard (try? MountTable())?.mount(holding: path)?.isLocal == true else { return }
         output.note(
             "warning: \(key): \(folder) is on a local file system; that works only if this host exports it"

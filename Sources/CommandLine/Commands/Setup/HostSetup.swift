@@ -57,7 +57,7 @@ struct HostSetup {
             path.lastIndex(of: "/").map { String(path[..<$0]) }
         }
         guard
-            FileManager.default.isWritableFile(atPath: (existing.first(where: SmallFile.exists) ?? "") + "/")
+            OwnProcess.mayWrite(to: (existing.first(where: SmallFile.exists) ?? "") + "/")
         else {
             throw CommandFailure(
                 .forbidden,

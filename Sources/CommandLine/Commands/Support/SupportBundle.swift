@@ -107,9 +107,9 @@ struct SupportBundle: ParsableCommand {
         guard let tar = Gathering.find("tar") else {
             throw CommandFailure(.missing, "tar is not installed; install it, or use --directory")
         }
-        let scratch = FileManager.default.temporaryDirectory.path + "/holdfast-\(UUID())"
-        try FileManager.default.createDirectory(atPath: scratch, withIntermediateDirectories: false)
-        defer { try? FileManager.default.removeItem(atPath: scratch) }
+        let scratch = OwnProcess.temporaryDirectory + "/holdfast-\(UUID())"
+        try Folder.makeNew(scratch, permissions: 0o700)
+        defer { try? Folder.remove(scratch) }
         // An exclusive create does not follow a link that somebody has put in the archive's place.
         let archive = try Descriptor.open(path, [.write, .create, .exclusive])
         do {
@@ -129,7 +129,7 @@ struct SupportBundle: ParsableCommand {
     }
 
     private func gather(into folder: String) throws -> [String] {
-        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
+        try Folder.makeNew(folder, permissions: 0o700)
         func text(_ path: String?) -> String? {
             path.flatMap { try? SmallFile.read($0, limit: 1 << 20) }.map {
                 String(decoding: $0, as: UTF8.self)

@@ -3,6 +3,8 @@ import LinuxPlatform
 
 /// Text in a file, or on a standard stream for "-".
 enum TextFile {
+    static let limitBytes = 1 << 30
+
     static func read(_ file: String) throws(CommandFailure) -> String {
         if file == "-" {
             var text = ""
@@ -10,11 +12,11 @@ enum TextFile {
             return text
         }
         do {
-            return try String(contentsOf: URL(filePath: file), encoding: .utf8)
+            return try String(decoding: SmallFile.read(file, limit: limitBytes), as: UTF8.self)
         } catch {
             throw CommandFailure(
                 .missing,
-                "\(file) cannot be read: \(FileWords.of(error)); nothing was changed"
+                "\(file) cannot be read: \(error); nothing was changed"
             )
         }
     }

@@ -129,7 +129,7 @@ struct HookLists: Sendable {
     func sharedFiles(of domain: HookDomain, uuid: String, isAbandoned: Bool) -> [String] {
         let isInPool = isAbandoned || uuids.contains(uuid[...])
         let written = (domain.sources ?? []).filter { $0.use == .write || $0.isTransient && isAbandoned }
-        let paths = Set((written.compactMap(\.path) + domain.stateFiles).map(DiskImages.resolved)).sorted()
+        let paths = Set((written.compactMap(\.path) + domain.stateFiles).map(Folder.resolved)).sorted()
         return paths.filter { path in
             guard !path.contains("\n"), (try? FileStatus.of(path))?.kind == .regular,
                 isAbandoned || DiskFile.home(of: path)?.localDevice == nil

@@ -201,7 +201,7 @@ struct VMProtect: RequestCommand {
     }
 
     private func offer(stateFolder folder: String, _ outcome: inout ProtectionOutcome) {
-        let parent = URL(filePath: folder).deletingLastPathComponent().resolvingSymlinksInPath().path
+        let parent = Folder.resolved(URL(filePath: folder).deletingLastPathComponent().path)
         guard (try? MountTable())?.mount(holding: parent)?.isLocal == false else { return }
         let offer =
             "To restart VMs with UEFI or a TPM elsewhere, the pool keeps copies of that state in \(folder)."

@@ -40,7 +40,7 @@ struct WatchdogInfo: ParsableCommand {
     func run() throws {
         let settings = try DaemonSettings.read(config)
         let path = device ?? settings.fencing.watchdog
-        guard FileManager.default.fileExists(atPath: path) else {
+        guard SmallFile.exists(path) else {
             throw CommandFailure(
                 .missing,
                 "there is no \(path): load the driver of this host's watchdog (docs/how-to/watchdogs.md lists them)"

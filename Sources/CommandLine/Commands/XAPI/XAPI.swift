@@ -55,7 +55,7 @@ struct XAPIInstall: ParsableCommand {
             for folder in [XAPIStanding.scripts, XAPIStanding.fragments] { try Folder.make(folder) }
             for link in XAPIStanding.missingScripts {
                 try SmallFile.remove(link)
-                try FileManager.default.createSymbolicLink(atPath: link, withDestinationPath: program)
+                try Folder.makeLink(link, to: program)
             }
         } catch { throw CommandFailure(.notWritten, "the scripts cannot be linked: \(error); are you root?") }
         let interval = keepPollInterval ? "" : "\nha_monitor_interval = 5"

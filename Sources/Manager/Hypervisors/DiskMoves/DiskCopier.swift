@@ -109,7 +109,7 @@ struct DiskCopier {
             return try (isWhole ? nil : try? image?.bytesOfCopy())
                 ?? connection.capacity(of: disk.target, in: move.uuid)
         }
-        // Copy only plain image chains: qemu-img follows the headers, and has none of libvirt's secrets.
+        // Copy only plain chains: they come from the headers, and qemu-img has none of libvirt's secrets.
         guard let image, disk.hasChain(image.chain()) else {
             throw DiskMoveError("the disk \(disk.target) can be moved only while the VM runs; start it first")
         }
@@ -135,9 +135,13 @@ struct DiskCopier {
                 try image(of: disk)?.copy(to: copy.draft, bandwidthMiB: limit) {
                     goesOn((index * 100 + $0) / move.copies.count)
                 }
-                try WholeFile.sync(copy.draft)
                 try WholeFile.rename(copy.draft, to: copy.to)
             } else if !disk.isCopied(to: copy.to) {
+                // libvirt would follow a link.
+                if Folder.target(ofLink: copy.to) != nil && !copy.isMirror || Descriptor.isUntrusted(copy.to)
+                {
+                    throw DiskMoveError("somebody has put a link at \(copy.to); check who can write there")
+                }
                 let target = DomainDisk(copy, format: disk.format)
                 try connection.beginCopy(of: copy.device, to: target.tree, bandwidthMiB: limit, in: move.uuid)
             }
@@ -168,7 +172,10 @@ struct DiskCopier {
 
     private func sync() throws {
         for copy in move.copies {
-            try WholeFile.sync(copy.to)
+            // The VM must not get a link as its disk.
+            try Descriptor.open(copy.to, copy.isMirror ? .read : [.read, .noFollow, .regular]).sync(
+                path: copy.to
+            )
             try WholeFile.sync(DiskImages.folder(of: copy.to))
         }
     }

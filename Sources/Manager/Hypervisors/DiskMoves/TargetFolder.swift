@@ -75,8 +75,7 @@ struct TargetFolder {
 
     func requireRoom(bytes: Int) throws {
         guard SmallFile.exists(path) else { throw DiskMoveError("there is no folder \(path); make it first") }
-        let size = try FileManager.default.attributesOfFileSystem(forPath: path)[.systemFreeSize]
-        let free = (size as? any BinaryInteger).map { Int(clamping: $0) } ?? 0
+        let free = try Folder.freeBytes(at: path)
         guard free < bytes else { return }
         throw DiskMoveError(
             "\(path) has \(free >> 20) MiB free, and the disks need \(bytes >> 20 + 1) MiB; make room there"

@@ -54,12 +54,7 @@ enum DomainLog: Equatable {
         // virtlogd and logrotate move the older lines to these files.
         let parts = [".1", ".0", ""].map { DomainLog.tail(of: "\(DomainLog.folder)/\(name).log\($0)") }
         self.init(text: parts.joined(separator: "\n"), uuid: uuid, since: since)
-        let free = (try? FileManager.default.attributesOfFileSystem(forPath: DomainLog.folder))?[
-            .systemFreeSize
-        ]
-        if self == .silent, (free as? any BinaryInteger).map({ Int(clamping: $0) }) ?? 0 == 0 {
-            self = .unusable
-        }
+        if self == .silent, (try? Folder.freeBytes(at: DomainLog.folder)) ?? 0 == 0 { self = .unusable }
     }
 
     private static func tail(of path: String) -> String {

@@ -71,7 +71,7 @@ struct DomainFiles {
 
     func names() throws(HypervisorError) -> [String] {
         do {
-            let all = try FileManager.default.contentsOfDirectory(atPath: directory)
+            let all = try Folder.names(in: directory)
             return all.filter { $0.hasSuffix(".domain") && !$0.hasPrefix(".") }.map { String($0.dropLast(7)) }
                 .sorted()
         } catch {
@@ -139,5 +139,5 @@ struct DomainFiles {
     }
 
     /// Removes the file; if it reappears after a crash, it only describes a domain that has ended.
-    func remove(_ name: String) { try? FileManager.default.removeItem(atPath: file(name).path) }
+    func remove(_ name: String) { try? SmallFile.remove(file(name).path) }
 }

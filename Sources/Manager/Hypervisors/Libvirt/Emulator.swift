@@ -27,7 +27,7 @@ struct Emulator {
     /// Each domain has `NAME.xml` and `NAME.pid`. A lone pid file belongs to libvirt or a helper.
     func domains() -> [String] {
         guard let runDirectory else { return [] }
-        let files = (try? FileManager.default.contentsOfDirectory(atPath: runDirectory)) ?? []
+        let files = (try? Folder.names(in: runDirectory)) ?? []
         return files.filter { $0.hasSuffix(".xml") && $0 != StandIn.name + ".xml" }.map {
             String($0.dropLast(4))
         }.sorted()
@@ -48,9 +48,9 @@ struct Emulator {
         guard let guestCgroup, !holds(process.pid, guestCgroup) else { return }
         let own = guestCgroup + "/" + uuid
         do {
-            try FileManager.default.createDirectory(atPath: own, withIntermediateDirectories: true)
+            try Folder.make(own)
             // The kernel moves a process with all its threads.
-            try "\(process.pid)".write(toFile: own + "/cgroup.procs", atomically: false, encoding: .utf8)
+            try SmallFile.set(own + "/cgroup.procs", to: "\(process.pid)")
         } catch {
             throw .failed(
                 name: name,
@@ -66,9 +66,9 @@ struct Emulator {
         if members.split(separator: 10).contains(where: { String(decoding: $0, as: UTF8.self) == "\(pid)" }) {
             return true
         }
-        let inside = (try? FileManager.default.contentsOfDirectory(atPath: cgroup)) ?? []
+        let inside = (try? Folder.names(in: cgroup)) ?? []
         return inside.map { cgroup + "/" + $0 }.contains { folder in
-            FileManager.default.fileExists(atPath: folder + "/cgroup.procs") && holds(pid, folder)
+            SmallFile.exists(folder + "/cgroup.procs") && holds(pid, folder)
         }
     }
 
@@ -81,7 +81,7 @@ struct Emulator {
 
     /// The emulators with this UUID on their command line, whether or not libvirt knows them.
     static func processes(uuid: String) -> [ProcessIdentity] {
-        let pids = ((try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []).compactMap {
+        let pids = ((try? Folder.names(in: "/proc")) ?? []).compactMap {
             Int32($0)
         }
         return pids.compactMap { process($0, uuid: uuid) }

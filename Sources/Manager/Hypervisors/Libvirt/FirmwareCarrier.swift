@@ -95,14 +95,20 @@ final class FirmwareCarrier: Sendable {
 
     private func carry(_ file: FirmwareFile, _ former: Progress?, recorded: Int) -> Progress? {
         guard let modified = try? FileStatus.of(file.path).modified,
-            modified != former?.modified || former?.isFresh == true,
-            let content = try? FirmwareFile.read(file.path), (try? FirmwareFile.read(file.path)) == content
+            modified != former?.modified || former?.isFresh == true
         else { return former }
+        var (content, failure): ([UInt8], SystemError?) = ([], nil)
+        do throws(SystemError) {
+            content = try FirmwareFile.read(file.path)
+            guard try FirmwareFile.read(file.path) == content else { return former }
+        } catch {
+            guard error.isUntrustedPath else { return former }
+            failure = error
+        }
         var progress =
             former ?? Progress(serial: max(recorded, file.bestSerial, FirmwareFile.firstSerial) + 1)
         progress.serial = max(progress.serial, file.ownSerial)
-        var failure: SystemError?
-        for store in file.stores {
+        for store in failure == nil ? file.stores : [] {
             do throws(SystemError) { try file.copy(content, serial: progress.serial, to: store) } catch {
                 failure = error
             }

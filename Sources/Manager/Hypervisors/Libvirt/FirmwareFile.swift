@@ -53,14 +53,13 @@ struct FirmwareFile: Hashable, Sendable {
     /// The replaced file is kept in the same folder.
     func restore() throws(SystemError) {
         guard let copy = newestCopy, copy.serial > ownSerial else { return }
-        let content = Array(try FirmwareFile.read(copy.path).drop { $0 != 10 }.dropFirst())
+        let content = Array(try FirmwareFile.read(copy.path, .noFollow).drop { $0 != 10 }.dropFirst())
         let folder = DiskImages.folder(of: path)
         // Make missing folders that swtpm's user can enter, whatever this process's umask is.
         for level in sequence(first: folder, next: DiskImages.folder).prefix(while: {
             !$0.isEmpty && DiskImages.isMissing($0)
         }).reversed() {
-            try? FileManager.default.createDirectory(atPath: level, withIntermediateDirectories: false)
-            try? FileManager.default.setAttributes([.posixPermissions: 0o711], ofItemAtPath: level)
+            try? Folder.makeNew(level, permissions: 0o711)
         }
         if let former = try? FirmwareFile.read(path) {
             try WholeFile.write([former], as: name + ".replaced", in: folder)
@@ -84,17 +83,27 @@ struct FirmwareFile: Hashable, Sendable {
         let target = store + "/" + copyName
         if let present = FirmwareFile.serial(in: target), present != serial {
             guard present < serial else { return }
-            try WholeFile.write([try FirmwareFile.read(target)], as: copyName + ".previous", in: store)
+            try WholeFile.write(
+                [try FirmwareFile.read(target, .noFollow)],
+                as: copyName + ".previous",
+                in: store
+            )
         }
         try WholeFile.write([Array("\(serial)\n".utf8), content], as: copyName, in: store)
     }
 
-    static func read(_ path: String) throws(SystemError) -> [UInt8] {
-        try SmallFile.read(path, limit: min(FileStatus.of(path).byteCount + 4096, limitBytes))
+    /// Nothing vouches for a link on the storage, so a copy is read with `noFollow`.
+    static func read(_ path: String, _ how: OpenMode = []) throws(SystemError) -> [UInt8] {
+        try SmallFile.read(
+            path,
+            limit: min(FileStatus.of(path).byteCount + 4096, limitBytes),
+            how.union(.regular)
+        )
     }
 
     private static func serial(in path: String) -> Int? {
-        guard let head = try? Descriptor.open(path, .read).read(12, at: 0, path: path) else { return nil }
+        guard let head = try? Descriptor.open(path, [.read, .regular, .noFollow]).read(12, at: 0, path: path)
+        else { return nil }
         return Int(String(decoding: head.prefix { $0 != 10 }, as: UTF8.self))
     }
 }

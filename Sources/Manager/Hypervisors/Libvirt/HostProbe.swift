@@ -159,7 +159,7 @@ struct HostProbe: Sendable {
     {
         let error = (account ?? Account(user: 0, group: 0)).refusal(toUse: path, use)
         guard error?.name == "EROFS" else { return error }
-        let top = URL(filePath: path).resolvingSymlinksInPath().path.split(separator: "/").first
+        let top = Folder.resolved(path).split(separator: "/").first
         return ["usr", "etc", "boot", "efi"].contains(top) ? nil : error
     }
 

@@ -40,6 +40,14 @@ final class Inspector: Sendable {
         var ownDomains: [String: [String]] = [:]
         var localDisks: [String: [String: DiskHomes.File]] = [:]
 
+        /// By UUID: the real paths of those domains' files whose content the guest decides.
+        var rawFiles: [String: [String]] = [:]
+
+        mutating func reportRawFiles() {
+            let all = rawFiles.filter { vms[$0.key] == nil && !$0.value.isEmpty }
+            inspection.rawFiles = all.isEmpty ? nil : all
+        }
+
         var subjects: [Subject: String] {
             let all = vms.keys.map { Subject.vm(uuid: $0) } + ownDomains.keys.map { .ownDomain(uuid: $0) }
             return Dictionary(uniqueKeysWithValues: (all + [.unmanagedGuests]).map { ($0, "") })
@@ -155,6 +163,7 @@ final class Inspector: Sendable {
                     shared.inspection.firmware[path] = nil
                 }
             }
+            shared.reportRawFiles()
             return changed
         }
         prober.track(shared.withLock { $0.subjects })
@@ -173,7 +182,10 @@ final class Inspector: Sendable {
     func track(ownDomains: [String: [String]]) {
         let former = shared.withLock { exchange(&$0.ownDomains, with: ownDomains) }
         guard former != ownDomains else { return }
-        for uuid in former.keys where ownDomains[uuid] == nil { note(localDisks: [:], of: uuid) }
+        for uuid in former.keys where ownDomains[uuid] == nil {
+            note(localDisks: [:], of: uuid)
+            record(rawFiles: [], of: uuid)
+        }
         prober.track(shared.withLock { $0.subjects })
         prober.hurry(ownDomains.filter { former[$0] != $1 }.map { .ownDomain(uuid: $0.key) }, isUrgent: false)
     }
@@ -189,6 +201,23 @@ final class Inspector: Sendable {
             }
         }
         note(localDisks: found ?? [:], of: uuid)
+        guard found != nil else { return }
+        let raw = BoundedCall.within(Inspector.registerTimeout) {
+            texts.compactMap { try? DomainXML($0) }.flatMap {
+                $0.diskPaths(volumes: StartChecks(domain: $0, connection: connection).volumes())
+            }.filter { $0.isRaw && $0.path.hasPrefix("/") }.map {
+                // The real path of a device differs between hosts.
+                (try? FileStatus.of($0.path))?.kind == .regular ? Folder.resolved($0.path) : $0.path
+            }
+        }
+        record(rawFiles: raw ?? [], of: uuid)
+    }
+
+    private func record(rawFiles: [String], of uuid: String) {
+        shared.withLock { shared in
+            shared.rawFiles[uuid] = shared.ownDomains[uuid] == nil ? nil : Set(rawFiles).sorted()
+            shared.reportRawFiles()
+        }
     }
 
     private func note(localDisks: [String: DiskHomes.File], of uuid: String) {
@@ -380,7 +409,7 @@ extension DomainXML {
     fileprivate func diskPaths(volumes: [String: VolumePlace]) -> [(path: String, isRaw: Bool)] {
         disks.flatMap(\.layers).compactMap { disk in
             (disk.path ?? disk.identity.flatMap { volumes[$0]?.target }).map { ($0, disk.format != "qcow2") }
-        }
+        } + (firmware + sharedData).map { ($0, true) }
     }
 }
 

@@ -91,8 +91,8 @@ package struct LibvirtFolders: Sendable {
         let path = "\(StartHook.folder)/\(uuid).admitted"
         try? SmallFile.remove("\(StartHook.folder)/\(uuid).migrate")
         // A failure is harmless: without the file, the hook asks the manager.
-        _ = FileManager.default.createFile(atPath: path, contents: nil)
-        defer { try? FileManager.default.removeItem(atPath: path) }
+        _ = try? Descriptor.replace(path)
+        defer { try? SmallFile.remove(path) }
         return try body()
     }
 
@@ -103,7 +103,7 @@ package struct LibvirtFolders: Sendable {
         try write(text, as: name, in: folder)
         let all = ((try? Folder.names(in: folder)) ?? []).filter { $0.hasPrefix(uuid) }.sorted()
         for old in all.dropLast(LibvirtFolders.savedLimit) {
-            try? FileManager.default.removeItem(atPath: folder + "/" + old)
+            try? SmallFile.remove(folder + "/" + old)
         }
         return folder + "/" + name
     }

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import LinuxPlatform
 import ManagerAPI
 
 /// What a host has for its domains besides memory, asked of libvirt and of the kernel.
@@ -22,7 +23,7 @@ struct LibvirtSurroundings {
         capabilities.cpuModels = cpuModels
         if let networks = try? connection.activeNetworks() {
             // Bridges and the interfaces of macvtap devices.
-            let interfaces = (try? FileManager.default.contentsOfDirectory(atPath: "/sys/class/net")) ?? []
+            let interfaces = (try? Folder.names(in: "/sys/class/net")) ?? []
             capabilities.networks = Set(networks).union(interfaces)
         }
         return capabilities

@@ -41,7 +41,7 @@ struct OpenDisks: Equatable, Sendable {
             let path = place(disk)
             let above = strays.filter { stray in
                 guard let path else { return bases[stray]?.contains(":") == true }
-                return DiskImages.backing(of: stray).map(DiskImages.resolved) == DiskImages.resolved(path)
+                return DiskImages.backing(of: stray).map(Folder.resolved) == Folder.resolved(path)
             }
             guard let path, !written.contains(path) else {
                 // Skip overlays that libvirt's status file names, such as the scratch file of a backup.

@@ -1,5 +1,6 @@
 import LinuxPlatform
 import ManagerAPI
+import PoolModel
 import StorageAccess
 
 /// The fixed disks of a definition that are files or devices of this host.
@@ -95,6 +96,27 @@ struct PlacedDisks {
         return nil
     }
 
+    /// Says, as a sentence about the host, which image lies behind a link that somebody else could have made.
+    ///
+    /// libvirt would follow that link as root, and this host cannot read the image's header.
+    var untrustedPath: String? {
+        all.flatMap { $0.disk.images(at: $0.path) }.map(\.path).first(where: Descriptor.isUntrusted).map {
+            "does not open \($0), because somebody else than root could have made a link in that path; name"
+                + " the real path with 'virsh edit'"
+        }
+    }
+
+    /// Whether the file at `path` is one of the disks with these names, whatever leads to it.
+    func isDisk(_ path: String, among names: Set<String>) -> Bool {
+        guard !names.contains(path) else { return true }
+        guard let own = DiskFile(path, use: .read) else { return false }
+        let paths = names.sorted().compactMap { place(DomainDisk(named: $0)) }
+        // Limit the time, because another guest's file server may be dead.
+        return BoundedCall.within(.seconds(2)) {
+            paths.contains { DiskFile($0, use: .read).map(own.isSame) == true }
+        } == true
+    }
+
     /// Whether the paths are proved to lead to the VM's disks.
     func trial(_ knowledge: DiskKnowledge) -> TrialOutcome {
         if let mismatch = mismatch(knowledge) { return TrialOutcome(.failed, mismatch) }
@@ -137,13 +159,9 @@ struct PlacedDisks {
             )
             let overlay = found.first { other, status in
                 let isOld = status.kind == .regular && status.modifiedSeconds < floor
-                let isOthers = knowledge.vms.values.contains {
-                    $0.uuid != uuid && $0.trail?.left.contains { $0.disk == other } == true
-                }
-                // Ignore raw disks, because a guest can write any header into them.
-                return !isOld && !isOthers && !knowledge.isLeft(other, status)
-                    && !knowledge.register.isRaw(other)
-                    && !knowledge.pool.foreign.contains(other)
+                // Ignore the disks of other guests, which can write any header into a raw disk.
+                return !isOld && !knowledge.register.isRaw(other)
+                    && !isDisk(other, among: knowledge.explainedDisks(for: uuid, like: status))
             }
             if let overlay { return .newerImage(disk: name, candidates: [overlay.path], sign: .overlay) }
         }

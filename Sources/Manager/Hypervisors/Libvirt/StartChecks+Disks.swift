@@ -12,10 +12,18 @@ struct DiskKnowledge: Sendable {
     /// Set for a check that only predicts a start, and may be some seconds behind.
     var overlays: OverlayIndex?
 
-    /// Whether a VM has left this regular file, and nobody has written it since.
-    func isLeft(_ path: String, _ status: FileStatus) -> Bool {
-        status.kind == .regular
-            && vms.values.contains { $0.trail?.hasLeft(path, modified: status.modifiedSeconds) == true }
+    /// The names of the disks that cannot have newer data of this VM, if they have this status.
+    ///
+    /// They belong to other guests, or the VM has left them and nobody has written them since.
+    func explainedDisks(for uuid: String, like status: FileStatus) -> Set<String> {
+        let left = vms.values.flatMap { vm in
+            (vm.trail?.left ?? []).map(\.disk).filter { name in
+                vm.uuid != uuid
+                    || status.kind == .regular
+                        && vm.trail?.hasLeft(name, modified: status.modifiedSeconds) == true
+            }
+        }
+        return pool.foreign.union(left).union(register.paths.values.joined().filter(\.isRaw).map(\.path))
     }
 }
 
@@ -32,7 +40,7 @@ extension StartChecks {
         let clash = knowledge.register.clash(placed.files, of: domain.uuid) {
             knowledge.pool.ordered.contains($0) ? knowledge.vms[$0]?.name : nil
         }
-        return clash.map { "finds that \($0)" }
+        return clash.map { "finds that \($0)" } ?? placed.untrustedPath
     }
 
     /// Why a disk of the definition may be stale; nil if nothing suggests that.
@@ -45,13 +53,17 @@ extension StartChecks {
         else { return nil }
         var search = SuccessorSearch(unwatched: unwatched, listings: knowledge.listings)
         search.known = knowledge.register.all + placed.files
-        search.foreign = knowledge.pool.foreign.union(knowledge.register.allPaths)
-        search.isLeft = knowledge.isLeft
+        func isExplained(_ path: String, _ status: FileStatus) -> Bool {
+            let names = knowledge.explainedDisks(for: domain.uuid, like: status)
+            return placed.isDisk(path, among: names.union(knowledge.register.allPaths))
+        }
         search.folders = connection.poolTexts(.active).compactMap {
             (try? XMLTree(parsing: $0))?["target"]?["path"]?.text
         }
         for (disk, name, path) in placed.all where disk.isWritable {
-            if let hold = search.hold(on: name, images: disk.images(at: path)) { return hold }
+            if let hold = search.hold(on: name, images: disk.images(at: path), except: isExplained) {
+                return hold
+            }
         }
         return nil
     }

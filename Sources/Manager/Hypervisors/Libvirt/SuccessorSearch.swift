@@ -14,10 +14,6 @@ struct SuccessorSearch: Sendable {
     var folders: [String] = []
     /// The files of the pool's VMs.
     var known: [DiskFile] = []
-    /// The paths of all guests' disks, also of those that are not in `known`.
-    var foreign: Set<String> = []
-    /// As in `DiskKnowledge`.
-    var isLeft: @Sendable (String, FileStatus) -> Bool = { _, _ in false }
     var listings = Listings()
 
     /// A working manager gives a sign of life more often than this, in seconds.
@@ -38,7 +34,13 @@ struct SuccessorSearch: Sendable {
     }
 
     /// Why the disk `name`, which has these images, may be stale; nil if nothing was found in time.
-    func hold(on name: String, images: [ImageLayer]) -> Hold? {
+    ///
+    /// `isExplained` tells the files that are known to be something else, such as another guest's disk.
+    func hold(
+        on name: String,
+        images: [ImageLayer],
+        except isExplained: (String, FileStatus) -> Bool
+    ) -> Hold? {
         let (path, isQCOW2) = (images[0].path, images[0].isQCOW2)
         guard let disk = DiskImages.freshStatus(of: path) else { return nil }
         // The time of a device's node says nothing about its content.
@@ -59,27 +61,28 @@ struct SuccessorSearch: Sendable {
                 else { return }
                 let bases = bases(of: other)
                 if bases.contains(DiskFile.Key(disk)) {
-                    finds.all.withLock { $0.overlays.append(other) }
+                    finds.all.withLock { $0.overlays.append((other, status)) }
                 } else if disk.kind == .regular, bases.isSubset(of: below),
                     DiskImages.virtualSize(of: other) == size,
                     // Skip a blank file, such as another VM's new disk; it has no data to lose.
                     !DiskImages.isBlank(other, byteCount: status.byteCount)
                 {
-                    finds.all.withLock { $0.copies.append(other) }
+                    finds.all.withLock { $0.copies.append((other, status)) }
                 }
             }
         }
-        let (overlays, copies) = finds.all.withLock { $0 }
-        if let overlay = overlays.first {
+        let found = finds.all.withLock { $0 }
+        if let (overlay, _) = found.overlays.first(where: { !isExplained($0, $1) }) {
             return .newerImage(disk: name, candidates: [overlay], sign: .overlay)
         }
+        let copies = found.copies.filter { !isExplained($0, $1) }.map(\.0)
         return copies.isEmpty
             ? nil : .newerImage(disk: name, candidates: Array(copies.prefix(3)), sign: .copy)
     }
 
     /// The findings so far, which count even if the search then hangs.
     private final class Finds: Sendable {
-        let all = Mutex<(overlays: [String], copies: [String])>(([], []))
+        let all = Mutex<(overlays: [(String, FileStatus)], copies: [(String, FileStatus)])>(([], []))
     }
 
     /// The backing files that the headers name, down to a raw disk.
@@ -97,7 +100,6 @@ struct SuccessorSearch: Sendable {
     }
 
     private func isKnown(_ path: String, _ status: FileStatus) -> Bool {
-        if foreign.contains(path) || isLeft(path, status) { return true }
         // Also match by inode and name, because two mounts of one share have different device numbers.
         let name = path.dropFirst(DiskImages.folder(of: path).count)
         return known.contains {
@@ -107,7 +109,7 @@ struct SuccessorSearch: Sendable {
 
     /// The nearest folders come first.
     private func roots(of path: String, _ disk: FileStatus) -> [String] {
-        let own = [path, DiskImages.resolved(path)].map(DiskImages.folder)
+        let own = [path, Folder.resolved(path)].map(DiskImages.folder)
         let above = own.map(DiskImages.folder).filter { folder in
             (try? FileStatus.of(folder)).map { $0.filesystem == disk.filesystem } == true
         }
@@ -122,7 +124,7 @@ struct SuccessorSearch: Sendable {
         while let folder = queue.popFirst(), entries < SuccessorSearch.entryLimit,
             BootClock().now() < deadline
         {
-            guard seen.insert(DiskImages.resolved(folder)).inserted else { continue }
+            guard seen.insert(Folder.resolved(folder)).inserted else { continue }
             let listing = listing(of: folder)
             listing.suspects.forEach(judge)
             entries += listing.entryCount
@@ -136,7 +138,7 @@ struct SuccessorSearch: Sendable {
         }
         var listing = Listing()
         guard let own = DiskImages.freshStatus(of: folder) else { return listing }
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
+        let names = (try? Folder.names(in: folder)) ?? []
         listing.entryCount = names.count
         // A backup writes files of a disk's size too. So a file counts only if it can be new, or if it was
         // written while the manager was clearly silent and has been left alone since.

@@ -60,7 +60,9 @@ final class TrialRunner: Sendable {
     private static let batchInterval = TimeSpan.seconds(600)
 
     /// The stand-in's folder, in a place that QEMU's user reaches and libvirt's security drivers permit.
-    private var folder: String { "/var/lib/libvirt/qemu/\(StandIn.name)-\(uuid.suffix(12))" }
+    ///
+    /// Only root can write the directory above it, because libvirt would follow a link in a disk's place.
+    private var folder: String { "/var/lib/libvirt/\(StandIn.name)-\(uuid.suffix(12))" }
 
     init(_ address: LibvirtAddress, monitor: LibvirtMonitor, inspector: Inspector, directory: String)
         throws(SystemError)
@@ -221,12 +223,9 @@ final class TrialRunner: Sendable {
 
     /// Makes scratch disks that the emulator can use, whatever the umask, even if libvirt changes no owners.
     private func makeDisks(_ names: [String], for account: Account) throws {
-        try Folder.make(folder)
-        try FileManager.default.setAttributes([.posixPermissions: 0o711], ofItemAtPath: folder)
+        try Folder.makeNew(folder, permissions: 0o711)
         for name in names {
-            try WholeFile.write([[UInt8](repeating: 0, count: 4096)], as: name, in: folder)
-            let path = folder + "/" + name
-            try FileManager.default.setAttributes([.ownerAccountID: UInt(account.user)], ofItemAtPath: path)
+            try WholeFile.write([[UInt8](repeating: 0, count: 4096)], as: name, in: folder, owner: account)
         }
     }
 
@@ -268,7 +267,7 @@ final class TrialRunner: Sendable {
     private func clear(_ connection: LibvirtConnection) {
         connection.removeStandIn()
         for path in [folder, "/var/lib/libvirt/swtpm/" + uuid] {
-            try? FileManager.default.removeItem(atPath: path)
+            try? Folder.remove(path)
         }
     }
 }

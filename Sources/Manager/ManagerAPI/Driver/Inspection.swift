@@ -135,6 +135,8 @@ package struct Inspection: Codable, Hashable, Sendable {
     package var unmanaged: [UnmanagedGuest]?
     /// The local files and named block devices of this host's domains, by their names in `GuestNeeds.disks`.
     package var localDisks: [String: DiskHomes.File]?
+    /// By the UUID of a domain outside the pool, also one that is off: the files whose header it can write.
+    package var rawFiles: [String: [String]]?
     /// The UUIDs of the VMs whose memory the hypervisor has saved, to resume them later.
     package var saved: [String]?
     package var proofs: TrialTimes?

@@ -61,6 +61,13 @@ package struct DiskFile: Hashable, Sendable {
         self.use = use
     }
 
+    /// Whether both are one file, also under two mounts of one share, which have different device numbers.
+    package func isSame(as other: DiskFile) -> Bool {
+        guard key != other.key else { return true }
+        guard let inode = key.inode, inode != 0, inode == other.key.inode else { return false }
+        return Set([path, other.path].map { Folder.resolved($0).split(separator: "/").last }).count == 1
+    }
+
     /// The images of a disk from the top down, and the files behind those that are loop devices.
     package static func all(of images: [ImageLayer], name: String, use: GuestNeeds.DiskUse) -> [DiskFile] {
         images.enumerated().flatMap { depth, image in

@@ -79,11 +79,6 @@ package enum DiskImages {
         return status
     }
 
-    /// `path` without symbolic links, or as it is if it leads nowhere.
-    package static func resolved(_ path: String) -> String {
-        URL(filePath: path, directoryHint: .notDirectory).resolvingSymlinksInPath().path
-    }
-
     /// The type of the file system of a regular file, if that is untried; see `Mount.isUntried`.
     package static func untriedType(of path: String) -> String? {
         guard let status = try? FileStatus.of(path), status.kind == .regular else { return nil }
@@ -103,7 +98,8 @@ package enum DiskImages {
         guard let table = try? MountTable() else { return nil }
         lastTable.withLock { $0 = (table, now) }
         // Fall back on the path, because a subvolume of btrfs has device numbers that no mount has.
-        return table.mounts.last { $0.device == status.filesystem } ?? table.mount(holding: resolved(path))
+        return table.mounts.last { $0.device == status.filesystem }
+            ?? table.mount(holding: Folder.resolved(path))
     }
 
     /// The overlays of `path` that may hold newer data, among the files that `candidates` finds beside it.
@@ -113,7 +109,7 @@ package enum DiskImages {
         -> [(path: String, status: FileStatus)]
     {
         guard let base = try? FileStatus.of(path) else { return [] }
-        let names = Set([path, base.kind == .regular ? resolved(path) : path]).sorted()
+        let names = Set([path, base.kind == .regular ? Folder.resolved(path) : path]).sorted()
         return names.flatMap(candidates).compactMap { other in
             guard let status = try? FileStatus.of(other),
                 status.kind == .block || status.modified >= base.modified,
@@ -130,7 +126,7 @@ package enum DiskImages {
         // Skip the folders that hold all devices of the host, because reading a device may hang.
         guard folder != "/dev", !folder.hasPrefix("/dev/disk/") else { return [] }
         let group = folder == "/dev/mapper" ? path.dropFirst(folder.count + 1).prefix { $0 != "-" } : ""
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
+        let names = (try? Folder.names(in: folder)) ?? []
         return names.filter { $0.hasPrefix(group) }.sorted().map { folder + "/" + $0 }
     }
 

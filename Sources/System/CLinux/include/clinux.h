@@ -6,6 +6,7 @@
    `hf_is_again`. Nothing here allocates unless its comment says so. */
 #pragma once
 #include "clinux_file.h"
+#include "clinux_path.h"
 #include "clinux_watchdog.h"
 #include "clinux_network.h"
 #include "clinux_process.h"

@@ -16,8 +16,9 @@ enum {
     HF_DIRECTORY = 128,/* O_DIRECTORY */
     HF_NONBLOCK = 256, /* O_NONBLOCK */
     HF_APPEND = 512,   /* O_APPEND */
-    HF_NOFOLLOW = 1024,/* O_NOFOLLOW */
+    HF_NOFOLLOW = 1024,/* the last name is no link at all */
     HF_FULLY_SYNCED = 2048, /* O_SYNC */
+    HF_REGULAR = 4096, /* a regular file, and no hard link that another account could have made */
 };
 
 /* What a path or descriptor is. */
@@ -44,7 +45,6 @@ void hf_error_text(int code, char *text, size_t size);
 /* Name of an errno value such as "EIO"; "E?" when unknown. */
 const char *hf_error_name(int code);
 
-int hf_open(const char *path, unsigned how, unsigned mode);
 int hf_close(int fd);
 /* dup with O_CLOEXEC. */
 int hf_duplicate(int fd);
@@ -59,20 +59,19 @@ long hf_pwrite(int fd, const void *buffer, size_t count, uint64_t offset);
 int hf_fsync(int fd);
 int hf_fdatasync(int fd);
 int hf_truncate(int fd, uint64_t size);
-int hf_rename(const char *from, const char *to);
-/* Swaps two names in one step. */
-int hf_exchange(const char *one, const char *other);
-/* ftruncate. */
-int hf_cut(int fd, int64_t length);
-int hf_unlink(const char *path);
-int hf_make_directory(const char *path, unsigned mode);
-int hf_remove_directory(const char *path);
+/* fchmod and fchown. */
+int hf_set_permissions(int fd, unsigned mode);
+int hf_set_owner(int fd, uint32_t user);
 int hf_status_of_fd(int fd, struct hf_file_status *status);
 int hf_status_of_path(const char *path, struct hf_file_status *status);
 /* When the file was made, in nanoseconds since 1970; 0 if its file system does not say. statx(2). */
 int64_t hf_birth_time(const char *path);
 /* readlink. Returns the length; the text is not NUL-terminated. */
 long hf_read_link(const char *path, char *text, size_t size);
+/* realpath. Returns the length; `text` has room for 4096 characters. */
+long hf_real_path(const char *path, char *text);
+/* The space that ordinary accounts may still use: statvfs. */
+int64_t hf_free_bytes(const char *path);
 /* The next name of a directory; 1 = a name, 0 = the end. `directory` comes from hf_directory_open; both
    allocate. */
 void *hf_directory_open(const char *path, int *error);

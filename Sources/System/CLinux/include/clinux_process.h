@@ -34,7 +34,8 @@ struct hf_spawn {
     int32_t cgroup;           /* descriptor of a cgroup v2 directory to start in, -1 for the parent's */
     bool new_session;
     bool urgent;              /* run with the lowest real-time priority, if that is permitted */
-    int32_t extra[2];         /* descriptors that become 3 and 4; -1 for none */
+    const int32_t *extras;    /* descriptors that become 3, 4 and so on */
+    int32_t extra_count;
     bool changes_user;        /* become `user` and `group`, without any other group or privilege */
     uint32_t user, group;
 };

@@ -17,7 +17,6 @@ long ls_receive(int fd, void *buffer, size_t count);
 /* Sends `count` bytes that begin at `offset` of `buffer`. */
 long ls_send(int fd, const void *buffer, size_t offset, size_t count);
 int ls_close(int fd);
-int ls_unlink(const char *path);
 
 struct ls_credentials {
     int32_t process;
@@ -62,8 +61,6 @@ int ls_is_own_host(const char *host);
 int ls_tcp_connect(const char *address, const char *port, int milliseconds);
 /* The entry NAME=VALUE of the environment; NULL after the last one. */
 const char *ls_environment_entry(long index);
-/* access(path, W_OK). */
-bool ls_may_write(const char *path);
 /* Gives free heap memory back to the kernel. */
 void ls_trim_heap(void);
 /* Makes all threads share one heap, which can then be trimmed as a whole. */

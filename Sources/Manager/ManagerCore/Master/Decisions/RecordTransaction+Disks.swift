@@ -132,7 +132,7 @@ struct DiskUsers {
 }
 
 extension PoolDisks {
-    init(_ record: PoolRecord, reports: some Sequence<ManagerReport>) {
+    init(_ record: PoolRecord, reports: some Collection<ManagerReport>) {
         self.init()
         for vm in record.vms {
             if !vm.startOrders.isEmpty { ordered.insert(vm.uuid) }
@@ -140,6 +140,8 @@ extension PoolDisks {
         }
         let guests = reports.flatMap { $0.hypervisor?.inspection.unmanaged ?? [] }
         foreign = Set(guests.filter { record.vm(uuid: $0.uuid) == nil }.flatMap(\.disks.keys))
+        for (uuid, files) in reports.compactMap({ $0.hypervisor?.inspection.rawFiles }).joined()
+        where record.vm(uuid: uuid) == nil { foreign.formUnion(files) }
         // Count a block job's target as foreign, so that it is not taken for a copy of another VM's disk.
         for case .blockJob(_, let target) in record.vms.flatMap(\.holds) { foreign.insert(target) }
         // Likewise a disk move's copy: no guest writes only to it before the record has it ([OWN-6]).
