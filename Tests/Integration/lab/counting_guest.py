@@ -11,13 +11,15 @@ from lab.commands import Broken, run, within
 MARK = b"counters"
 
 
-def boot_sector(ticks, reports=False):
+def boot_sector(ticks, reports=False, caches=False):
     """It writes both counters to the next sector, and then sleeps for so many ticks of 55 ms.
 
     With `reports`, it repeats a write that fails, and then sends the lowest byte of its number to the serial port.
+    With `caches`, it accepts the disk's write cache, as Linux and Windows do. No flush then hides a write that completes too early.
     """
     with tempfile.TemporaryDirectory() as folder:
-        run("as", "--32", f"--defsym=TICKS={ticks}", f"--defsym=REPORTS={reports:d}", Path(__file__).with_suffix(".s"), cwd=folder)
+        run("as", "--32", f"--defsym=TICKS={ticks}", f"--defsym=REPORTS={reports:d}", f"--defsym=CACHES={caches:d}",
+            Path(__file__).with_suffix(".s"), cwd=folder)
         run("objcopy", "-O", "binary", "-j", ".text", "a.out", cwd=folder)
         return Path(folder, "a.out").read_bytes()
 
@@ -33,11 +35,11 @@ def counters(file):
     return struct.unpack_from("<II", file.read_bytes(), 512)
 
 
-def define(host, name, kind, source, emulator="/usr/bin/qemu-system-x86_64", driver="raw", devices=""):
+def define(host, name, kind, source, emulator="/usr/bin/qemu-system-x86_64", driver="raw", devices="", cache="directsync"):
     """Defines and starts a VM, as an operator does before `vm protect`."""
     xml = f"""<domain type='qemu'><name>{name}</name><memory unit='MiB'>16</memory>
         <os><type arch='x86_64' machine='pc'>hvm</type></os><features><acpi/></features><devices><emulator>{emulator}</emulator>
-        <disk type='{kind}'><driver type='{driver}' cache='directsync'/>{source}<target dev='vda' bus='virtio'/></disk>
+        <disk type='{kind}'><driver type='{driver}' cache='{cache}'/>{source}<target dev='vda' bus='virtio'/></disk>
         {devices}<controller type='usb' model='none'/><memballoon model='none'/></devices></domain>"""
     host.run("sh", "-c", f'echo "{xml}" | virsh "define /dev/stdin; start {name}"')
 

@@ -1,4 +1,4 @@
-# One boot sector that counts its writes and its boots in the next sector. counting_guest.py defines TICKS and REPORTS.
+# One boot sector that counts its writes and its boots in the next sector. counting_guest.py defines TICKS, REPORTS and CACHES.
 #
 # It drives its virtio disk itself, through the legacy ports, and sleeps while it waits. The BIOS would spin, so each hanging
 # disk would cost a whole processor. All data lies outside the code's page, where QEMU would check each write.
@@ -46,17 +46,18 @@ start:
     and $0xFC, %cl
     mov %cx, %bp
 
-    # Reset it, and accept no feature. It then answers a write only when that is stored.
+    # Reset it. With CACHES, accept the feature FLUSH. Without that, QEMU flushes after each write.
     lea IO_STATUS(%bp), %dx
     xor %eax, %eax
     out %al, %dx
     mov $3, %al
     out %al, %dx
     lea 4(%bp), %dx
+    mov $(CACHES << 1), %ah
     mov $0, %al
     out %eax, %dx
     lea IO_QUEUE(%bp), %dx
-    mov $(RING >> 12), %al
+    mov $(RING >> 12), %ax
     out %eax, %dx
     lea IO_STATUS(%bp), %dx
     mov $7, %al
