@@ -27,7 +27,7 @@ def stalls(pair, victim, *guests):
 
 with Bench(sys.argv[1], "mirror") as site:
     pair = Pair(site)
-    (disk := site.work / "shared.img").write_bytes(boot_sector(3, reports=True).ljust(1 << 20, b"\0"))
+    (disk := site.work / "shared.img").write_bytes(boot_sector(3, reports=True, caches=True).ljust(1 << 20, b"\0"))
     site.spawn("ip", "netns", "exec", site.switch, "qemu-nbd", "--persistent", "--shared=0", "-f", "raw", "-b", pair.address, disk,
                stderr=subprocess.DEVNULL)
     shared = ReportingGuest(site, "shared", pair.first, f"<source protocol='nbd'><host name='{pair.address}' port='10809'/></source>")

@@ -4,16 +4,18 @@ A trial gets the host that runs the guest, and the one with the other copy. Afte
 then protect the VM again by itself, and both volumes must have every acknowledged write.
 """
 
+import base64
 import random
+import re
 import time
 
 import pytest
 
-from lab import happens, wait_for, within
+from lab import TREE, happens, wait_for, within
 from lab.counting_guest import emulator_of
-from lab.gated_machines import FIRST_QUEUE, SECOND_QUEUE
+from lab.gated_machines import FIRST_QUEUE, SECOND_QUEUE, UNDER_QEMU
 from lab.machines import Bench
-from lab.mirrors import PackagedPair, Pair, boot, page_commands
+from lab.mirrors import PackagedPair, Pair, WireGuardPair, boot, page_commands
 from lab.sites import MachineSite
 
 pytestmark = [pytest.mark.kernel, pytest.mark.pool(kind=Bench), pytest.mark.needs("debootstrap")]
@@ -226,6 +228,40 @@ def frozen_primary_has_lost(pair, first, second):
     restarts_on(pair, second)
 
 
+def dies_after_its_next_write(pair, seconds):
+    """Then the VM may restart or wait, but it must not go on without a write that it has seen complete."""
+    before = pair.web.counters()
+    happens(seconds, lambda: pair.web.counters() > before, every=0.05)
+    pair.first.power_off()
+    pair.mend()
+    before = pair.web.counters()
+    if not happens(120, lambda: pair.web.counters() > before + 3, every=0.5):
+        boot(pair.first)
+        pair.web.wait_for_write(240)
+
+
+def frozen_primary_meets_its_rebooted_peer(pair, first, second):
+    """DRBD would complete the waiting writes, and call the peer up to date without them."""
+    # Without its manager, the first host cannot claim the only current copy.
+    first.shell("kill -STOP $(pidof holdfast-manager)")
+    second.power_off()
+    shows(pair, first, " s---")
+    second.power_on()
+    dies_after_its_next_write(pair, 150)
+
+
+def frozen_primary_meets_a_disk_that_was_detached(pair, first, second):
+    """The second host has its disk back before either has noticed the cut. The first manager goes on later."""
+    first.shell("kill -STOP $(pidof holdfast-manager)")
+    pair.cut_mirror()
+    second.shell(f"drbdsetup detach {pair.minor} --force")
+    shows(pair, first, " s---")
+    shows(pair, second, "Consistent")
+    pair.mend()
+    stands_still(pair)
+    first.shell("kill -CONT $(pidof holdfast-manager)")
+
+
 # --- The operator
 
 def old_copy_is_chosen(pair, first, second):
@@ -367,6 +403,152 @@ def pool_reboots(pair, first, second):
     within(600, "all is back", lambda: "their VMs are back" in first.shell("holdfast pool reboot --status", seconds=600), every=5)
 
 
+# --- Security
+
+MARKER = "data-of-a-deleted-vm"
+NOBODY = "setpriv --reuid=nobody --regid=nogroup --clear-groups"
+
+
+def leave_former_data(host):
+    host.shell(f"lvcreate -y -L64M -n former vg0 && yes {MARKER} | head -c 64M >/dev/vg0/former && sync && lvremove -y vg0/former")
+
+
+class UsedPair(Pair):
+    """Each volume group has held another VM's disk before."""
+
+    def make_hosts(self, disks):
+        super().make_hosts(disks)
+        for host in self.hosts:
+            leave_former_data(host)
+
+
+def is_clean(pair):
+    """Neither the guest's disk nor a volume below it has the marker."""
+    devices = (pair.first, f"drbd{pair.minor}"), (pair.first, pair.volume), (pair.second, pair.volume)
+    return all(host.shell(f"dd if=/dev/{device} iflag=direct bs=1M status=none | grep -ac {MARKER}", check=False) == "0"
+               for host, device in devices)
+
+
+def grows_cleanly(pair, megabytes):
+    pair.first.shell(f"holdfast mirror grow web --size {megabytes}MiB")
+    assert str(megabytes << 20) in pair.first.shell("virsh domblkinfo web vda | grep Capacity")
+    assert is_clean(pair), "the guest can read a deleted VM's data"
+
+
+def grows_over_former_data(pair, first, second):
+    assert is_clean(pair), "a new mirror is clean"
+    # The first size lies within the volume's last extent.
+    for megabytes in 10, 30:
+        pair.wait_until_protected()
+        grows_cleanly(pair, megabytes)
+
+
+def grows_after_a_disk_was_replaced(pair, first, second):
+    """What the guest has written to the grown part stays."""
+    first.shell(f"echo kept | dd of=/dev/drbd{pair.minor} oflag=direct conv=sync bs=512 seek={(30 << 11) - 1}")
+    second.shell(f"kill -STOP $(pidof holdfast-manager); drbdsetup down holdfast-{pair.minor} && lvremove --yes vg0")
+    leave_former_data(second)
+    second.shell("kill -CONT $(pidof holdfast-manager)")
+    shows(pair, second, "UpToDate/UpToDate")
+    pair.wait_until_protected()
+    assert is_clean(pair)
+    grows_cleanly(pair, 31)
+    for host in first, second:
+        host.shell(f"dd if=/dev/{pair.volume} iflag=direct bs=512 skip={(30 << 11) - 1} count=1 | grep -a kept")
+
+
+def grows_after_an_interruption(pair, first, second):
+    """A host loses its power when its volume is larger, and not yet zeroed."""
+    second.shell("""mv /sbin/lvm /sbin/lvm.real && printf '#!/bin/bash\\n(exec -a lvm /sbin/lvm.real "$@") || exit\\n%s\\n'
+        '[ $1 != lvextend ] || { mv /sbin/lvm.real /sbin/lvm; sync; touch /run/extended; sleep 25; }' >/sbin/lvm && chmod +x /sbin/lvm""")
+    first.shell("(holdfast mirror grow web --size 50MiB >/dev/null 2>&1 &)")
+    within(60, "the volume is larger", lambda: second.shell("ls /run/extended"), every=0.5)
+    second.power_off()
+    pair.web.wait_for_write()
+    boot(second)
+    pair.wait_until_protected()
+    grows_cleanly(pair, 51)
+
+
+def link_option(pair, host, name):
+    return host.shell(f"drbdsetup show holdfast-{pair.minor} | grep {name}").split()[-1].strip('";')
+
+
+def key_is_rotated(pair, first, second):
+    """Whoever had the former pool key can compute the former secret."""
+    def proofs():
+        return int(first.shell("dmesg | grep -c 'Peer authenticated'"))
+
+    former, emulator, count, begun = link_option(pair, first, "shared-secret"), emulator_of(first, "web"), proofs(), time.time()
+    first.shell("holdfast pool key rotate --yes")
+    for host in first, second:
+        within(60, f"{host.name} has a new secret", lambda: link_option(pair, host, "shared-secret") != former, every=3)
+    within(60, "the peer has proved it", lambda: proofs() > count, every=3)
+    time.sleep(10)
+    pair.wait_until_protected()
+    assert emulator_of(first, "web") == emulator and pair.web.longest_stall(begun) < 10
+    ends = " ".join(f"{host.address}:214" for host in (second, first))
+    second.shell(f"""kill -STOP $(pidof holdfast-manager); drbdsetup disconnect {ends}
+        && drbdsetup connect holdfast-{pair.minor} {ends} --protocol=C --cram-hmac-alg=sha256 --shared-secret={former}""")
+    within(60, "the former secret is refused", lambda: first.shell("dmesg | grep 'Authentication of peer failed'"), every=2)
+    second.shell("kill -CONT $(pidof holdfast-manager)")
+
+
+def key_is_rotated_while_a_host_is_off(pair, first, second):
+    former = link_option(pair, first, "shared-secret")
+    second.power_off()
+    pair.web.wait_for_write()
+    within(120, "the pool rotates", lambda: first.shell("holdfast pool key rotate --yes"), every=5)
+    within(60, "the link has a new secret", lambda: link_option(pair, first, "shared-secret") != former, every=3)
+    boot(second)
+    pair.wait_until_protected()
+    assert link_option(pair, second, "shared-secret") != former
+
+
+def account_comes_first(pair, first, second):
+    """At each boot, before the services, it takes the name of the tools' lock and tries to bind the mirror's port."""
+    port, lock = link_option(pair, first, "address.*" + first.address).split(":")[1], f"/run/lock/drbd-147-{pair.minor}"
+    for host, command in (first, f"mkdir -p {lock}/inside"), (second, f"ln -s /nowhere/lock {lock}"):
+        host.shell(f"""echo 'chmod 1777 /run/lock; {NOBODY} {command}; {NOBODY} socat TCP-LISTEN:{port},fork /dev/null &' >>/etc/lab-boot
+            && sync""")
+    for _ in pair.hosts:
+        primary_dies(pair, pair.first, pair.second)
+        pair.wait_until_protected()
+
+
+def account_looks_for_the_secret(pair, first, second):
+    """It can read the arguments of each program."""
+    second.shell("""mv /sbin/drbdsetup /sbin/drbdsetup.real && printf '#!/bin/sh\\necho "$@" >>/run/arguments; exec /sbin/drbdsetup.real "$@"\\n'
+        >/sbin/drbdsetup && chmod +x /sbin/drbdsetup && touch /run/arguments && chmod 644 /run/arguments""")
+    secondary_is_taken_down(pair, first, second)
+    secret = link_option(pair, second, "shared-secret")
+    seen = second.shell(f"{NOBODY} sh -c 'cat /run/arguments; /sbin/drbdsetup.real show all; grep -rsaD skip {secret} /run /etc /var/lib/drbd'",
+                        check=False)
+    assert "attach" in seen and "cram-hmac-alg" in seen and secret not in seen
+
+
+def link_moves_into_wireguard(pair, first, second):
+    """It follows the manual. These hosts have no systemd, so it runs the command of wg-quick's unit."""
+    section = (TREE / "docs/how-to/mirrors.md").read_text().split("## Encrypt the link")[1]
+    make_key, settings, commands = re.findall(r"```\w+\n(.*?)```", section, re.S)[:3]
+    keys = [host.shell("tar -xf /dev/vdd -C /; ln -s /proc/self/fd /dev/fd; " + make_key.replace("\n", ";")).split()[-1] for host in pair.hosts]
+    start, *others = commands.splitlines()
+    for own, host in enumerate(pair.hosts):
+        text = re.sub(r"\.([12])(?=[/:])", lambda end: f".{3 - int(end[1]) if own else end[1]}", settings)
+        text = text.replace("10.0.0.", host.network).replace("KEY_OF_THE_OTHER_HOST", keys[1 - own])
+        host.shell(f"echo {base64.b64encode(text.encode()).decode()} | base64 -d >/etc/wireguard/mirror.conf")
+        host.shell(start.replace("systemctl enable --now wg-quick@", "wg-quick up "))
+    for command in others:
+        first.shell(command, seconds=600)
+    for host in pair.hosts:
+        within(120, "the mirror is in the tunnel", lambda: "10.99.0." in link_option(pair, host, "address"), every=3)
+    pair.strike("""nft 'add table bridge plain; add chain bridge plain between { type filter hook forward priority 0; };
+        add rule bridge plain between ip protocol tcp drop'""", "nft delete table bridge plain")
+    time.sleep(20)
+    pair.wait_until_protected()
+    assert all(host.get("isGated") for host in first.report()["hosts"])
+
+
 @FIRST_QUEUE
 def test_the_operators_commands(pool):
     play(Pair(pool), migration, maintenance_waits_for_the_resync, growth, back_to_a_file_and_on, work_by_hand_while_off, old_copy_is_chosen,
@@ -386,8 +568,34 @@ def test_two_faults(pool):
 
 
 @FIRST_QUEUE
+def test_no_write_is_lost_when_a_frozen_primary_meets_its_peer_again(pool):
+    play(Pair(pool), frozen_primary_meets_a_disk_that_was_detached, frozen_primary_meets_its_rebooted_peer)
+
+
+@SECOND_QUEUE
+def test_a_guest_sees_no_data_of_a_deleted_volume(pool):
+    play(UsedPair(pool), grows_over_former_data, grows_after_a_disk_was_replaced, grows_after_an_interruption)
+
+
+@FIRST_QUEUE
+def test_a_rotation_ends_the_former_secret_of_the_link(pool):
+    play(Pair(pool), key_is_rotated, key_is_rotated_while_a_host_is_off)
+
+
+@SECOND_QUEUE
+def test_a_local_account_neither_reads_the_secret_nor_holds_a_mirror_up(pool):
+    play(Pair(pool), account_comes_first, account_looks_for_the_secret)
+
+
+@FIRST_QUEUE
 def test_a_pair_among_three_hosts(pool):
     play(Pair(pool, count=3), another_partner)
+
+
+@UNDER_QEMU
+@pytest.mark.soak
+def test_a_mirror_over_wireguard(pool):
+    play(WireGuardPair(pool), link_moves_into_wireguard)
 
 
 @pytest.mark.soak("link_is_cut, primary_dies")

@@ -324,8 +324,9 @@ def test_a_mirror_shows_its_state(page, pool):
     pool.protect(guest)
     pool.holdfast("pool", "export", file := pool.work / "backup.json")
     backup = json.loads(file.read_text())
-    backup["mirrors"] = [{"path": min(backup["vms"][0]["needs"]["disks"]), "vm": "web", "device": "vdb", "origin": "lab2", "port": 7400,
-                          "layout": {"partner": "lab1", "volumeGroup": "holdfast-none"}, "bytes": 1 << 20, "stage": {"ready": {}}}]
+    backup["mirrors"] = [{"path": min(backup["vms"][0]["needs"]["disks"]), "vm": "web", "device": "vdb", "origin": "lab2", "port": 214,
+                          "layout": {"partner": "lab1", "volumeGroup": "holdfast-none"}, "bytes": 1 << 20, "initialBytes": 1 << 20,
+                          "stage": {"ready": {}}}]
     file.write_text(json.dumps(backup))
     pool.holdfast("pool", "import", file, "--yes")
     page.click("VMs")

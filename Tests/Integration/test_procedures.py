@@ -162,8 +162,8 @@ PLAYED = {
 }
 # These make a pool, so they begin with bare hosts.
 MAKING = ["pool: Make a pool", "storage: Create it", "pool: Make a pool again"]
-# test_systemd.py plays the first, because a reboot needs systemd. test_mirrors.py plays the second.
-ELSEWHERE = ["maintenance: Patch day", "mirrors: Split brain"]
+# test_systemd.py plays the first, because a reboot needs systemd. test_mirrors.py plays the others.
+ELSEWHERE = ["maintenance: Patch day", "mirrors: Split brain", "mirrors: Encrypt the link"]
 
 
 def test_no_procedure_is_forgotten():

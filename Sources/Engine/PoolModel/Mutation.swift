@@ -405,6 +405,12 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case mirrorBlankAtOnce
         /// [MIRROR-6] A host without a disk connects.
         case mirrorLinkWithoutDisk
+        /// [MIRROR-8] A copy that was attached anew connects before its peer has admitted it.
+        case mirrorLinkUnadmitted
+        /// [MIRROR-8] A host attaches its disk over an old connection before its peer has admitted it.
+        case mirrorAttachUnadmitted
+        /// [MIRROR-8] A primary admits its peer before it has gone on alone.
+        case mirrorAdmitsAtOnce
         /// [REC-2] The first master of a recovered pool does not wait for the other hosts' copies.
         case copiesNotAwaited
         /// [REC-1] A manager writes to a place of its area that a late write may still reach.

@@ -237,6 +237,7 @@ final class ManagerService {
                 }
                 return DRBDResource.Ends(own: ends[0], peer: ends[1], secret: halves.joined())
             },
+            key: { [keys] in String(keys.digest(of: []).suffix(16)) },
             changed: { waker.wake() }
         )
     }

@@ -111,12 +111,26 @@ package struct DRBDPair: Hashable, Sendable {
 
     package mutating func shakeHands() {
         guard sides.allSatisfy({ $0.device.link == .connecting }) else { return }
+        if let frozen = (0..<2).first(where: completesWritesAlone) {
+            (sides[frozen].isNewer, sides[1 - frozen].hasAllWrites) = (true, false)
+            (self[1 - frozen].link, self[1 - frozen].isPeerPrimary) = (.connected, true)
+            (self[1 - frozen].disk, self[1 - frozen].peerDisk) = (.upToDate, .upToDate)
+            return
+        }
         isLinked = compareDisks()
         for side in 0..<2 {
             (self[side].link, self[side].isFrozen) =
                 isLinked ? (.connected, false) : (.off, self[side].isFrozen)
         }
         exchangeStates()
+    }
+
+    /// Whether a frozen primary meets an equal disk that was attached anew.
+    ///
+    /// It then completes its waiting writes and drops the connection, after its peer has become up to date.
+    private func completesWritesAlone(_ own: Int) -> Bool {
+        self[own].isFrozen && self[own].disk == .upToDate && self[1 - own].disk == .consistent
+            && !sides.contains { $0.isNewer || $0.hasCrashedAsPrimary }
     }
 
     /// Begins a resync if one is needed; false if DRBD refuses the connection.
@@ -141,6 +155,9 @@ package struct DRBDPair: Hashable, Sendable {
     private mutating func exchangeStates() {
         for side in 0..<2 where isLinked {
             (self[side].peerDisk, self[side].isPeerPrimary) = (self[1 - side].disk, self[1 - side].isPrimary)
+            if self[side].isPrimary, self[side].disk == .upToDate, self[side].peerDisk == .diskless {
+                sides[side].isNewer = true
+            }
         }
     }
 
@@ -170,12 +187,15 @@ package struct DRBDPair: Hashable, Sendable {
         defer { exchangeStates() }
         switch action {
         case .attach(let mayCreate):
-            guard self[own].disk == .diskless, isLinked || self[own].link == .off && !self[own].isPrimary,
+            guard self[own].disk == .diskless,
+                self[own].link == .connected || self[own].link == .off && !self[own].isPrimary,
                 let disk = sides[own].stored ?? (mayCreate ? .inconsistent : nil)
             else { return false }
             (self[own].disk, self[own].peerDisk, sides[own].stored) = (
                 disk, disk == .upToDate ? .outdated : .unknown, nil
             )
+            // Over a link that is cut, the attach ends when DRBD notices that.
+            noticeCut(own)
             return !isLinked || compareDisks()
         case .connect: if self[own].link == .off { self[own].link = .connecting }
         case .promote(let besidePeer):
@@ -199,7 +219,7 @@ package struct DRBDPair: Hashable, Sendable {
         case .skipFirstSync:
             guard isLinked else { return false }
             for side in 0..<2 { self[side].disk = .upToDate }
-        case .force, .discard, .extend, .resize:
+        case .force, .discard, .extend, .resize, .renewSecret:
             preconditionFailure("only the real kernels' cases ask for this")
         }
         return true

@@ -3,6 +3,8 @@
 #include "socket_address.h"
 
 #include <errno.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 int hf_send_as(const struct hf_address *from, const struct hf_address *to, const uint8_t *bytes,
@@ -18,4 +20,9 @@ int hf_send_as(const struct hf_address *from, const struct hf_address *to, const
     int result = is_sent ? 0 : -errno;
     close(fd);
     return result;
+}
+
+int hf_zero_blocks(int fd, uint64_t offset, uint64_t count) {
+    uint64_t range[] = {offset, count};
+    return ioctl(fd, BLKZEROOUT, range) == 0 ? 0 : -errno;
 }

@@ -1,3 +1,6 @@
+import CLinux
+import PoolModel
+
 /// A volume group of LVM, as it was when it was listed.
 ///
 /// Every call may block.
@@ -34,6 +37,31 @@ package struct VolumeGroup {
         }
         try LogicalVolume.run(["lvchange", "-ay", "\(name)/\(volume)"])
         if present < bytes { try LogicalVolume.run(["lvextend", "-L\(bytes)b", "\(name)/\(volume)"]) }
+    }
+
+    package func rename(_ volume: String, to new: String) throws(ToolFailure) {
+        try LogicalVolume.run(["lvrename", name, volume, new])
+    }
+
+    /// Zeroes an active volume from `offset` on, for about a second.
+    ///
+    /// Returns where to go on; nil at the volume's end. The corresponding C function is `ioctl(BLKZEROOUT)`.
+    package static func zero(_ path: String, from offset: Int) throws(SystemError) -> Int? {
+        let device = try Descriptor.open(path, .write)
+        let deadline = BootClock().now() + .seconds(1)
+        var (bytes, block): (UInt64, UInt32) = (0, 0)
+        // The call fills in both numbers.
+        var result = unsafe hf_block_size(device.number, &bytes, &block)
+        guard result == 0 else { throw SystemError("ioctl(BLKGETSIZE64)", path, result: result) }
+        var next = UInt64(offset)
+        while result == 0, next < bytes, next == offset || BootClock().now() < deadline {
+            let count = min(bytes - next, 32 << 20)
+            result = hf_zero_blocks(device.number, next, count)
+            next += count
+        }
+        if result == 0 { result = hf_fsync(device.number) }
+        guard result == 0 else { throw SystemError("ioctl(BLKZEROOUT)", path, result: result) }
+        return next < bytes ? Int(next) : nil
     }
 
     package func remove(_ volume: String) throws(ToolFailure) {

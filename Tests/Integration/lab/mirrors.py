@@ -9,7 +9,8 @@ import time
 from lab.boards import ADDRESS
 from lab.commands import TREE, Broken, expect, run, within
 from lab.counting_guest import boot_sector, define, emulator_of
-from lab.gated_machines import UserModeHost
+from lab.gated_machines import Host, UserModeHost
+from lab.linux import unpack
 from lab.machines import start_ganesha
 from lab.sites import DebianMachine
 
@@ -36,7 +37,7 @@ def boot(host):
 
 
 class ReportingGuest:
-    """Its serial port leads to the switch, past every cut that a `Pair` makes."""
+    """It uses its disk's write cache. Its serial port leads to the switch, past every cut that a `Pair` makes."""
 
     def __init__(self, site, name, host, source=None, address=ADDRESS):
         self.name, self.log, port = name, site.work / f"{name}.reports", 9000 + len(site.logged_guests)
@@ -44,13 +45,13 @@ class ReportingGuest:
         site.logged_guests.append(self)
         serial = f"<serial type='udp'><source mode='connect' host='{address}' service='{port}'/></serial>"
         if source:
-            define(host, name, "network", source, devices=serial)
+            define(host, name, "network", source, devices=serial, cache="none")
         else:
             # The size is no multiple of a page or an extent.
             image = f"/var/lib/libvirt/images/{name}.qcow2"
-            host.shell(f"""echo {base64.b64encode(boot_sector(3, reports=True)).decode()} | base64 -d >/tmp/raw
+            host.shell(f"""echo {base64.b64encode(boot_sector(3, reports=True, caches=True)).decode()} | base64 -d >/tmp/raw
                 && truncate -s 9000960 /tmp/raw && qemu-img convert -O qcow2 /tmp/raw {image}""")
-            define(host, name, "file", f"<source file='{image}'/>", driver="qcow2", devices=serial)
+            define(host, name, "file", f"<source file='{image}'/>", driver="qcow2", devices=serial, cache="none")
         host.shell("sync")
 
     def reports(self):
@@ -95,8 +96,11 @@ class Pair:
         self.hosts[0].shell("holdfast pool set host-crash-window=off")
         self.wait_until_protected()
 
+    def make_host(self, number, disk):
+        return UserModeHost(self.site, f"host{number}", number, f"ubdc={disk}", modules=MODULES)
+
     def make_hosts(self, disks):
-        self.hosts = [UserModeHost(self.site, f"host{number}", number, f"ubdc={disk}", modules=MODULES) for number, disk in disks.items()]
+        self.hosts = [self.make_host(number, disk) for number, disk in disks.items()]
         for host in self.hosts:
             # These machines have no udev, systemd or polkit.
             host.shell("""tr -d - </proc/sys/kernel/random/uuid >/etc/machine-id;
@@ -162,7 +166,7 @@ class Pair:
         self.repairs.append(lambda: self.at_switch(repair))
 
     def cut_mirror(self):
-        rules = "for end in sport dport; do ip rule %s ipproto tcp $end 7400-7655 blackhole; done"
+        rules = "for end in sport dport; do ip rule %s ipproto tcp $end 214-341 blackhole; done"
         for host in self.first, self.second:
             host.shell(rules % "add")
             self.repairs.append(lambda host=host: host.is_on() and host.shell(rules % "del", check=False))
@@ -188,6 +192,19 @@ class Pair:
             if not host.is_on():
                 host.power_on()
         self.wait_until_protected()
+
+
+class WireGuardPair(Pair):
+    """Debian's kernel under QEMU, because user-mode Linux has no WireGuard. A fourth disk brings the tools."""
+
+    patience = 600
+
+    def make_host(self, number, disk):
+        if not (tools := self.site.work / "tools.tar").exists():
+            unpack("wireguard-tools", self.site.work, "tools")
+            run("tar", "-cf", tools, "-C", self.site.work / "tools", "usr/bin", "etc")
+        return Host(self.site, f"host{number}", number, "-drive", f"file={disk},format=raw,if=virtio",
+                    "-drive", f"file={tools},format=raw,if=virtio,readonly=on", kernel="full", modules=f"{MODULES} wireguard")
 
 
 class PackagedPair(Pair):

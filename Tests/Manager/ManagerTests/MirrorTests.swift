@@ -25,7 +25,7 @@ struct MirrorTests {
         var copy = DiskMove.Copy(device: "vda", from: "/local/db", to: path)
         copy.bytes = 1 << 20
         let layout = DiskMirror.Layout(partner: "lab2", volumeGroup: "vg0", network: nil)
-        pool.record.setMirror(path, DiskMirror(copy, vm: "db", origin: "lab1", layout: layout, port: 7400))
+        pool.record.setMirror(path, DiskMirror(copy, vm: "db", origin: "lab1", layout: layout, port: 214))
         for host in 0..<2 {
             try report(host, "Connected ro:Secondary/Secondary ds:UpToDate/UpToDate C r-----")
         }
@@ -118,6 +118,63 @@ struct MirrorTests {
         #expect(pool.ask(choice, with: &decider)?.isAccepted == isSilent)
     }
 
+    @Test(
+        "a copy that was attached anew connects only when its peer has admitted that state of it [MIRROR-8]",
+        arguments: [nil, "former", "present"]
+    )
+    mutating func admission(token: String?) throws {
+        try report(0, "WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C s-----")
+        try report(1, "StandAlone ro:Secondary/Unknown ds:Consistent/DUnknown   r-----")
+        let mirror = try status.mirror
+        var (frozen, new) = (try #require(status.sides["lab1"]), try #require(status.sides["lab2"]))
+        (frozen.admitted, new.diskToken) = (token, "present")
+        #expect(!MirrorRule(mirror, on: "lab1", own: frozen, peer: new).admitsPeer)
+        let actions = MirrorRule(mirror, on: "lab2", own: new, peer: frozen).actions
+        #expect(actions == (token == "present" ? [.connect] : []))
+        new.follow(MirrorDevice(), at: nil)
+        #expect(!MirrorRule(mirror, on: "lab2", own: new, peer: frozen).isAdmitted)
+    }
+
+    @Test("a rebooted host that has lost its claim lets a frozen primary go on [MIRROR-3]")
+    mutating func lostClaim() throws {
+        try report(0, "WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C s-----")
+        try report(1, "StandAlone ro:Secondary/Unknown ds:Consistent/DUnknown   r-----", .unknown)
+        let (status, own) = (try status, try #require(status.sides["lab2"]))
+        #expect(
+            MirrorRule(status.mirror, on: "lab2", own: own, peer: status.sides["lab1"]).nextClaim == .shared
+        )
+    }
+
+    @Test(
+        "after a rotation each link gets its secret, and is cut only if no guest depends on it [MIRROR-9]",
+        arguments: [
+            ("Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----", true),
+            ("Connected ro:Primary/Primary ds:UpToDate/UpToDate C r-----", false),
+            ("Connected ro:Secondary/Primary ds:UpToDate/Diskless C r-----", false),
+            ("SyncTarget ro:Primary/Secondary ds:Inconsistent/UpToDate C r-----", false),
+        ]
+    )
+    mutating func rotation(line: String, isCut: Bool) throws {
+        try report(0, line)
+        var (mirror, side) = (try status.mirror, try #require(status.sides["lab1"]))
+        mirror.stage = .ready
+        let rule = MirrorRule(mirror, on: "lab1", own: side, peer: side, use: .run)
+        side.device.formerKey = .secret
+        #expect(side.actions(for: mirror, on: "lab1", rule, guest: nil).last == .renewSecret)
+        side.device.formerKey = .connection
+        #expect(side.actions(for: mirror, on: "lab1", rule, guest: nil).contains(.connect) == isCut)
+    }
+
+    @Test("a host that loses its disk during a growth has to extend the next one too [MIRROR-10]")
+    mutating func growthWithLostDisk() throws {
+        try report(0, "Connected ro:Secondary/Primary ds:Diskless/UpToDate C r-----")
+        var (mirror, side) = (try status.mirror, try #require(status.sides["lab1"]))
+        mirror.stage = .extending(bytes: 2 << 20)
+        side.finished = mirror.stage
+        let rule = MirrorRule(mirror, on: "lab1", own: side, peer: side)
+        #expect(side.actions(for: mirror, on: "lab1", rule, guest: nil).last == .extend(bytes: 2 << 20))
+    }
+
     @Test("the size of an old export follows the devices")
     mutating func grownSinceExport() {
         pool.reports[0]?.hypervisor?.mirrors?[path]?.device.bytes = 4 << 20
@@ -130,6 +187,6 @@ struct MirrorTests {
         let backup = PoolBackup(pool.record)
         pool.record.mirrors = nil
         _ = pool.ask(backup, with: &decider)
-        #expect(pool.record.mirror(path)?.port == 7400)
+        #expect(pool.record.mirror(path)?.port == 214)
     }
 }

@@ -8,19 +8,24 @@ package final class DRBDDriver: MirrorDriver, Sendable {
     private let handler: String
     private let libvirtURI: String
     private let ends: @Sendable (DiskMirror) throws -> DRBDResource.Ends
+    private let key: @Sendable () -> String
     private let changed: @Sendable () -> Void
     /// Made at the first action, because a host without mirrors needs no threads.
     private let queue = Mutex<CallQueue?>(nil)
     private let outcomes = Mutex<[String: MirrorAction.Outcome]>([:])
 
     /// `handler` is the path of integrations/drbd/drbd-handler; `changed` is called after each action.
+    ///
+    /// `key` tells the present pool key from others, and does not block.
     package init(
         handler: String,
         libvirtURI: String,
         ends: @escaping @Sendable (DiskMirror) throws -> DRBDResource.Ends,
+        key: @escaping @Sendable () -> String,
         changed: @escaping @Sendable () -> Void
     ) {
         (self.handler, self.libvirtURI, self.ends, self.changed) = (handler, libvirtURI, ends, changed)
+        self.key = key
     }
 
     package func devices() -> [String: MirrorDevice]? {
@@ -28,6 +33,7 @@ package final class DRBDDriver: MirrorDriver, Sendable {
         for (path, device) in all {
             all[path]?.isSplit = DRBDResource.isSplit(path, device)
             all[path]?.bytes = DRBD.bytes(of: path)
+            all[path]?.formerKey = DRBDResource.formerKey(of: path, present: key())
         }
         return all
     }
@@ -48,6 +54,8 @@ package final class DRBDDriver: MirrorDriver, Sendable {
                 do {
                     try perform(action, on: mirror)
                     end(mirror, .done)
+                } catch is DRBDResource.Unfinished {
+                    end(mirror, .unfinished)
                 } catch { end(mirror, .failed(String("\(error)".prefix(300)))) }
             }
         }
@@ -63,7 +71,9 @@ package final class DRBDDriver: MirrorDriver, Sendable {
         if action != .remove { try DRBDResource.install(handler) }
         switch action {
         case .attach(let mayCreate): try resource.attach(mayCreate: mayCreate)
-        case .connect: try resource.connect(ends(mirror))
+        // Ask for the key first, so that a rotation in between is noticed.
+        case .connect: try resource.connect(key: key(), ends(mirror))
+        case .renewSecret: try resource.renewSecret(key: key(), ends(mirror))
         case .promote(let besidePeer): try resource.promote(besidePeer: besidePeer)
         case .demote: try resource.demote()
         case .abandon: try resource.abandon()

@@ -6,7 +6,7 @@ package struct DiskMirror: Codable, Hashable, Sendable {
         /// The mirror has no data yet.
         case creating
         case ready
-        /// Both hosts make their volumes large enough for so many bytes.
+        /// Both hosts make their volumes large enough for so many bytes, and zero the new part.
         case extending(bytes: Int)
         /// The next host that runs the VM gives the device its new size.
         case resizing
@@ -41,7 +41,9 @@ package struct DiskMirror: Codable, Hashable, Sendable {
     }
 
     /// Each mirror listens on one of these TCP ports.
-    package static let ports: ClosedRange<UInt16> = 7400...7655
+    ///
+    /// Only root can bind them. NFS clients draw theirs from 512 up, and /etc/services names none of them.
+    package static let ports: ClosedRange<UInt16> = 214...341
 
     /// The device on both hosts, as in `GuestNeeds.disks`; it names the mirror.
     package var path: String
@@ -54,6 +56,8 @@ package struct DiskMirror: Codable, Hashable, Sendable {
     package var port: UInt16
     /// The size that the guest sees, or is going to.
     package var bytes: Int
+    /// The size when the mirror was made; a copy or a resync overwrites so much of each new volume.
+    package let initialBytes: Int
     package var stage = Stage.creating
     package var choice: Choice?
     /// Why the mirror has not grown.
@@ -61,6 +65,7 @@ package struct DiskMirror: Codable, Hashable, Sendable {
 
     package init(_ copy: DiskMove.Copy, vm: String, origin: String, layout: Layout, port: UInt16) {
         (path, device, bytes) = (copy.to, copy.device, copy.bytes ?? 0)
+        initialBytes = bytes
         (self.vm, self.origin, self.layout, self.port) = (vm, origin, layout, port)
     }
 

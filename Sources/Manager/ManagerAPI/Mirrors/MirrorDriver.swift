@@ -19,6 +19,8 @@ package protocol MirrorDriver: AnyObject {
 package enum MirrorAction: Hashable, Sendable {
     package enum Outcome: Hashable, Sendable {
         case done
+        /// The action has made way for more urgent ones, and goes on when it is repeated.
+        case unfinished
         case failed(String)
     }
 
@@ -26,6 +28,8 @@ package enum MirrorAction: Hashable, Sendable {
     case attach(mayCreate: Bool)
     /// Waits for the peer, at the present addresses and with the present key.
     case connect
+    /// Gives the link the secret from the present key, and keeps its connection.
+    case renewSecret
     case promote(besidePeer: Bool)
     case demote
     /// Fails all waiting writes without touching the volume, and takes the device down once it is closed.
@@ -36,6 +40,7 @@ package enum MirrorAction: Hashable, Sendable {
     case force
     /// Makes this copy the target of a full resync.
     case discard
+    /// Makes the volume larger, and zeroes the new part.
     case extend(bytes: Int)
     /// Takes the new size, and tells the domain with this UUID.
     case resize(uuid: String)
@@ -65,6 +70,14 @@ package struct MirrorDevice: Codable, Hashable, Sendable {
         case connected
     }
 
+    /// What still stems from a pool key that has been rotated.
+    package enum FormerKey: String, Codable, Sendable {
+        /// The link accepts the former secret.
+        case secret
+        /// The link has the new secret, but its peer has yet to prove that.
+        case connection
+    }
+
     package var link = Link.off
     package var disk = Disk.diskless
     package var peerDisk = Disk.unknown
@@ -79,6 +92,7 @@ package struct MirrorDevice: Codable, Hashable, Sendable {
     package var resyncPercent: Int?
     /// The device's present size; nil if that is not known.
     package var bytes: Int?
+    package var formerKey: FormerKey?
 
     package init() {}
 

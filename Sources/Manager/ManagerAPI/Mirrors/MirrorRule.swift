@@ -44,6 +44,8 @@ package struct MirrorRule: Sendable {
     package var mayClaim = true
     /// The peer is about to restart the VM; a connection would make its copy the target of a resync.
     package var isPeerStarting = false
+    /// The peer has found `admitsPeer` true since this host's disk last changed its state.
+    package var isAdmitted = false
     package var mutation = Mutation()
 
     package init(_ device: MirrorDevice, use: Use, claim: MirrorClaim, peerClaim: MirrorClaim) {
@@ -76,7 +78,9 @@ package struct MirrorRule: Sendable {
         // Of two hosts that have claimed at once, one that has written nothing alone gives way.
         let givesWay =
             peerClaim == .sole && !device.isAhead && (device.disk == .upToDate || device.disk == .consistent)
-        guard !isPeerCurrent, !givesWay else {
+        // A copy of unknown age has nothing that an up-to-date peer lacks, and that peer may be frozen.
+        let isBehind = claim == .unknown && device.disk == .consistent && peerHasData
+        guard !isPeerCurrent, !givesWay, !isBehind else {
             // [MIRROR-3]: keep the claim while permitted; DRBD may have written alone since it was read.
             let isOver = !wasPermitted || mutation.mirrorSharedWithPermit
             return isOver && device.disk != .diskless ? .shared : claim
@@ -88,6 +92,15 @@ package struct MirrorRule: Sendable {
     /// [MIRROR-1]: whether DRBD may acknowledge writes without its peer.
     package var isPermitted: Bool {
         claim == .sole && (isRecorded || mutation.mirrorClaimUnrecorded) && mayStart && !isPeerCurrent
+    }
+
+    /// [MIRROR-8]: whether the peer may bring a disk that it has attached anew.
+    ///
+    /// A is a primary and has lost B. When it meets B's new disk before it has gone on alone, DRBD completes
+    /// A's waiting writes without B, and calls B up to date.
+    package var admitsPeer: Bool {
+        !device.isPrimary || device.disk == .diskless || device.isAhead && !device.isFrozen
+            || mutation.mirrorAdmitsAtOnce
     }
 
     /// [MIRROR-4]: nothing that has the device open can ever write again.
@@ -127,9 +140,16 @@ package struct MirrorRule: Sendable {
         // copy up to date.
         if device.disk == .diskless {
             let mayCreate = peerClaim == .sole && peerHasData && claim != .sole || mutation.mirrorBlankAtOnce
-            actions.append(device.link == .off || isPeerCurrent ? .attach(mayCreate: mayCreate) : .abandon)
+            if device.link != .off, !isPeerCurrent {
+                actions.append(.abandon)
+            } else if device.link == .off || isAdmitted || mutation.mirrorAttachUnadmitted {
+                actions.append(.attach(mayCreate: mayCreate))
+            }
         }
-        if !isConnected, !isPeerStarting, device.disk != .diskless || mutation.mirrorLinkWithoutDisk {
+        if !isConnected, !isPeerStarting, device.disk != .diskless || mutation.mirrorLinkWithoutDisk,
+            device.disk != .consistent && device.disk != .unknown || isAdmitted
+                || mutation.mirrorLinkUnadmitted
+        {
             actions.append(.connect)
         }
         return actions

@@ -7,6 +7,9 @@ package struct MirrorSide: Codable, Hashable, Sendable {
     var token = ""
     /// The statefile generation for which the claim was written; on another statefile the claim may be old.
     var generation = ""
+    /// Names the present state of this host's disk, and the last such name that it has admitted ([MIRROR-8]).
+    var diskToken: String?
+    var admitted: String?
     package var device = MirrorDevice()
     /// The stage of which the host has done its part.
     var finished: DiskMirror.Stage?
@@ -27,6 +30,7 @@ package struct MirrorSide: Codable, Hashable, Sendable {
     mutating func follow(_ new: MirrorDevice, at wallSeconds: Int64?) {
         equalAt = new.isInSync ? nil : device.isInSync ? wallSeconds : equalAt
         usedAt = new.isPrimary ? nil : device.isPrimary ? wallSeconds : usedAt
+        if new.disk != device.disk { diskToken = nil }
         device = new
     }
 }
@@ -36,6 +40,7 @@ extension MirrorRule {
     init(_ mirror: DiskMirror, on host: String, own: MirrorSide, peer: MirrorSide?, use: Use = .nothing) {
         let chosen: MirrorClaim? = mirror.choice.map { $0.host == host ? .shared : .sole }
         self.init(own.device, use: use, claim: own.claim, peerClaim: chosen ?? peer?.claim ?? .unknown)
+        isAdmitted = own.diskToken != nil && peer?.admitted == own.diskToken
         peerHasData = peer?.device.disk == .upToDate
         peerLacksVolume = peer?.device.disk == .diskless && peer?.failure != nil
     }

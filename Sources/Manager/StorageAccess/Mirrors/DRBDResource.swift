@@ -1,5 +1,6 @@
 package import LinuxPlatform
 package import ManagerAPI
+import PoolModel
 
 /// This host's side of one mirror: a volume for the data, one for DRBD's metadata, and the device over them.
 ///
@@ -16,20 +17,21 @@ package struct DRBDResource: Sendable {
         }
     }
 
+    /// An action has zeroed a part of a volume, and has to be repeated.
+    package struct Unfinished: Error {}
+
     private let mirror: DiskMirror
     private let minor: String
     private var name: String { "holdfast-\(minor)" }
     private var folder: String { "\(DRBD.runFolder)/\(minor)" }
+    /// The name of the data's volume until it has been zeroed.
+    private var draft: String { name + "-new" }
     private var volume: String { "/dev/\(mirror.layout.volumeGroup)/\(name)" }
 
     private static let fencing = "--fencing=resource-and-stonith"
     /// The disk options; they raise the resync rate, which DRBD's defaults cut to 250 KiB/s under load.
     private static let diskOptions = [
         fencing, "--on-io-error=detach", "--c-fill-target=1M", "--c-min-rate=20M", "--c-max-rate=1G",
-    ]
-    /// A dead peer is noticed within 7 s; the timeout is in tenths of a second.
-    private static let linkOptions = [
-        "--protocol=C", "--cram-hmac-alg=sha256", "--ping-int=3", "--ping-timeout=20", "--connect-int=3",
     ]
 
     package init(_ mirror: DiskMirror) {
@@ -42,12 +44,14 @@ package struct DRBDResource: Sendable {
     }
 
     private func setup(_ arguments: String..., with more: [String] = []) throws {
+        try DRBDCalls.reserveLock(ofMinor: minor)
         try ProgramRun.tool(DRBD.setup, arguments + more)
     }
 
     @discardableResult
     private func metadata(_ command: String...) throws -> String {
-        try ProgramRun.tool(
+        try DRBDCalls.reserveLock(ofMinor: minor)
+        return try ProgramRun.tool(
             "/sbin/drbdmeta",
             [minor, "v08", volume + "-meta", "flex-external", "--force"] + command
         )
@@ -92,12 +96,13 @@ package struct DRBDResource: Sendable {
         return group
     }
 
-    /// Makes both volumes large enough, the metadata first, so that no crash leaves old metadata on blank
-    /// data.
-    private func provide(_ bytes: Int, in group: VolumeGroup, isBlank: Bool) throws {
+    /// Makes the metadata's volume large enough, if the group has room for the data too.
+    private func provideMetadata(for bytes: Int, in group: VolumeGroup) throws {
         // DRBD's bitmap has one bit for 4 KiB.
         let metaBytes = (bytes >> 35 + 2) << 20
-        let lacking = bytes + metaBytes - (group.volumes[name] ?? 0) - (group.volumes[name + "-meta"] ?? 0)
+        let lacking = [name, draft, name + "-meta"].reduce(bytes + metaBytes) {
+            $0 - (group.volumes[$1] ?? 0)
+        }
         guard lacking <= group.freeBytes else {
             throw ToolFailure(
                 "the volume group '\(group.name)' has \(group.freeBytes >> 20) MiB free, and \(lacking >> 20 + 1) MiB"
@@ -105,11 +110,43 @@ package struct DRBDResource: Sendable {
             )
         }
         try group.provide(name + "-meta", bytes: metaBytes)
-        if isBlank { try metadata("create-md") }
-        try group.provide(name, bytes: bytes)
     }
 
-    package func extend(to bytes: Int) throws { try provide(bytes, in: group(), isBlank: false) }
+    /// Makes or activates both volumes, the metadata first, so that no crash leaves it old on blank data.
+    private func provide(in group: VolumeGroup, isBlank: Bool) throws {
+        try provideMetadata(for: mirror.bytes, in: group)
+        if isBlank { try metadata("create-md") }
+        guard group.volumes[name] == nil else { return try group.provide(name, bytes: 0) }
+        if group.volumes[draft] == nil { try SmallFile.remove(folder + "/zeroed") }
+        try group.provide(draft, bytes: mirror.bytes)
+        try zero(volume + "-new", from: mirror.initialBytes)
+        try group.rename(draft, to: name)
+    }
+
+    package func extend(to bytes: Int) throws {
+        let group = try group()
+        guard let present = group.volumes[name], group.volumes[name + "-meta"] != nil else {
+            throw ToolFailure("its volume \(volume) is missing")
+        }
+        if present < bytes {
+            try provideMetadata(for: bytes, in: group)
+            try group.provide(name, bytes: bytes)
+        }
+        // The record may be older than the device, and the guest owns all of the device.
+        try zero(volume, from: max(mirror.bytes, DRBD.bytes(of: mirror.path) ?? 0))
+    }
+
+    /// Zeroes the rest of a volume, which may hold a deleted volume's data ([MIRROR-10]).
+    ///
+    /// It works in slices, so that a failover does not wait for it.
+    private func zero(_ path: String, from start: Int) throws {
+        let done = SmallFile.firstLine(of: folder + "/zeroed").flatMap { Int($0) } ?? 0
+        guard let next = try VolumeGroup.zero(path, from: max(start, done)) else {
+            return try SmallFile.remove(folder + "/zeroed")
+        }
+        try WholeFile.write([Array("\(next)".utf8)], as: "zeroed", in: folder)
+        throw Unfinished()
+    }
 
     package func resize() throws {
         if DRBD.bytes(of: mirror.path) ?? .max < mirror.bytes {
@@ -120,13 +157,13 @@ package struct DRBDResource: Sendable {
     package func attach(mayCreate: Bool, discards: Bool = false) throws {
         // Take an abandoned device down first, because DRBD attaches no disk to it.
         if try discards || device()?.link == .off { try down() }
+        try makeFolder()
         if discards || !SmallFile.exists(volume) || !SmallFile.exists(volume + "-meta") {
             let group = try group()
             let isBlank = discards || group.volumes[name] == nil || group.volumes[name + "-meta"] == nil
             guard mayCreate || !isBlank else { throw ToolFailure("its volume \(volume) is missing") }
-            try provide(mirror.bytes, in: group, isBlank: isBlank)
+            try provide(in: group, isBlank: isBlank)
         }
-        try makeFolder()
         if try device() == nil {
             try setup("new-resource", name)
             try setup("new-minor", name, minor, "0")
@@ -158,7 +195,7 @@ package struct DRBDResource: Sendable {
         // Without these tools, the host has never made the volumes.
         guard SmallFile.exists(DRBD.setup), SmallFile.exists("/sbin/lvm") else { return }
         for group in try VolumeGroup.all() where group.name == mirror.layout.volumeGroup {
-            try [name, name + "-meta"].forEach(group.remove)
+            try [name, draft, name + "-meta"].forEach(group.remove)
         }
     }
 
@@ -166,19 +203,47 @@ package struct DRBDResource: Sendable {
 
     // MARK: The link
 
-    /// DRBD names a link by its two addresses.
-    private var link: [String] {
+    /// The link's two addresses, the key with which it was set up, and the key of its present secret.
+    private static func linkFacts(in folder: String) -> [String] {
         SmallFile.firstLine(of: folder + "/link")?.split(separator: " ").map(String.init) ?? []
     }
 
-    package func connect(_ ends: Ends) throws {
-        let wanted = ends.addresses.map {
-            $0.family == 4 ? "ipv4:\($0.host):\(mirror.port)" : "ipv6:[\($0.host)]:\(mirror.port)"
+    /// DRBD names a link by its two addresses.
+    private var link: [String] {
+        Self.linkFacts(in: folder).prefix(2).map { ($0.hasPrefix("[") ? "ipv6:" : "ipv4:") + $0 }
+    }
+
+    package static func formerKey(of path: String, present key: String) -> MirrorDevice.FormerKey? {
+        let keys = linkFacts(in: "\(DRBD.runFolder)/\(DRBD.minor(of: path) ?? 0)").dropFirst(2)
+        return keys.allSatisfy { $0 == key } ? nil : keys.last == key ? .connection : .secret
+    }
+
+    private func store(_ facts: [String]) throws {
+        try WholeFile.write([Array(facts.joined(separator: " ").utf8)], as: "link", in: folder)
+    }
+
+    private func setSecret(_ secret: String, isNew: Bool) throws {
+        let ends = Self.linkFacts(in: folder).prefix(2).compactMap { SocketAddress($0, defaultPort: 0) }
+        guard ends.count == 2 else { throw ToolFailure("\(folder)/link names no addresses") }
+        let result = BoundedCall.within(.seconds(30)) {
+            Result { try DRBDCalls.link(name, own: ends[0], peer: ends[1], secret: secret, isNew: isNew) }
         }
-        guard try wanted != link || device()?.link == .off else { return }
+        guard let result else { throw ToolFailure("DRBD has not set up the link within 30 s; see 'dmesg'") }
+        try result.get()
+    }
+
+    package func connect(key: String, _ ends: Ends) throws {
+        let addresses = ends.addresses.map { ($0.family == 4 ? $0.host : "[\($0.host)]") + ":\(mirror.port)" }
+        let wanted = addresses + [key, key]
+        guard try wanted != Self.linkFacts(in: folder) || device()?.link == .off else { return }
         try disconnect()
-        try WholeFile.write([Array(wanted.joined(separator: " ").utf8)], as: "link", in: folder)
-        try setup("connect", name, with: wanted + Self.linkOptions + ["--shared-secret=\(ends.secret)"])
+        try store(wanted)
+        try setSecret(ends.secret, isNew: true)
+    }
+
+    package func renewSecret(key: String, _ ends: Ends) throws {
+        try setSecret(ends.secret, isNew: false)
+        try store(Self.linkFacts(in: folder).prefix(3) + [key])
     }
 
     private func disconnect() throws {

@@ -13,7 +13,6 @@ package enum MirrorFaults: String, Sendable {
         case .migrations: [.dropDisk, .replaceDisk, .disconnectByHand, .loseArea, .restartManager]
         case .areas: [.dropDisk, .replaceDisk, .disconnectByHand, .orderMigration]
         case .disks: [.loseArea, .restartManager]
-
         }
     }
 }
@@ -39,6 +38,8 @@ struct MirrorState: Hashable {
         var isPermitted = false
         var use = MirrorRule.Use.nothing
         var isFresh = true
+        /// The peer has admitted the present state of the host's disk.
+        var isAdmitted = false
 
         var isOpen: Bool { use == .run || use == .incoming }
     }
@@ -61,10 +62,7 @@ struct MirrorState: Hashable {
         return StateSearch(
             hostCount: 2,
             starts: [("both copies are current", Self())],
-            take: {
-                !leftOut.contains($1)
-                    && ($0.replicate($1, $2) || $0.manage($1, $2, mutation) || $0.run($1, $2, mutation))
-            },
+            take: { !leftOut.contains($1) && $0.apply($1, $2, mutation) },
             violation: { $0.violation(mutation) }
         )
     }
@@ -84,7 +82,7 @@ struct MirrorState: Hashable {
         }
         let flags = [
             host.progress == .written, host.progress == .recorded, host.isPermitted, host.isFresh, hasWord,
-            host.isOpen, host.use == .nothing, host.use == .start || host.use == .run,
+            host.isOpen, host.use == .nothing, host.use == .start || host.use == .run, host.isAdmitted,
         ]
         return flags.reduce(key) { $0 * 2 + ($1 ? 1 : 0) }
     }
@@ -93,7 +91,7 @@ struct MirrorState: Hashable {
         let host = hosts[own]
         var rule = MirrorRule(drbd[own], use: host.use, claim: host.claim, peerClaim: host.peerClaim)
         (rule.isRecorded, rule.wasPermitted) = (host.progress == .recorded, host.isPermitted)
-        (rule.isFresh, rule.mutation) = (host.isFresh, mutation)
+        (rule.isFresh, rule.isAdmitted, rule.mutation) = (host.isFresh, host.isAdmitted, mutation)
         (rule.peerHasData, rule.peerLacksVolume) = (
             drbd[1 - own].disk == .upToDate, drbd[1 - own].disk == .diskless
         )
@@ -110,6 +108,22 @@ struct MirrorState: Hashable {
             }
         }
         return drbd.isSplit ? "split brain" : nil
+    }
+
+    private mutating func apply(_ step: Step, _ own: Int, _ mutation: Mutation) -> Bool {
+        let disks = (drbd[0].disk, drbd[1].disk)
+        guard replicate(step, own) || manage(step, own, mutation) || run(step, own, mutation) else {
+            return false
+        }
+        // To save states, a peer admits at the first chance, and only where the rule can use that.
+        for side in 0..<2 {
+            let device = drbd[side]
+            let isKept = hosts[side].isAdmitted && device.disk == (side == 0 ? disks.0 : disks.1)
+            hosts[side].isAdmitted =
+                (device.disk == .consistent || device.disk == .diskless && device.link == .connected)
+                && (isKept || rule(1 - side, mutation).admitsPeer)
+        }
+        return true
     }
 
     private mutating func replicate(_ step: Step, _ own: Int) -> Bool {

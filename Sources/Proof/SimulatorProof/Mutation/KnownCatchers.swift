@@ -144,6 +144,7 @@
             case .mirrorResumesOldCopy: .search
             case .mirrorBlankAtOnce: .search
             case .mirrorLinkWithoutDisk: .search
+            case .mirrorLinkUnadmitted, .mirrorAttachUnadmitted, .mirrorAdmitsAtOnce: .search
             case .diskSwitchNotRecorded: .template("death-after-disk-move", seed: 2)
             case .openFilesIgnored: .byHand(seed: 11)
             case .outageNotShown: .template("vm-stays-down", seed: 1)

@@ -20,6 +20,7 @@
             case .mirrorLoserWrites: "MIRROR-4"
             case .mirrorKeepsOldPrimary, .mirrorResumesOldCopy: "MIRROR-5"
             case .mirrorBlankAtOnce, .mirrorLinkWithoutDisk: "MIRROR-6"
+            case .mirrorLinkUnadmitted, .mirrorAttachUnadmitted, .mirrorAdmitsAtOnce: "MIRROR-8"
             case .diskSwitchNotRecorded: "OWN-6"
             case .unverifiedAgentBelieved, .livingHostVerifies, .selfFenceVerifies: "DEAD-6"
             case .restartForgetsCertificate, .restartIntoQuarantine: "CONF-6"

@@ -41,6 +41,7 @@ final class MirrorController: LoopPart {
         guard let former else { return }
         hypervisor.mirrors = former.hypervisor?.mirrors?.mapValues { side in
             var side = side
+            side.diskToken = nil
             if side.generation != generation { side.claim = .unknown }
             if former.boot != settings.boot { side.follow(MirrorDevice(), at: former.beatWallSeconds) }
             return side
@@ -115,12 +116,16 @@ final class MirrorController: LoopPart {
         var memory = memories[mirror.path] ?? Memory()
         defer { memories[mirror.path] = memory }
         if side.device.link == .connected { memory.connectedAt = host.now() }
+        let (peer, token) = (peerSide(of: mirror), "\(settings.boot.prefix(8))/\(host.now().nanoseconds)")
+        side.diskToken = side.diskToken ?? token
         var rule = facts(mirror, side, memory, vm, use(of: mirror, vm, guest))
+        // The device was read after the peer's report.
+        if rule.admitsPeer, let peer { side.admitted = peer.diskToken }
         rule.claim = mirror.choice.map { $0.host == settings.host ? .sole : .shared } ?? rule.nextClaim
         if rule.claim != side.claim { note(rule.claim, of: mirror) }
         if rule.claim != side.claim || memory.rule == nil || side.generation != generation {
             (side.claim, side.generation, memory.reading) = (rule.claim, generation, nil)
-            side.token = "\(settings.boot.prefix(8))/\(host.now().nanoseconds)"
+            side.token = token
         } else if let core, side.claim == .sole, memory.reading == nil,
             core.payloads[core.orders.host]?.report.hypervisor?.mirrors?[mirror.path]?.token == side.token
         {
@@ -152,10 +157,7 @@ final class MirrorController: LoopPart {
     )
         -> MirrorRule
     {
-        let report = peerReport(of: mirror)
-        let peer = report?.hypervisor?.mirrors?[mirror.path].flatMap {
-            $0.generation == generation ? $0 : nil
-        }
+        let (report, peer) = (peerReport(of: mirror), peerSide(of: mirror))
         var rule = MirrorRule(mirror, on: settings.host, own: side, peer: peer, use: use)
         rule.mutation = settings.mutation
         rule.wasPermitted = memory.isPermitted != false
@@ -168,6 +170,12 @@ final class MirrorController: LoopPart {
             && peer?.device.isPrimary == false
             && vm?.startOrders.contains { $0.host == report?.host && !$0.isRunning } == true
         return rule
+    }
+
+    private func peerSide(of mirror: DiskMirror) -> MirrorSide? {
+        peerReport(of: mirror)?.hypervisor?.mirrors?[mirror.path].flatMap {
+            $0.generation == generation ? $0 : nil
+        }
     }
 
     private func peerReport(of mirror: DiskMirror) -> ManagerReport? {
@@ -195,8 +203,12 @@ final class MirrorController: LoopPart {
         }
         memories[path]?.running = nil
         memories[path]?.pauses[action] = host.now() + action.pause(after: outcome)
+        // The disk may have come and gone since the device was last read.
+        if case .attach = action, outcome != .unfinished { hypervisor.mirrors?[path]?.diskToken = nil }
+        // The peer needs time to renew its own secret.
+        if action == .renewSecret { memories[path]?.pauses[.connect] = host.now() + .seconds(5) }
         guard case .failed(let reason) = outcome else {
-            if action.endsStage { hypervisor.mirrors?[path]?.finished = stage }
+            if action.endsStage, outcome == .done { hypervisor.mirrors?[path]?.finished = stage }
             if memories[path]?.failed == action { memories[path]?.failed = nil }
             return
         }

@@ -7,10 +7,13 @@ extension MirrorSide {
         -> [MirrorAction]
     {
         if finished != mirror.stage { finished = nil }
+        // A volume that replaces this one will have the former size.
+        if case .extending = finished, device.disk == .diskless { finished = nil }
+        let actions = rule.actions + keyActions
         if let wanted = mirror.choice, choice != wanted.id, mirror.stage != .removing {
             if let action = action(toFollow: wanted, on: host) {
                 // Discard only if the chosen copy was seen in this boot; it may have been lost since.
-                return action != .discard || device.isSplit && rule.peerHasData ? [action] : rule.actions
+                return action != .discard || device.isSplit && rule.peerHasData ? [action] : actions
             }
             choice = wanted.id
         }
@@ -19,13 +22,22 @@ extension MirrorSide {
         case .creating
         where host == mirror.origin && (device.isBlankOnBothSides || device.isInSync && finished == nil):
             return [.skipFirstSync]
-        case .extending(let bytes) where finished == nil: return rule.actions + [.extend(bytes: bytes)]
+        case .extending(let bytes) where finished == nil: return actions + [.extend(bytes: bytes)]
         case .resizing
         where finished == nil && guest?.state == .running && device.isInSync && !device.isPeerPrimary:
-            return rule.actions + [.resize(uuid: guest?.uuid ?? "")]
+            return actions + [.resize(uuid: guest?.uuid ?? "")]
         case .removing where guest == nil: return finished == nil ? [.remove] : []
-        default: return rule.actions
+        default: return actions
         }
+    }
+
+    /// What is left to do after a rotation of the pool key ([MIRROR-9]).
+    private var keyActions: [MirrorAction] {
+        guard device.link != .off else { return [] }
+        // A cut would end a migration, or a guest that runs from the other host's copy.
+        let mayCut = device.isInSync && !(device.isPrimary && device.isPeerPrimary)
+        return device.formerKey == .secret
+            ? [.renewSecret] : device.formerKey != nil && mayCut ? [.connect] : []
     }
 
     /// Nil if nothing is left to do for the choice ([MIRROR-7]).
@@ -50,6 +62,7 @@ extension MirrorAction {
     /// How long the action is not repeated.
     func pause(after outcome: Outcome) -> TimeSpan {
         switch self {
+        case _ where outcome == .unfinished: .zero
         // Wait long, so that a disk that fails again at once does not keep holding the guest up.
         case .attach: .seconds(15)
         case .connect: .seconds(5)

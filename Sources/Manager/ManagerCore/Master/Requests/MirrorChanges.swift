@@ -35,7 +35,7 @@ extension GrowMirrorRequest: MasterRequest {
         if let failure = mirror.growthFailure {
             return RequestProgress(.failed, "\(mirror.device) keeps its size: \(failure)")
         }
-        guard mirror.bytes >= bytes else { return RequestProgress(.working, "extending both volumes") }
+        guard mirror.bytes >= bytes else { return RequestProgress(.working, "zeroing the new space") }
         guard mirror.stage != .ready else {
             return RequestProgress(.done, "\(mirror.device) has grown; now grow its file system in the guest")
         }
