@@ -174,7 +174,8 @@ struct StackTool {
                 "the watchdog \(settings.fencing.watchdog): \(obstacle); try 'modprobe xen_wdt'"
             )
         }
-        if let error = Dom0.openFirewall(port: settings.heartbeat.port) {
+        let peers = settings.heartbeat.networks.flatMap(\.peers.values).map(\.address.description).sorted()
+        if let error = Dom0.openFirewall(port: settings.heartbeat.port, for: peers) {
             throw StackReply(
                 .systemError,
                 "UDP port \(settings.heartbeat.port) cannot be opened in firewalld (\(error)); this host does not"

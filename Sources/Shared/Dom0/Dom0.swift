@@ -62,14 +62,19 @@ package enum Dom0 {
             ?? (domains.isEmpty ? nil : "Xen lists the domains [\(domains.sorted().joined(separator: ", "))]")
     }
 
-    /// Opens a UDP port in firewalld, if that runs, and returns why that failed; XAPI opens only xhad's.
-    package static func openFirewall(port: UInt16) -> String? {
+    /// Opens a UDP port for these addresses in firewalld, if that runs, and returns why that failed.
+    ///
+    /// XAPI opens only xhad's port.
+    package static func openFirewall(port: UInt16, for hosts: [String]) -> String? {
         let (program, limit) = ("/usr/bin/firewall-cmd", TimeSpan.seconds(30))
-        guard failure(running: program, ["--state"], within: limit) == nil else { return nil }
-        // Add a permanent rule too, because a reload of firewalld keeps only those.
-        let rule = "--add-port=\(port)/udp"
-        return failure(running: program, [rule], within: limit)
-            ?? failure(running: program, ["--permanent", rule], within: limit)
+        guard !hosts.isEmpty, failure(running: program, ["--state"], within: limit) == nil else { return nil }
+        let rules = hosts.map {
+            "--add-rich-rule=rule family=ipv\($0.contains(":") ? 6 : 4) source address=\($0.prefix { $0 != "%" })"
+                + " port port=\(port) protocol=udp accept"
+        }
+        // Add permanent rules too, because a reload of firewalld keeps only those.
+        return failure(running: program, rules, within: limit)
+            ?? failure(running: program, ["--permanent"] + rules, within: limit)
     }
 
     /// Whether XAPI has started this process.
