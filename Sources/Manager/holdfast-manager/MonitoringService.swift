@@ -104,7 +104,7 @@ final class MonitoringService: Sendable {
 
     private func metrics(isOpenMetrics: Bool) -> String {
         var text = MetricsText(isOpenMetrics: isOpenMetrics)
-        let daemon = AdminClient(path: settings.paths.daemonSocket, timeout: .seconds(2))
+        let daemon = AdminClient(path: settings.paths.daemonSocket, timeout: .seconds(2), isReader: true)
         let status = try? daemon.call(StatusCommand())
         text.addSources(isDaemonUp: status != nil, isManagerUp: true, wallSeconds: WallClock.secondsSince1970)
         if let status { text.addDaemon(status, try? daemon.call(FiguresCommand())) }

@@ -30,6 +30,8 @@ package struct AdminPeer: Sendable, Equatable {
     package var processID: Int32
     /// The client's user id.
     package var userID: UInt32
+    /// The user who logged in and started the client, which `sudo` and `su` do not change; nil if nobody did.
+    package var loginUserID: UInt32?
     /// The client has read-only access.
     package var mayOnlyAsk: Bool
 

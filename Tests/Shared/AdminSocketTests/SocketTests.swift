@@ -139,6 +139,54 @@ private func echoRouter() -> AdminRouter {
         try await server.end()
     }
 
+    @Test("a question that holds the readers' thread does not delay a caller of the private socket")
+    func separateQueues() async throws {
+        let (entered, released) = (try Waker(), try Waker())
+        var router = echoRouter()
+        router.on(EventsCommand.self) { _, _ throws(AdminFailure) in
+            entered.wake()
+            _ = released.wait(until: BootClock().now() + .seconds(120))
+            throw AdminFailure(.notReady, "released")
+        }
+        let server = try await RunningServer(router: router)
+        let reader = try UnixStream.connect(to: server.path)
+        _ = try reader.write(Array((#"{"id":1,"command":"events","since":0}"# + "\n").utf8))
+        _ = entered.wait(until: BootClock().now() + .seconds(120))
+        // These fill the shared socket's queue in the kernel.
+        for _ in 0..<1100 { _ = try? UnixStream.connect(to: server.path) }
+        let reply = try? AdminClient(path: server.path, timeout: .seconds(60)).call(
+            GuestsCommand(running: true)
+        )
+        #expect(reply?.message == "true true" && (try? reader.read()) == nil)
+        released.wake()
+        try await server.end()
+    }
+
+    @Test("a user gets a burst and then a fifth of the time, whatever other users do")
+    func budget() {
+        var (budget, now, served) = (ReaderBudget(), MonotonicInstant(nanoseconds: 0), 0)
+        for _ in 0..<10_000 {
+            let next = now + .milliseconds(10)
+            if budget.allows(1, at: now) {
+                budget.charge(1, from: now, to: next)
+                served += 1
+            }
+            #expect(budget.allows(2, at: now))
+            now = next
+        }
+        #expect((2090...2110).contains(served), "1 s, and a fifth of 100 s")
+    }
+
+    @Test("the record has the account from the kernel first, whatever the caller says")
+    func author() {
+        var peer = AdminPeer(processID: 1, userID: 0)
+        #expect([nil, "", "root", "ada\n"].map(peer.author) == ["root", "root", "root", "root (for ada)"])
+        peer.loginUserID = 65534
+        #expect([nil, "root"].map(peer.author) == ["nobody", "nobody (for root)"])
+        peer.loginUserID = 4_000_000
+        #expect(peer.author(for: nil) == "user 4000000")
+    }
+
     @Test func aMissingServerIsNamedInTheError() {
         let client = AdminClient(path: "/tmp/hf-nobody-listens-here.sock")
         do {

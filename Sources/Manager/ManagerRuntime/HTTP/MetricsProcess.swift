@@ -1,4 +1,5 @@
 import CMicroHTTP
+import Control
 import Glibc
 package import LinuxPlatform
 import ManagerAPI
@@ -34,14 +35,19 @@ package enum MetricsProcess {
             )
         }
         var complaint: [UInt8] = []
+        // Anybody may scrape, so all scrapes together have the budget of one reader.
+        var budget = ReaderBudget()
+        let clock = BootClock()
         while let byte = readByte(pair[0]), complaint.count < 300 {
             guard byte <= 1 else {
                 complaint.append(byte)
                 continue
             }
-            guard
-                (try? SmallFile.writeAll(Array(metrics(byte == 1).utf8) + [0], to: pair[0], path: "")) != nil
-            else { break }
+            while !budget.allows(0, at: clock.now()) { clock.sleep(until: clock.now() + .milliseconds(20)) }
+            let begun = clock.now()
+            let text = Array(metrics(byte == 1).utf8)
+            budget.charge(0, from: begun, to: clock.now())
+            guard (try? SmallFile.writeAll(text + [0], to: pair[0], path: "")) != nil else { break }
         }
         child.signal(SIGKILL)
         child.join()

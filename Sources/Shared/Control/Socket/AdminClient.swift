@@ -44,11 +44,15 @@ package final class AdminClient {
     package let path: String
     /// How long a call waits for its reply.
     package let timeout: TimeSpan
+    private let isReader: Bool
     private var stream: UnixStream?
     private var lastID: UInt64 = 0
 
-    /// A client of the socket at `path`.
-    package init(path: String, timeout: TimeSpan = .seconds(5)) {
+    /// A client of the server whose shared socket is at `path`.
+    ///
+    /// It uses the private socket if it may. With `isReader` it asks for others, and waits among the readers.
+    package init(path: String, timeout: TimeSpan = .seconds(5), isReader: Bool = false) {
+        self.isReader = isReader
         self.path = path
         self.timeout = timeout
     }
@@ -106,7 +110,7 @@ package final class AdminClient {
         }
         while true {
             do throws(LocalError) {
-                let made = try UnixStream.connect(to: path)
+                let made = try open()
                 stream = made
                 return made
             } catch {
@@ -119,6 +123,16 @@ package final class AdminClient {
                 BootClock().sleep(until: BootClock().now() + .milliseconds(20))
             }
         }
+    }
+
+    /// Prefers the private socket; a full queue there is no reason to join the readers.
+    private func open() throws(LocalError) -> UnixStream {
+        do {
+            if !isReader { return try UnixStream.connect(to: AdminServer.privatePath(beside: path)) }
+        } catch {
+            if error.wouldWait { throw error }
+        }
+        return try UnixStream.connect(to: path)
     }
 
     private func wait(

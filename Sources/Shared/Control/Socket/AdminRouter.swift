@@ -1,12 +1,19 @@
 package import DaemonAPI
+import Synchronization
 
 /// Answers request lines: finds the handler by the command's name, decodes, calls, encodes.
 ///
-/// It is built once at startup. Handlers run in turn on the server's thread, so a blocking handler delays
-/// every caller. Malformed input gets an error reply and never traps.
+/// It is built once at startup. A blocking handler delays every caller of its socket. The handler of a
+/// question may run beside any other; all other handlers run one at a time. Malformed input gets an error
+/// reply and never traps.
 package struct AdminRouter: Sendable {
     private typealias Handler = @Sendable (UInt64, [UInt8], AdminPeer) -> [UInt8]
     private var handlers: [String: Handler] = [:]
+    private let changes = ChangeLock()
+
+    private final class ChangeLock: Sendable {
+        let mutex = Mutex(())
+    }
 
     /// A router that knows no command.
     package init() {}
@@ -22,8 +29,9 @@ package struct AdminRouter: Sendable {
         _ body: @escaping @Sendable (Command, AdminPeer) throws(AdminFailure) -> Command.Reply
     ) {
         precondition(handlers[Command.name] == nil, "a command has one handler")
-        handlers[Command.name] = { id, line, peer in
-            guard !peer.mayOnlyAsk || Command.self is any AdminQuestion.Type else {
+        let isQuestion = Command.self is any AdminQuestion.Type
+        handlers[Command.name] = { [changes] id, line, peer in
+            guard !peer.mayOnlyAsk || isQuestion else {
                 let sentence =
                     "user \(peer.userID) has read-only access: '\(Command.name)' is for root; run it with sudo"
                 return AdminFraming.refusalLine(id: id, AdminFailure(.forbidden, sentence))
@@ -41,7 +49,10 @@ package struct AdminRouter: Sendable {
                 )
             }
             do throws(AdminFailure) {
-                let result = try body(command, peer)
+                let result =
+                    isQuestion
+                    ? try body(command, peer)
+                    : try changes.mutex.withLock { _ throws(AdminFailure) in try body(command, peer) }
                 let reply = AdminFraming.ResultReply(id: id, ok: true, result: result)
                 guard let data = try? AdminFraming.line(reply) else {
                     throw AdminFailure(
