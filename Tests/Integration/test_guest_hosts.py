@@ -38,9 +38,11 @@ def test_hung_creation(pool):
 
 @pytest.mark.pool(shared=True)
 def test_crash_behind_silence(pool):
-    """A guest crashes while its libvirtd hangs. It is restarted elsewhere."""
+    """A guest crashes while its libvirtd hangs. It is restarted elsewhere, although an account's process poses as its emulator."""
     guest = FileGuest(pool, "db").without_locks().start("lab3")
     daemon = pool.pid("lab3", "libvirtd")
+    pool.spawn("nsenter", "--pid", "--target", daemon, "--setuid", 4242, "--setgid", 4242,
+               "sh", "-c", "sleep 600; :", "-no-user-config", "-uuid", guest.uuid)
     run("kill", "-STOP", daemon)
     try:
         run("kill", "-KILL", *guest.emulators())

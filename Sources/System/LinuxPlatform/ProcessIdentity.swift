@@ -39,11 +39,18 @@ package struct ProcessIdentity: Hashable, Sendable {
         )
     }
 
-    /// The running processes with this command name.
+    /// The real user id of `pid`; nil if there is no such process.
+    package static func user(of pid: Int32) -> UInt32? {
+        let text = String(decoding: (try? SmallFile.read("/proc/\(pid)/status")) ?? [], as: UTF8.self)
+        let line = text.split(separator: "\n").first { $0.hasPrefix("Uid:") }
+        return line?.split(separator: "\t").dropFirst().first.flatMap { UInt32($0) }
+    }
+
+    /// This user's running processes with this command name; any account can give its own that name.
     package static func all(named name: String) throws(SystemError) -> [ProcessIdentity] {
         try Folder.names(in: "/proc").compactMap { entry in
             guard let pid = Int32(entry), SmallFile.firstLine(of: "/proc/\(pid)/comm") == name,
-                let state = state(of: pid)
+                user(of: pid) == OwnProcess.user, let state = state(of: pid)
             else { return nil }
             let process = ProcessIdentity(pid: pid, startTicks: state.startTicks)
             return process.isRunning ? process : nil

@@ -80,11 +80,16 @@ struct Emulator {
     }
 
     /// The emulators with this UUID on their command line, whether or not libvirt knows them.
-    static func processes(uuid: String) -> [ProcessIdentity] {
-        let pids = ((try? Folder.names(in: "/proc")) ?? []).compactMap {
-            Int32($0)
+    ///
+    /// Any account can give a process such a command line, to keep the VM from restarting elsewhere. So
+    /// only those count that run as root, as the emulators' account, or in the guest cgroup.
+    func processes(uuid: String) -> [ProcessIdentity] {
+        let pids = ((try? Folder.names(in: "/proc")) ?? []).compactMap { Int32($0) }
+        let found = pids.compactMap { Emulator.process($0, uuid: uuid) }
+        guard let guestCgroup, let account = LibvirtFolders.emulatorUser else { return found }
+        return found.filter {
+            [0, account, nil].contains(ProcessIdentity.user(of: $0.pid)) || holds($0.pid, guestCgroup)
         }
-        return pids.compactMap { process($0, uuid: uuid) }
     }
 
     /// Nil unless the process is an emulator with this UUID.

@@ -44,7 +44,7 @@ extension LibvirtDriver {
         run.stuck = stuck
         // Check libvirtd before the emulators: once it is dead, no further emulator can appear.
         let isDaemonGone = stuck.daemon.map { !$0.isRunning } ?? (monitor.connection == nil)
-        let processes = Emulator.processes(uuid: run.record.uuid)
+        let processes = emulator.processes(uuid: run.record.uuid)
         processes.forEach(Emulator.kill)
         run.isCutOff = isDaemonGone && processes.isEmpty && address.folders?.abandon(run.record.uuid) != false
         guard !isDaemonGone, let daemon = stuck.daemon, now - stuck.since > LibvirtDriver.unwindLimit else {
@@ -66,7 +66,7 @@ extension LibvirtDriver {
                 || run.step == .running && silence > LibvirtDriver.silenceLimit
         else { return false }
         // Mark it abandoned, so that libvirt's late cleanup leaves the files of the next run alone.
-        return run.record.process?.isRunning == false && Emulator.processes(uuid: run.record.uuid).isEmpty
+        return run.record.process?.isRunning == false && emulator.processes(uuid: run.record.uuid).isEmpty
             && address.folders?.abandon(run.record.uuid) != false
     }
 }

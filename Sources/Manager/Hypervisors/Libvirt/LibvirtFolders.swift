@@ -7,7 +7,8 @@ import ManagerAPI
 /// integrations/libvirt/holdfast is the hook.
 package struct LibvirtFolders: Sendable {
     private let definitions = "/etc/libvirt/qemu"
-    private let state = "/var/lib/libvirt/qemu"
+    private static let state = "/var/lib/libvirt/qemu"
+    private var state: String { Self.state }
     private let own = "/var/lib/libvirt/holdfast"
     /// The command line program, and the folder of the socket at which it reaches the manager.
     private let program: String
@@ -20,6 +21,9 @@ package struct LibvirtFolders: Sendable {
         self.program = program
         self.runDirectory = runDirectory
     }
+
+    /// The account of the emulators, to which libvirt gives its state directory.
+    static var emulatorUser: UInt32? { try? FileStatus.of(state).owner }
 
     static func time(of folder: String) -> Int64? { try? FileStatus.of(folder).modified }
 
