@@ -124,3 +124,29 @@ def test_a_link_of_the_emulators_account_does_not_redirect_a_trial_start(pool, c
     for _ in range(8):
         guest.ask("test-failover", check=False)
         assert (canary.parent.stat().st_mode & 0o777, [*canary.parent.iterdir()]) == (0o700, [canary]), "a directory of root was opened, and written"
+
+
+@pytest.mark.parametrize("element", ["nvram", "initrd"])
+def test_a_link_in_the_place_of_another_file_does_not_give_a_host_file_to_a_guest(pool, canary, element):
+    """libvirt would give the link's target to the emulator's account."""
+    code, file = pool.shared / "code", pool.shared / element
+    for path in code, file:
+        path.write_bytes(bytes(4096))
+    first = f"<loader readonly='yes' type='pflash'>{code}</loader>" if element == "nvram" else f"<kernel>{code}</kernel>"
+    guest = FileGuest(pool, "db", system=f"{first}<{element}>{file}</{element}>")
+    guest.enter("lab2")
+    file.unlink()
+    file.symlink_to(canary)
+    guest.ask("start", "--no-wait", check=False)
+    within(30, "the pool says why it does not start", lambda: f"does not open {file}" in pool.holdfast("why", "db", check=False).stdout)
+    assert canary.stat().st_uid == 0 and not guest.emulators()
+
+
+def test_a_header_on_the_storage_does_not_make_a_disk_move_copy_a_host_file(pool, canary):
+    (pool.shared / "new").mkdir()
+    run("qemu-img", "create", "-f", "qcow2", image := pool.shared / "data.qcow2", "1M")
+    guest = FileGuest(pool, "db", disk_xml(image, "vdc", kind="qcow2"))
+    guest.enter("lab2")
+    run("qemu-img", "rebase", "-u", "-b", canary, "-F", "raw", image)
+    within(30, "the move is refused", lambda: f"names {canary} as its base" in guest.ask("move-disk", "--to", pool.shared / "new", check=False))
+    assert not [copy for copy in (pool.shared / "new").iterdir() if MARKER in copy.read_bytes()]

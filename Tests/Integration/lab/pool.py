@@ -35,7 +35,7 @@ class EmptyPool(Pool):
         self.holdfast("vm", "release", "--all", check=False)
         for host in self.machines:
             for uuid in self.virsh(host, "list", "--all", "--uuid").split():
-                self.virsh(host, f"destroy {uuid}; undefine {uuid} --managed-save --snapshots-metadata", check=False)
+                self.virsh(host, f"destroy {uuid}; undefine {uuid} --managed-save --snapshots-metadata --keep-nvram", check=False)
         for vm in self.vms():
             self.holdfast("vm", "remove", vm["name"], "--yes", check=False)
         return not self.vms() and not self.emulators()

@@ -96,11 +96,13 @@ struct PlacedDisks {
         return nil
     }
 
-    /// Says, as a sentence about the host, which image lies behind a link that somebody else could have made.
+    /// Says, as a sentence about the host, which file lies behind a link that others could have made.
     ///
     /// libvirt would follow that link as root, and this host cannot read the image's header.
-    var untrustedPath: String? {
-        all.flatMap { $0.disk.images(at: $0.path) }.map(\.path).first(where: Descriptor.isUntrusted).map {
+    func untrustedPath(or others: [String]) -> String? {
+        (all.flatMap { $0.disk.images(at: $0.path) }.map(\.path) + others).first(
+            where: Descriptor.isUntrusted
+        ).map {
             "does not open \($0), because somebody else than root could have made a link in that path; name"
                 + " the real path with 'virsh edit'"
         }

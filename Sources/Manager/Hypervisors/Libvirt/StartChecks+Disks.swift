@@ -40,7 +40,8 @@ extension StartChecks {
         let clash = knowledge.register.clash(placed.files, of: domain.uuid) {
             knowledge.pool.ordered.contains($0) ? knowledge.vms[$0]?.name : nil
         }
-        return clash.map { "finds that \($0)" } ?? placed.untrustedPath
+        return clash.map { "finds that \($0)" }
+            ?? placed.untrustedPath(or: domain.storages + domain.firmware + domain.sharedData)
     }
 
     /// Why a disk of the definition may be stale; nil if nothing suggests that.

@@ -81,6 +81,9 @@ extension ImageLayer {
             let file = try Descriptor.open(image.path, .read)
             if image.isQCOW2 { try image.requirePlain(file, above: rest.first) }
             below = try rest.isEmpty ? nil : Source(rest)
+            if let below, let base = rest.first {
+                try image.requireOwn(base, try below.file.status(), try file.status())
+            }
             self.file = file
             isQCOW2 = image.isQCOW2
         }
@@ -109,6 +112,20 @@ extension ImageLayer {
         throw Failure(
             description: "\(path) has a data file, or a base that it does not name as a raw or qcow2 file;"
                 + " start the VM, and move the disk while it runs"
+        )
+    }
+
+    /// Throws unless whoever wrote this image's header can read `base` anyway; the copy holds its data.
+    private func requireOwn(_ base: ImageLayer, _ status: FileStatus, _ own: FileStatus) throws {
+        func directory(_ image: ImageLayer) -> ArraySlice<Substring> {
+            Folder.resolved(image.path).split(separator: "/").dropLast()
+        }
+        let isReadable = status.permissions & 0o004 != 0 || directory(base) == directory(self)
+        guard status.filesystem != own.filesystem || status.kind != own.kind || !isReadable else { return }
+        throw Failure(
+            description:
+                "\(path) names \(base.path) as its base, which is on another file system, or private and"
+                + " in another directory; check that, start the VM, and move the disk while it runs"
         )
     }
 
