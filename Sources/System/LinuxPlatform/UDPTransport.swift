@@ -75,6 +75,9 @@ package final class NetworkCounters: Sendable {
 /// network that cannot be opened is retried every second. A failed send is counted, and the next heartbeat
 /// tries again. The engine thread owns the transport. After `init`, nothing allocates or blocks.
 ///
+/// On a network of privileged ports, the kernel drops datagrams from other ports. So an account without
+/// privileges can neither take the port nor fill the socket's buffer, on any host (decision 0320).
+///
 /// Dead peers do not affect the others. The send buffer has room for the datagrams queued for them
 /// (`SendRoom`). The sockets are not connected, so a send never fails with the ICMP error of an earlier one.
 package struct UDPTransport: HeartbeatTransport, ~Copyable {
@@ -85,6 +88,13 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
         var bind: hf_address
         var peers: [hf_address]
         var lastTry: MonotonicInstant
+
+        /// Whether no host has an unprivileged port here; this host may have any free one.
+        var isPrivileged: Bool {
+            bind.port <= UDPTransport.freePrivilegedPorts.upperBound
+                && peers.allSatisfy { $0.port <= UDPTransport.freePrivilegedPorts.upperBound }
+                && (bind.port > 0 || peers.contains { $0.port > 0 })
+        }
     }
 
     private let epoll: Descriptor
@@ -98,6 +108,8 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
     /// One per network, in the order of the configuration.
     package let counters: [NetworkCounters]
 
+    /// Where a free port is looked for if the peers admit only privileged ones; the default port is below.
+    private static let freePrivilegedPorts: ClosedRange<UInt16> = 700...1023
     /// Large enough for the heartbeats of hundreds of hosts.
     private static let receiveBufferBytes: Int32 = 1 << 21
 
@@ -159,7 +171,7 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
                 networks[network].peers[row] =
                     endpoints[network].peers[HostIndex(row)]?.native ?? hf_address()
             }
-            if networks[network].number < 0 { open(network, now: BootClock().now()) }
+            if networks[network].number < 0 { open(network, now: BootClock().now()) } else { filter(network) }
         }
     }
 
@@ -283,11 +295,7 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
     private mutating func open(_ network: Int, now: MonotonicInstant) {
         networks[network].lastTry = now
         let failure = lookUpZone(network)
-        // The address is read only.
-        let number =
-            failure < 0
-            ? failure
-            : unsafe hf_udp_open(&networks[network].bind, UDPTransport.receiveBufferBytes, sendRoom)
+        let number = failure < 0 ? failure : bind(network, now: now)
         guard number >= 0 else {
             counters[network].openError.store(-number, ordering: .relaxed)
             return
@@ -295,7 +303,32 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
         counters[network].openError.store(0, ordering: .relaxed)
         counters[network].sendRoom.store(Int(hf_udp_send_buffer(number)), ordering: .relaxed)
         networks[network].number = number
+        filter(network)
         _ = hf_epoll_add(epoll.number, number, UInt64(network), true, false)
+    }
+
+    /// Returns the socket, or the negated errno.
+    private func bind(_ network: Int, now: MonotonicInstant) -> Int32 {
+        var address = networks[network].bind
+        let ports = UDPTransport.freePrivilegedPorts
+        let searches = address.port == 0 && networks[network].isPrivileged
+        var number: Int32 = 0
+        for step in 0..<(searches ? ports.count : 1) {
+            // Begin anywhere, so that a new socket does not get the late replies to the last one.
+            let offset = (Int(now.nanoseconds.magnitude >> 10) + step) % ports.count
+            if searches { address.port = ports.lowerBound + UInt16(offset) }
+            // The address is read only.
+            number = unsafe hf_udp_open(&address, UDPTransport.receiveBufferBytes, sendRoom)
+            // 98 is EADDRINUSE.
+            if number != -98 { break }
+        }
+        return number
+    }
+
+    /// Ignores an error: without the filter, the message codes still keep foreign datagrams out.
+    private func filter(_ network: Int) {
+        let highest = networks[network].isPrivileged ? UDPTransport.freePrivilegedPorts.upperBound : .max
+        _ = hf_udp_admit_ports_up_to(networks[network].number, UInt32(highest))
     }
 
     private func count(_ outcome: SendOutcome, _ network: Int, code: Int32) -> SendOutcome {

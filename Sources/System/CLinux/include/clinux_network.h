@@ -21,6 +21,8 @@ int hf_address_text(const struct hf_address *address, char *text, size_t size);
 /* Opens a nonblocking UDP socket bound to `address`, which need not be configured yet (IP_FREEBIND). Buffer
    sizes are in bytes and include the kernel's overhead per datagram, as in socket(7). */
 int hf_udp_open(const struct hf_address *address, int receive_buffer, int send_buffer);
+/* Makes the kernel drop datagrams from higher source ports, before they take space in the socket's buffer. */
+int hf_udp_admit_ports_up_to(int fd, unsigned highest);
 /* The actual size of the socket's send buffer in bytes. */
 int hf_udp_send_buffer(int fd);
 /* sendto; the whole datagram or an error. */
