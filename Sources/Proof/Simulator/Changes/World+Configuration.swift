@@ -39,8 +39,12 @@ extension World {
 
     /// [CONF-3]: no member has a certainly-dead time D or a majority lease Tm above another member's largest
     /// one.
+    ///
+    /// A host that is certified dead can wait behind its gate with its former times. It never renews its
+    /// lease, which another oracle checks.
     func checkTimes(_ pool: CreatedPool) {
-        let runs = hosts.filter { $0.phase == .member }.compactMap { $0.changes?.running }
+        let members = hosts.filter { $0.phase == .member && $0.number > oracle.certifiedUpTo[$0.index.row] }
+        let runs = members.compactMap { $0.changes?.running }
         if let longest = runs.map(\.settings.majorityLease).max(),
             let least = runs.map(\.largestMajorityLease).min(), longest > least
         {
