@@ -284,7 +284,10 @@ let package = Package(
         library("Proof/DRBDModel", ["ManagerAPI"]),
         library(
             "Proof/Explorer",
-            ["DRBDModel", "LivesetEngine", "ManagerAPI", "ManagerCore", "NodeRuntime", "PoolModel"]
+            [
+                "DRBDModel", "LivesetEngine", "ManagerAPI", "ManagerCore", "NodeRuntime", "PoolChange",
+                "PoolModel",
+            ]
         ),
         library(
             "Proof/FlightReplay",

@@ -9,7 +9,7 @@ import time
 
 address, seconds, rate = sys.argv[1], float(sys.argv[2]), int(sys.argv[3])
 host, _, port = address.partition(":")
-target = (host, int(port or 7694))
+target = (host, int(port or 694))
 out = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 garbage = [os.urandom(size) for size in (1, 16, 64, 200, 400, 900, 1400)]
 begin = time.monotonic()

@@ -33,6 +33,7 @@ step 3 "swarm with gates and each kind of statefile" "${swarm[@]}" --seeds 1001.
 step 4 "the same with managers" "${swarm[@]}" --managers --seeds 1001..1030
 step 4 "swarm of slow starts" "${swarm[@]}" --managers --seeds 3001..3030 --profile fast
 step 4 "swarm of moved statefiles" "${swarm[@]}" --managers --seeds 991..1010 --profile fast --faults move storage network
+step 3 "swarm of missed recoveries" "${swarm[@]}" --managers --seeds 1..12 --hosts 2..3 --profile fast --faults missedRecovery network
 step 4 "swarm of clones and lost files" "${swarm[@]}" --managers --seeds 1..200 --profile fast \
     --faults clone lostTraces ownFile array storage network disable unguarded power
 # The manager's mutants are caught by these runs, so they have to hold without a mutant.

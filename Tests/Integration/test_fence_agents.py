@@ -139,7 +139,7 @@ def test_spared(pool):
     """No agent switches a host that leaves, or any host while the whole network is gone."""
     pool.set_agents(board.agent() for board in pool.boards(IPMI).values())
     # The boards stay within reach: only the heartbeats are dropped.
-    rules = "table inet hold { chain input { type filter hook input priority 0; udp dport 7694 drop; }; }"
+    rules = "table inet hold { chain input { type filter hook input priority 0; udp dport 694 drop; }; }"
     for host in pool.hosts:
         run(*pool.on_network(host), "nft", rules)
     pool.told("hold-changed", "")

@@ -18,8 +18,8 @@ SCRIPT = """mount -t proc -o ro proc /proc; mount -t tmpfs none /run; ip link se
     ip -n others link set eth0 up; ip -n others address add 10.0.0.2/24 dev eth0; ip -n others address add 10.0.0.3/24 dev eth0
     {start}
     {commands}
-    for port in 213 214 341 342; do socat -u TCP-LISTEN:$port,fork - & done; socat -u UDP-RECV:7694 - & sleep 2
-    for host in 10.0.0.2 10.0.0.3; do for port in TCP:213 TCP:214 TCP:341 TCP:342 UDP:7694; do
+    for port in 213 214 341 342; do socat -u TCP-LISTEN:$port,fork - & done; socat -u UDP-RECV:694 - & sleep 2
+    for host in 10.0.0.2 10.0.0.3; do for port in TCP:213 TCP:214 TCP:341 TCP:342 UDP:694; do
         echo admitted $host $port | timeout 2 nsenter --net=/run/netns/others socat -u - ${{port%:*}}:10.0.0.1:${{port#*:}},bind=$host || true
     done; done; sleep 1"""
 
@@ -39,4 +39,4 @@ def test_only_the_pools_hosts_are_admitted(firewall, tmp_path):
     result = run("unshare", "--mount", "--net", "--pid", "--kill-child", "sh", "-c", 'mount --bind "$1" "$1" && exec chroot "$@"', "sh",
                  root, "sh", "-ec", SCRIPT.format(start=STARTS[firewall], commands=commands), check=False, timeout=300)
     shutil.rmtree(root)
-    assert re.findall("admitted (.*)", result.stdout) == ["10.0.0.2 TCP:214", "10.0.0.2 TCP:341", "10.0.0.2 UDP:7694"], result
+    assert re.findall("admitted (.*)", result.stdout) == ["10.0.0.2 TCP:214", "10.0.0.2 TCP:341", "10.0.0.2 UDP:694"], result

@@ -69,7 +69,7 @@ def test_the_operator_can_log_in(pool):
     pool.move("vm-db", "lab3")
     for port in 22, 23:
         pool.spawn(*pool.on_network("lab3"), "python3", "-m", "http.server", port, stderr=subprocess.DEVNULL)
-    with pool.dropping("udp dport 7694", "udp sport 7694"):
+    with pool.dropping("udp dport 694", "udp sport 694"):
         pool.fault("server", "stopped")
         within(20, "lab3 is isolated", lambda: is_isolated(pool, "lab3"))
         time.sleep(1)
@@ -173,7 +173,7 @@ def old_write_never_lands(pool, guest):
     pool.away.add("lab3")
     run(*nft, "add table inet mute; add chain inet mute out { type filter hook output priority 0; };"
         "add rule inet mute out meta mark 0x46 drop; add chain inet mute in { type filter hook input priority 0; };"
-        "add rule inet mute in udp dport 7694 drop")
+        "add rule inet mute in udp dport 694 drop")
     guest.wait_until_running(besides="lab3")
     guest.counts_on()
     cables(pool, "up", "lab3")

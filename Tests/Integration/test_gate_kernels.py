@@ -54,7 +54,7 @@ def test_writes_of_the_kernel_wait_behind_the_gate(pool, kernel):
     old.cable("down")
     old.shell("""nft 'add table inet mute; add chain inet mute out { type filter hook output priority 0; };
         add rule inet mute out meta mark 0x46 drop; add chain inet mute in { type filter hook input priority 0; };
-        add rule inet mute in udp dport 7694 drop'""")
+        add rule inet mute in udp dport 694 drop'""")
     # Two starts under double emulation take a whole processor for over a minute.
     with new.preferred():
         within(180, "both VMs restart", lambda: all(counters(disk)[1] == 2 for disk in disks))

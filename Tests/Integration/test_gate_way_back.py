@@ -128,7 +128,7 @@ def test_link_frames_of_guests(pool):
                 counter(pool, "stor2", "arp daddr ip 192.0.2.1"), counter(pool, "stor2", "arp saddr ip 10.77.1.99")]
     within(20, "all are heard", lambda: all(frames() for frames in counters))
     pool.wait_until_whole()
-    with pool.dropping("udp dport 7694"):
+    with pool.dropping("udp dport 694"):
         pool.fault("server", "stopped")
         within(20, "lab2 is isolated", lambda: is_isolated(pool, "lab2"))
         time.sleep(1)

@@ -7,6 +7,7 @@ from functools import partial
 import pytest
 
 from lab import Broken, Pool, expect, run, wait_for, within
+from lab.bare import token_in
 from lab.cables import are_gated
 from lab.selection import repeats
 from lab.storm import storm
@@ -108,7 +109,7 @@ class ChangingPool(Pool):
     def renew(self, host, _):
         """The host is removed, and a new machine joins under its name."""
         self.insist("pool", "remove", host, "--yes", besides=host)
-        token = self.insist("pool", "tokens", "new", besides=host).split("--token ")[1].split()[0]
+        token = token_in(self.insist("pool", "tokens", "new", besides=host))
         self.wipe(host)
         within(600, "it joins", lambda: self.configuration(host).exists() or run(*self.join_command(host, token)), every=2)
 

@@ -15,6 +15,7 @@ from pathlib import Path
 import pytest
 
 from lab import TREE, expect, run, within
+from lab.bare import token_in
 from lab.counting_guest import emulator_of
 from lab.debian import base_system, host_system, inside, reach_mirror, remove
 
@@ -145,7 +146,7 @@ def protect_a_vm_through_a_power_loss(site, disk):
     assert "run 'holdfast pool check'; it has" in text, "it points to the warnings, which `audit` reads"
     for host in others:
         type_in(host, "apt-get", "install", "-y", "holdfast")
-        type_in(host, "sh", "-c", re.search("holdfast pool join .* --token.*", text)[0] + " --yes")
+        type_in(host, "sh", "-c", f"echo {token_in(text)} | {re.search('^holdfast pool join .*', text, re.M)[0]} --yes")
     site.wait_until_whole()
     type_in(first, "holdfast", "vm", "protect", "web")
     within(30, "the VM runs", lambda: disk.guest.boots() == 1)
@@ -260,7 +261,7 @@ def test_libvirt_vms_outlast_the_purge(boot):
             host.run("virsh", verb, f"on-{host}")
         apt(host, "install", "holdfast")
     text = first.run("holdfast", "pool", "create", "--statefile", f"iscsi://10.90.0.10/{TARGET}/1", "--disarmed", "--yes").stdout
-    second.run("sh", "-c", re.search("holdfast pool join .* --token.*", text)[0] + " --yes")
+    second.run("sh", "-c", f"echo {token_in(text)} | {re.search('^holdfast pool join .*', text, re.M)[0]} --yes")
     within(60, "both VMs are listed", lambda: first.run("holdfast", "vm", "list").stdout.count("outside the pool") == 2)
     assert first.run("holdfast", "vm", "protect", "--all").stdout.count("is protected") == 2
     within(120, "the pool is armed", lambda: first.run("holdfast", "pool", "ha-enable"))

@@ -65,7 +65,7 @@ def visitor(pool, request):
     """A browser before the login. Its console must stay free of complaints."""
     # The lab keeps this folder to itself. On a real host, the socket's own permissions decide.
     (pool.root / "lab1/run").chmod(0o755)
-    with private_machine(pool.programs, pool.root / "lab1/run") as work, Page(work, pool) as page:
+    with private_machine(pool.programs, pool.root / "lab1/run", f"holdfastd --config {pool.configuration('lab1')}") as work, Page(work, pool) as page:
         yield page
         page.driver.save_screenshot(str(page.pictures / f"end-of-{request.node.name}.png"))
         assert not page.complaints()

@@ -81,7 +81,7 @@ def bring_new_machine(pool):
     pool.bury("lab3")
     token = pool.token()["token"]
     pool.wipe("lab3")
-    words = [pool.place("lab3"), "--token", token, *pool.setup("lab3")[2:]]
+    words = [pool.place("lab3"), *pool.token_words("lab3", token), *pool.setup("lab3")[2:]]
     return {"operator": "lab3", "...": shlex.join(map(str, words))}
 
 
@@ -152,6 +152,7 @@ PLAYED = {
     "pool: add a network": (name_addresses, {}),
     "pool: drop a network": (add_network, {}),
     "pool: rotate the key": (None, {}),
+    "pool: replace a host key": (None, {}),
     "pool: change the times": (None, {}),
     "pool: change heartbeat.*, policy.* or fencing.*": (None, {}),
     "pool: change alerts.*, or a key without a section": (lambda _: {"KEY=VALUE": "parallel-moves=3"}, {}),
@@ -224,7 +225,7 @@ def follow_advice(pool):
 WALKS = {"reading": ["protect-vms: Prove a failover", "networks: The gate", "upgrade-libvirt: Upgrade libvirt and QEMU",
                      "review-an-outage: What happened last night", "review-an-outage: The support bundle", "maintenance: One host",
                      "monitoring: Alerts by mail and webhook", "protect-vms: Protect a VM", "protect-vms: Reserve room for failures"],
-         "changing": ["pool: rotate the key", "pool: change alerts.*, or a key without a section", "maintenance: The whole pool",
+         "changing": ["pool: rotate the key", "pool: replace a host key", "pool: change alerts.*, or a key without a section", "maintenance: The whole pool",
                       "pool: change heartbeat.*, policy.* or fencing.*", "configure: Change a host's configuration",
                       "pool: change an address", "pool: add a network", "move-statefile: Move the statefile", "pool: change the times"],
          "managing": ["move-disks: Move the disks", "manage-vms: Look at a VM", "test-failures: Ask first", "manage-vms: Start, stop, restart and migrate",

@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from lab import run, within
-from lab.bare import BarePool
+from lab.bare import BarePool, token_in
 from lab.guest import FileGuest, Guest
 from lab.pool import EmptyPool
 
@@ -70,7 +70,7 @@ def test_a_statefile_that_a_host_serves(pool):
     created = run(*pool.create_command()).stdout
     assert "this host itself serves the statefile" in created and "about 15 s after their host dies" in created
     pool.hosts = ["lab1"]
-    pool.join("lab2", created.split("--token ")[1].split()[0])
+    pool.join("lab2", token_in(created))
     shows(pool, "host-serves-statefile", on="lab2")
     pool.virsh("lab2", "start", Guest(pool, "db").define("lab2").uuid)
     pool.refuses("db is in the pool, but not protected", "vm", "protect", "db")

@@ -13,6 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from lab import TREE, expect, run, within
+from lab.bare import token_in
 from lab.sites import REPOSITORY, CephSite, ContainerSite, MachineSite, make_vm
 
 pytestmark = pytest.mark.packages
@@ -42,17 +43,19 @@ def quick_start():
 
 
 def type_in(site, steps, check=True):
-    """Types each command at a terminal, and answers its question with yes. Returns what the last one prints."""
-    token = "TOKEN"
+    """Types each command at a terminal, gives the token if it asks, and answers its question with yes. Returns what the last one prints."""
+    token = None
     for number, command in steps:
         if isinstance(site, MachineSite) and command.startswith("holdfast vm"):
             site.calm_down()
-        command = shlex.quote(command.replace("TOKEN", token))
+        give_token = f"until grep -qs Token: typescript; do sleep 1; done; echo {token};" * ("pool join" in command)
+        command = shlex.quote(command)
         # apt discards what is typed before its question.
-        script = f"cd /root; while sleep 2 && echo y 2>/dev/null; do :; done | NO_COLOR=1 TERM=dumb script -qec {command} /dev/null"
+        script = (f"cd /root; rm -f typescript; ({give_token} while sleep 2 && echo y 2>/dev/null; do :; done) |"
+                  f" NO_COLOR=1 TERM=dumb script -qfec {command} typescript")
         text = site.hosts[number - 1].run("sh", "-c", script, check=check).stdout
         print(f"host{number}# {command}\n{text}")
-        token, *_ = *re.findall(r"--token (\w{32,})", text), token
+        token = token_in(text) or token
     return text
 
 

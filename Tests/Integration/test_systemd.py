@@ -11,6 +11,7 @@ from functools import partial
 import pytest
 
 from lab import expect, run, within
+from lab.bare import token_in
 from lab.counting_guest import emulator_of
 from lab.debian import host_system, install_holdfast
 from lab.machines import folder_in_memory
@@ -40,7 +41,7 @@ def site(new_containers, programs, request):
     options = ["--yes", *(f"--set={setting}" for setting in SETTINGS)]
     text = site.hosts[0].run("holdfast", "pool", "create", "--statefile", STATEFILE, "--uses", 2, *options).stdout
     for host in site.hosts[1:]:
-        host.run("holdfast", "pool", "join", STATEFILE, "--token", text.split("--token ")[1].split()[0], *options)
+        host.run("sh", "-c", f'echo {token_in(text)} | "$@"', "sh", "holdfast", "pool", "join", STATEFILE, *options)
     site.wait_until_whole(90)
     for number, host in enumerate(site.hosts, 1):
         site.new_guest(f"web{number}").protect(host).wait_for_write(60)

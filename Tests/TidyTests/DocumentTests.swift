@@ -92,10 +92,27 @@ struct DocumentTests {
         }
     }
 
+    @Test("each thing that SECURITY.md says somebody cannot do links to a test, whose function is the anchor")
+    func securityClaimsAreTested() throws {
+        let section = try SourceTree.text(of: "SECURITY.md").split(separator: "\n## ")[1]
+        let rows = section.split(separator: "\n").filter { $0.hasPrefix("| ") }.dropFirst()
+        #expect(rows.count > 10)
+        for claim in rows.flatMap({ $0.split(separator: " | ")[2].split(separator: ";") }) {
+            let links = claim.split(separator: "](").dropFirst().map {
+                $0.prefix { $0 != ")" }.split(separator: "#")
+            }
+            #expect(!links.isEmpty, "no test tries to \(claim)")
+            for link in links {
+                let text = try SourceTree.text(of: String(link[0]))
+                #expect(["func", "def"].contains { text.contains("\($0) \(link.last ?? "")(") }, "\(link)")
+            }
+        }
+    }
+
     @Test("every relative link in the documents leads somewhere")
     func linksLead() throws {
         let manager = FileManager.default
-        var documents = ["README.md", "CONTRIBUTING.md", "CHANGELOG.md"]
+        var documents = ["README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md"]
         documents += try SourceTree.files(in: "docs", suffixes: [".md"]).map(\.path)
         for document in documents {
             let folder = document.split(separator: "/").dropLast().joined(separator: "/")

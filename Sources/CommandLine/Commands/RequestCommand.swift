@@ -86,6 +86,15 @@ extension Connection {
         try answer(to: ask(.manager, SubmitCommand(request, by: name)), wait: wait)
     }
 
+    /// Has the history record a command to a daemon, which logs it too.
+    ///
+    /// Errors are ignored: such a command must work without a manager, a master or a statefile.
+    func record(_ command: String, by name: String?, wait: Double = 0) {
+        var brief = self
+        brief.timeout = min(timeout, 1)
+        _ = try? brief.submit(HistoryRequest(command), by: name, wait: wait)
+    }
+
     func answer(to submitted: RequestStatus, wait: Double) throws(CommandFailure) -> RequestStatus {
         var status = submitted
         let client = client(of: .manager)

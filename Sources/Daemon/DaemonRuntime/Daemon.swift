@@ -201,7 +201,7 @@ struct Daemon {
         throws(StartFailure) -> RecoveryService?
     {
         do throws(SystemError) {
-            return try RecoveryService(shared, log: log, keys: keys, returns: returns, boot: boot)
+            return try RecoveryService(shared, log: log, returns: returns, boot: boot)
         } catch {
             throw StartFailure(.system, "the daemon cannot start: \(error)")
         }
@@ -241,7 +241,7 @@ struct Daemon {
         let reading = HeaderReading(waker: waker)
         do throws(SystemError) {
             try reading.start(
-                StatefileSearch(settings, log: log) { recovery?.memory ?? StatefileMemory() },
+                StatefileSearch(settings, log: log, recovery: recovery),
                 keys: keys
             )
         } catch {

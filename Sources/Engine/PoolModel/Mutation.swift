@@ -423,5 +423,11 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case leftOutHostRetires
         /// [RECOVER-3] A host starts from a statefile that is older than what it knows.
         case restoredStatefileUsed
+        /// [RECOVER-4] A host hears of a recovery only from hosts that have its pool key.
+        case recoveryNeedsPoolKey
+        /// [RECOVER-4] A host signs only with its newest host key.
+        case recoveryLacksFormerKey
+        /// [RECOVER-5] A host ignores a recovery that it hears of from a host whose key it does not know.
+        case recoveryOfStrangerIgnored
     }
 #endif

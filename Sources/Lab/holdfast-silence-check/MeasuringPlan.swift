@@ -54,6 +54,6 @@ struct MeasuringPlan {
 
     /// The address that the script assigns to a host on a network.
     static func address(of row: Int, on network: Int) -> SocketAddress? {
-        SocketAddress("10.90.\(network).\(row + 1)", defaultPort: 7694)
+        SocketAddress("10.90.\(network).\(row + 1)", defaultPort: 694)
     }
 }

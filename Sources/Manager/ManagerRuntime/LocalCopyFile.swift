@@ -12,7 +12,7 @@ import Synchronization
 package final class LocalCopyFile: LocalCopyPort, Sendable {
     private struct Content: Codable {
         /// The public key of the host, which is new in each pool that it joins.
-        var hostKey: String
+        var hostIdentity: String
         var copy: LocalCopy
         /// After the first line: the changed items of the record, which `copy` then lacks.
         var changes: [String: String]?
@@ -31,19 +31,19 @@ package final class LocalCopyFile: LocalCopyPort, Sendable {
 
     package let inherited: LocalCopy?
     private let directory: String
-    private let hostKey: String
+    private let hostIdentity: String
     private let state = Mutex(State())
     private let waker: Waker
 
     /// Reads the file, and starts the thread; a file that cannot be used is kept as `record.json.old`.
-    package init(directory: String, hostKey: String, warn: (String) -> Void) throws(SystemError) {
+    package init(directory: String, hostIdentity: String, warn: (String) -> Void) throws(SystemError) {
         self.directory = directory
-        self.hostKey = hostKey
+        self.hostIdentity = hostIdentity
         waker = try Waker()
         let path = directory + "/" + Self.name
         let bytes = try? SmallFile.read(path, limit: 256 << 20)
         let content = bytes.flatMap { try? Self.content(of: $0) }
-        inherited = content?.hostKey == hostKey ? content?.copy : nil
+        inherited = content?.hostIdentity == hostIdentity ? content?.copy : nil
         if let bytes, inherited == nil {
             try? WholeFile.write([bytes], as: Self.name + ".old", in: directory)
             warn(
@@ -74,7 +74,7 @@ package final class LocalCopyFile: LocalCopyPort, Sendable {
 
     private func write(_ copy: LocalCopy, after former: Written?) throws -> Written {
         let path = directory + "/" + Self.name
-        var content = Content(hostKey: hostKey, copy: copy)
+        var content = Content(hostIdentity: hostIdentity, copy: copy)
         guard let former, former.roomBytes > 0, SmallFile.exists(path) else {
             let bytes = try content.jsonBytes()
             try WholeFile.write([bytes], as: Self.name, in: directory)

@@ -21,6 +21,7 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
         var taskIDs: [String] = []
         var rearmingPlans: [RearmingPlan?] = []
         var wakeUp: Set<Int>?
+        var lastAudit: HostRequest?
 
         mutating func settle(_ answer: HostAnswer) {
             waiting.removeAll { $0.id == answer.id }
@@ -37,8 +38,8 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
     private static let answerLimit = 256
     /// The maximum number of requests that wait for the loop to take them.
     static let inboxLimit = 256
-    /// Callers share a running audit up to this age, so that the read-only group cannot pile audits up.
-    private static let sharing = TimeSpan.seconds(10)
+    /// Up to this age, all callers share a running audit, and readers also one that has ended.
+    private static let sharing = (running: TimeSpan.seconds(10), readers: TimeSpan.seconds(60))
 
     /// Creates the state for `host`; `waker` wakes the manager's loop.
     package init(host: String, waker: Waker) {
@@ -75,13 +76,16 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
     }
 
     /// Queues a request and returns its id.
-    package func ask(_ kind: any Request, by: String) -> String {
+    ///
+    /// An audit is work for every host, so all readers together cause at most one a minute.
+    package func ask(_ kind: any Request, by: String, isReader: Bool = false) -> String {
         let now = BootClock().now()
         let id = content.withLock { content in
-            if kind is AuditRequest, let last = content.waiting.last(where: { $0.kind is AuditRequest }),
-                now - last.askedAt < ManagerSharedState.sharing
-            {
-                return last.id
+            if kind is AuditRequest, let last = content.lastAudit {
+                let isRunning = content.waiting.contains { $0.id == last.id }
+                let isShared = isRunning || isReader && content.answers.contains { $0.id == last.id }
+                let limit = isReader ? Self.sharing.readers : Self.sharing.running
+                if isShared, now - last.askedAt < limit { return last.id }
             }
             content.count += 1
             let id = "\(content.view.host)-\(run)-\(content.count)"
@@ -98,6 +102,7 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
                 content.settle(HostAnswer(id: id, isAccepted: false, text: text))
                 return id
             }
+            if kind is AuditRequest { content.lastAudit = request }
             content.inbox.append(request)
             content.waiting.append(request)
             return id

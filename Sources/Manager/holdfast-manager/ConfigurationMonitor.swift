@@ -29,7 +29,7 @@ final class ConfigurationMonitor: Sendable {
     /// It waits for a portal that is down, and until every lost host is certified dead.
     func needsRestart(_ liveset: LivesetSnapshot?) -> Bool {
         let pool = known.withLock { $0.pool }
-        guard pool?.host(named: started.host.name) == started.pool?.host(named: started.host.name) else {
+        guard pool?.host(named: started.host.name)?.identity ?? "" == started.hostIdentity else {
             return true
         }
         let addresses = [pool, started.pool].map { $0?.settings.networks.first?.addresses[started.host.name] }

@@ -49,7 +49,7 @@ extension ManagerService {
         var own = ServiceLoop.Settings(host: settings.host.name)
         own.agents = settings.fencing.agents
         own.agentCheckInterval = settings.fencing.agentCheckInterval
-        for host in settings.pool?.hosts ?? [] { own.machines[host.name] = host.publicKey }
+        for host in settings.pool?.hosts ?? [] { own.machines[host.name] = host.identity }
         own.sshKeys = sshKeys
         own.files = jobs.files.read { log.logger.warning("\($0)") }
         // Publish now, so that the control socket can list the agents before the loop's first turn.

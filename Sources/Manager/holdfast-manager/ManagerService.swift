@@ -155,8 +155,10 @@ final class ManagerService {
             let shared = ManagerSharedState(host: settings.host.name, waker: waker)
             let jobs = BlockingJobs(settings, shared: shared)
 
-            copies = try LocalCopyFile(directory: settings.paths.stateDirectory, hostKey: settings.publicKey)
-            { log.logger.warning("\($0)") }
+            copies = try LocalCopyFile(
+                directory: settings.paths.stateDirectory,
+                hostIdentity: settings.hostIdentity
+            ) { log.logger.warning("\($0)") }
             let loop = makeLoop(store, shared, try makeDriver(waker), makeDRBD(waker))
             try loop.begin()
             // Publish first, so that the socket never answers from a view that lacks the local copy.

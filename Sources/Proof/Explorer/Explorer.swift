@@ -10,6 +10,8 @@ package enum SearchPlan: Hashable, Sendable {
     /// The owner of one VM, with at most so many actions and faults.
     case ownership(actions: Int)
     case mirror(MirrorFaults)
+    /// Recoveries, rotations and removals, with at most so many commands.
+    case recovery(commands: Int)
 }
 
 /// One search, and what is expected of it.
@@ -46,6 +48,11 @@ package struct ExplorerCase: Hashable, Sendable {
         (plan, expected) = (.ownership(actions: actions), .exhausted)
     }
 
+    /// A search of recoveries that hosts miss.
+    package init(recoveryCommands commands: Int) {
+        (name, plan, expected) = ("recoveries and keys, 3 hosts", .recovery(commands: commands), .exhausted)
+    }
+
     /// The bounds of the search: `G 2  W 2  D 4`, or `2 deviations`.
     package var bounds: String {
         switch plan {
@@ -54,6 +61,7 @@ package struct ExplorerCase: Hashable, Sendable {
                 + (plan.majorityLease > 0 ? "  Tm \(plan.majorityLease)" : "")
         case .ownership(let actions): "\(actions) actions"
         case .mirror: "none"
+        case .recovery(let commands): "\(commands) commands"
         case .pool(let plan): plan.deviations == 1 ? "1 deviation" : "\(plan.deviations) deviations"
         }
     }
@@ -127,6 +135,11 @@ package enum Explorer {
             )
         case .mirror(let faults):
             return MirrorState.search(faults, mutation).run(memoryLimit: memoryLimit, isOver: isOver)
+        case .recovery(let commands):
+            return RecoveryState.search(commands: commands, mutation).run(
+                memoryLimit: memoryLimit,
+                isOver: isOver
+            )
         case .pool(let plan):
             var search = PoolSearch(plan, mutation: mutation)
             return search.run(memoryLimit: memoryLimit, isOver: isOver)

@@ -9,10 +9,15 @@
             [
                 .slotChangeNoNews, .tombstoneOfAnotherLife, .grantOutsideView, .ballotsUnread,
                 .higherBallotIgnored, .adoptedUnpublished, .majorityIgnored,
-            ] + ownership + mirror
+            ] + ownership + mirror + recovery
 
         /// The mutants that only the search is known to find.
-        package static let mirror = Mutant.allCases.filter { $0.rawValue.hasPrefix("mirror") }
+        package static let searchOnly = mirror + [.recoveryOfStrangerIgnored]
+
+        private static let recovery: [Mutant] = [
+            .recoveryNeedsPoolKey, .recoveryOfStrangerIgnored,
+        ]
+        private static let mirror = Mutant.allCases.filter { $0.rawValue.hasPrefix("mirror") }
 
         private static let ownership: [Mutant] = [
             .claimNotWritten, .rivalAdmitted, .departureForgotten, .unknownCopyRemoved, .arrivalTakesRecorded,
@@ -26,6 +31,7 @@
                 cases =
                     mutant == .mirrorTrustsLostArea ? [ExplorerCase(mirror: .areas)] : ExplorerCase.mirrors
             }
+            if recovery.contains(mutant) { cases = [ExplorerCase(recoveryCommands: 3)] }
             for tried in cases {
                 let row = Explorer.run([tried], mutation: Mutation(mutant)).rows.first
                 if let row, row.report.end == .violated { return row }

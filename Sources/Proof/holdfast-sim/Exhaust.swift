@@ -93,11 +93,12 @@ struct Exhaust: ParsableCommand {
     private var cases: [ExplorerCase] {
         let small =
             CoreCases.quick + PoolCases.quick + [ExplorerCase(ownershipActions: 3)] + ExplorerCase.mirrors
+            + [ExplorerCase(recoveryCommands: 3)]
         let all =
             quick
             ? small
             : small + [4, 5].map(ExplorerCase.init(ownershipActions:))
-                + PoolCases.long + CoreCases.long
+                + [ExplorerCase(recoveryCommands: 4)] + PoolCases.long + CoreCases.long
         guard let only else { return all }
         return all.filter { "\($0.name), \($0.bounds)".contains(only) }
     }

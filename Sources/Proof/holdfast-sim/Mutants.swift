@@ -75,7 +75,7 @@ struct Mutants: ParsableCommand {
                 )
             }
             let chosen = Mutant.allCases.filter {
-                only.isEmpty && !PoolMutants.mirror.contains($0) || only.contains($0.rawValue)
+                only.isEmpty && !PoolMutants.searchOnly.contains($0) || only.contains($0.rawValue)
             }
             if let with { return try watch(chosen, with) }
             var survivors = 0

@@ -4,7 +4,7 @@ extension ConfigTree {
     /// `PoolDefaultsTests` compares this with what the readers know and do.
     package static let poolDefaults = [
         "timing.profile": "default", "timing.storage-stall-tolerance": "", "timing.majority-lease": "120s",
-        "heartbeat.port": "7694", "heartbeat.network": "",
+        "heartbeat.port": "694", "heartbeat.network": "",
         "policy.on-storage-loss": "stay", "policy.on-even-partition": "hold",
         "policy.storage-loss-limit": "never", "policy.path-loss-limit": "100s", "policy.removal-limit": "3",
         "policy.self-fence-limit": "3", "policy.isolation-limit": "10min",

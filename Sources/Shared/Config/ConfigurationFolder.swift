@@ -56,20 +56,20 @@ package struct ConfigurationFolder: Sendable {
     }
 
     private struct Memory: Codable {
-        /// The public key of the host, which is new in each pool that it joins.
-        var hostKey: String
+        /// The `PoolHost.identity` of the host, which is new in each pool that it joins.
+        var identity: String
         var memory: StatefileMemory
     }
 
-    /// What the host with this key remembers of its statefile; nothing if the file is missing or damaged.
-    package func memory(of hostKey: String) -> StatefileMemory {
+    /// What this host remembers of its statefile; nothing if the file is missing, damaged or another's.
+    package func memory(of identity: String) -> StatefileMemory {
         let found = try? Memory(jsonBytes: SmallFile.read(directory + "/statefile.json"))
-        return found.flatMap { $0.hostKey == hostKey ? $0.memory : nil } ?? StatefileMemory()
+        return found.flatMap { $0.identity == identity ? $0.memory : nil } ?? StatefileMemory()
     }
 
     /// Stores the statefile memory durably.
-    package func remember(_ memory: StatefileMemory, of hostKey: String) throws(SystemError) {
-        let bytes = (try? Memory(hostKey: hostKey, memory: memory).jsonBytes()) ?? []
+    package func remember(_ memory: StatefileMemory, of identity: String) throws(SystemError) {
+        let bytes = (try? Memory(identity: identity, memory: memory).jsonBytes()) ?? []
         try WholeFile.write([bytes], as: "statefile.json", in: directory)
     }
 

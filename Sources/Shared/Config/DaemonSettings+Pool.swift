@@ -11,8 +11,8 @@ extension DaemonSettings {
     /// This host's copies of the pool configuration.
     package var configurations: ConfigurationFolder { ConfigurationFolder(paths.stateDirectory) }
 
-    /// The public key of this host, which is new in each pool that it joins; empty without a pool.
-    package var publicKey: String { pool?.host(named: host.name)?.publicKey ?? "" }
+    /// The `PoolHost.identity` of this host, which is new in each pool that it joins; empty without a pool.
+    package var hostIdentity: String { pool?.host(named: host.name)?.identity ?? "" }
 
     /// Where this host's root puts fence agents of its own.
     package var agentFolder: String { file[..<(file.lastIndex(of: "/") ?? file.startIndex)] + "/agents" }
@@ -81,8 +81,8 @@ extension DaemonSettings {
         return keys
     }
 
-    /// This host's own key, which opens the pool configuration.
-    package func hostKey() throws(ConfigError) -> SealingKey {
+    /// This host's own keys, which open the pool configuration.
+    package func hostKeys() throws(ConfigError) -> HostKeys {
         let path = keyFile
         guard SmallFile.exists(path) else {
             throw ConfigError(
@@ -90,10 +90,7 @@ extension DaemonSettings {
                 "this host's key is missing; restore it, or run 'holdfast pool join --replace'"
             )
         }
-        guard let key = SealingKey(try PoolKeys(contentsOf: path).current) else {
-            throw ConfigError(path, "libcrypto does not accept this key")
-        }
-        return key
+        return try HostKeys(contentsOf: path)
     }
 }
 

@@ -60,7 +60,7 @@ package struct TimingSettings: Sendable, Equatable {
 /// How this host sends and receives heartbeats.
 package struct HeartbeatSettings: Sendable, Equatable {
     /// The UDP port to bind on every network.
-    package var port: UInt16 = 7694
+    package var port: UInt16 = 694
     /// The networks, in the order of the file.
     package var networks: [HeartbeatNetwork] = []
 }

@@ -100,7 +100,7 @@ extension HeartbeatNetwork {
             guard var endpoint = AddressAndPort(text, defaultPort: port) else {
                 table.complain(
                     name,
-                    "must be a numeric address, with a port if it differs: \"10.77.0.2\", \"[fd00::2]:7694\""
+                    "must be a numeric address, with a port if it differs: \"10.77.0.2\", \"[fd00::2]:694\""
                 )
                 continue
             }

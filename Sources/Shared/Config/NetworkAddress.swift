@@ -124,7 +124,7 @@ package struct AddressAndPort: Hashable, Sendable, CustomStringConvertible {
         self.port = port
     }
 
-    /// `10.0.0.1`, `10.0.0.1:7694`, `fd00::2`, `[fd00::2]:7694` or `fe80::2%eth0`; nil for anything else.
+    /// `10.0.0.1`, `10.0.0.1:694`, `fd00::2`, `[fd00::2]:694` or `fe80::2%eth0`; nil for anything else.
     init?(_ text: String, defaultPort: UInt16) {
         if let address = NetworkAddress(withZone: text) {
             self.init(address: address, port: defaultPort)
@@ -143,6 +143,6 @@ package struct AddressAndPort: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// `10.0.0.1:7694`, `[fd00:0:0:0:0:0:0:2]:7694`.
+    /// `10.0.0.1:694`, `[fd00:0:0:0:0:0:0:2]:694`.
     package var description: String { address.isIPv6 ? "[\(address)]:\(port)" : "\(address):\(port)" }
 }

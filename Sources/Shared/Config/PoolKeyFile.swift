@@ -25,7 +25,7 @@ extension PoolKeys {
     /// Reads the key file at `path`, which only its owner, root or the daemon's own user, may read.
     ///
     /// Blocks on the disk; ordinary threads only.
-    package init(contentsOf path: String) throws(ConfigError) {
+    package init(contentsOf path: String, limit: Int = 2) throws(ConfigError) {
         func looking<Value>(_ look: () throws(SystemError) -> Value) throws(ConfigError) -> Value {
             do throws(SystemError) { return try look() } catch {
                 throw ConfigError(path, "the key file cannot be read (\(error.words)); restore it")
@@ -45,7 +45,7 @@ extension PoolKeys {
         }
         let bytes = try looking { () throws(SystemError) in try SmallFile.read(path) }
         do throws(ConfigMistake) {
-            self = try PoolKeys(text: String(decoding: bytes, as: UTF8.self))
+            self = try PoolKeys(text: String(decoding: bytes, as: UTF8.self), limit: limit)
         } catch {
             throw ConfigError(file: path, mistakes: [error])
         }

@@ -4,16 +4,19 @@ import MessageAuthentication
 ///
 /// The keys are never logged; `description` hides them.
 package struct PoolKeys: Sendable, Equatable, CustomStringConvertible {
-    /// The key to sign with: 32 bytes.
-    package let current: [UInt8]
+    /// The keys of 32 bytes each, in the order of the file; there is at least one.
+    let all: [[UInt8]]
+
+    /// The key to sign with.
+    package var current: [UInt8] { all[0] }
     /// The key that is still accepted while one is rotated.
-    package let previous: [UInt8]?
+    package var previous: [UInt8]? { all.dropFirst().first }
 
     /// The number of keys, without their values.
-    package var description: String { previous == nil ? "1 key" : "2 keys" }
+    package var description: String { all.count == 1 ? "1 key" : "\(all.count) keys" }
 
-    /// Reads the text of a key file: one key per line in 64 hex digits, the current one first, at most two.
-    package init(text: String) throws(ConfigMistake) {
+    /// Reads the text of a key file: one key per line in 64 hex digits, the current one first.
+    package init(text: String, limit: Int = 2) throws(ConfigMistake) {
         var keys: [[UInt8]] = []
         let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
         for (index, line) in lines.enumerated() {
@@ -33,11 +36,11 @@ package struct PoolKeys: Sendable, Equatable, CustomStringConvertible {
         guard let first = keys.first else {
             throw ConfigMistake(key: "", value: nil, problem: "holds no key; line 1 must be 64 hex digits")
         }
-        guard keys.count <= 2 else {
+        guard keys.count <= limit else {
             throw ConfigMistake(
                 key: "",
                 value: nil,
-                problem: "holds \(keys.count) keys; at most two: the current and the previous one"
+                problem: "holds \(keys.count) keys; at most \(limit) are allowed, the current one first"
             )
         }
         guard keys.count == 1 || keys[0] != keys[1] else {
@@ -50,8 +53,7 @@ package struct PoolKeys: Sendable, Equatable, CustomStringConvertible {
                 problem: "is not a random key; anyone could guess it and stop hosts"
             )
         }
-        current = first
-        previous = keys.count == 2 ? keys[1] : nil
+        all = keys
     }
 
     private static func trimmed(_ line: Substring) -> Substring {

@@ -37,7 +37,7 @@ extension PoolSettings {
 
     private mutating func read(heartbeat table: ConfigReader) {
         port = UInt16(
-            table.integer("port", default: 7694, in: 1...65535, "a UDP port that is free on every host")
+            table.integer("port", default: 694, in: 1...65535, "a UDP port that is free on every host")
         )
         var seen: Set<NetworkAddress> = []
         for inner in table.tables("network") {

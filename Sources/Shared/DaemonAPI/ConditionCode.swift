@@ -115,6 +115,7 @@ extension Condition {
         case noPretimeout = "no-pretimeout"
         case removalLimitOff = "removal-limit-off"
         case selfFenceLimitOff = "self-fence-limit-off"
+        case unprivilegedPort = "unprivileged-port"
         case crashLimitOff = "crash-limit-off"
         case poolConfiguration = "pool-configuration"
         case restartWaits = "restart-waits"

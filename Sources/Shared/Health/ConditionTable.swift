@@ -604,6 +604,15 @@ extension Condition.Kind {
             remedy: "Add a second heartbeat network on another switch."
         ),
         Self(
+            .unprivilegedPort,
+            .warning,
+            "any local account can bind the heartbeat port {port}",
+            consequence:
+                "An account that takes it while the daemon restarts, or floods it, gets this host fenced.",
+            remedy:
+                "Use a heartbeat.port below 1024, and below the sysctl net.ipv4.ip_unprivileged_port_start."
+        ),
+        Self(
             .sharedPort,
             .warning,
             "the networks {networks} all use port {port}",

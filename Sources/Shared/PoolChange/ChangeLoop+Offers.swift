@@ -191,7 +191,7 @@ extension ChangeLoop {
 
     /// The rows whose present host is not in `next`.
     private func gone(in next: PoolConfiguration) -> HostSet {
-        current.hosts.filter { !next.hosts.contains($0) }.reduce(HostSet()) {
+        current.hosts.filter { !next.contains($0) }.reduce(HostSet()) {
             $0.union(HostSet(HostIndex($1.row)))
         }
     }

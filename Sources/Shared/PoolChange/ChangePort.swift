@@ -17,8 +17,8 @@ package struct ChangeNote: Codable, Equatable, Sendable {
     package var refusals: [String: String] = [:]
     /// In a vacant row: the request of a host that wants to join.
     package var join: ChangeRequest?
-    /// By row: the proof to that host that the request comes from the owner of its token.
-    package var proofs: [String]?
+    /// The token's signature of `join`, in hex digits.
+    package var signature: String?
     /// Counts the writes of `join`; only a request that is being repeated is taken.
     package var beat = 0
 
@@ -39,7 +39,7 @@ package struct FoundNote: Sendable {
 /// What a host finds when it reads another host's copy of a configuration.
 package enum Fetched: Sendable {
     case found(PoolConfiguration)
-    /// The copy is intact, and not sealed to the reader.
+    /// A trusted host has signed the copy, and has not sealed it to the reader.
     case excluded(epoch: Int)
     /// The copy cannot be read now.
     case nothing

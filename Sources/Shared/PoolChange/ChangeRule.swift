@@ -6,12 +6,20 @@ package enum PoolChangeKind: Codable, Equatable, Sendable {
     case settings(PoolSettings)
     case join(JoinRequest)
     case remove(host: String)
+    /// Replaces the pool key, and revokes every token.
     case rotateKey
+    /// Gives a host another public key, and rotates the pool key, which the former one could read.
+    case rotateHostKey(host: String, publicKey: String)
     case addToken(JoinToken)
     case revokeToken(id: String)
 
     /// Whether a disabled pool makes this change only while every host runs ([CONF-5]).
-    var needsEveryHost: Bool { if case .settings = self { true } else { self == .rotateKey } }
+    var needsEveryHost: Bool {
+        switch self {
+        case .settings, .rotateKey, .rotateHostKey: true
+        case .join, .remove, .addToken, .revokeToken: false
+        }
+    }
 }
 
 /// A request, and who makes it.
@@ -84,7 +92,13 @@ package enum ChangeRule {
         case .remove(let name):
             next.work = former.work
             try remove(name, from: &next, signs)
-        case .rotateKey: (next.keys.other, next.work) = (newKey, .signWithNewKey)
+        case .rotateKey: beginRotation(to: newKey, in: &next)
+        case .rotateHostKey(let name, let publicKey):
+            guard let index = next.hosts.firstIndex(where: { $0.name == name }) else {
+                throw ChangeRefusal("\(name) is no longer a host of the pool")
+            }
+            next.hosts[index].replaceKey(by: publicKey)
+            beginRotation(to: newKey, in: &next)
         case .addToken(let token): try add(token, to: &next, now)
         case .revokeToken(let id):
             guard let index = next.tokens.firstIndex(where: { $0.id == id }) else {
@@ -101,6 +115,15 @@ package enum ChangeRule {
         )
         next.history = (next.history + [entry]).suffix(historyLimit)
         return next
+    }
+
+    /// The first step already has the new key, so no token of the former one may open it ([CONF-4]).
+    private static func beginRotation(to newKey: String, in next: inout PoolConfiguration) {
+        (next.keys.other, next.work) = (newKey, .signWithNewKey)
+        // Revoke an expired token too: it is still open for a host whose clock is slow.
+        for index in next.tokens.indices where next.tokens[index].state(at: .min) == .open {
+            next.tokens[index].isRevoked = true
+        }
     }
 
     private static func checkAddresses(_ settings: PoolSettings, of hosts: [PoolHost]) throws(ChangeRefusal) {
@@ -270,7 +293,7 @@ package enum ChangeRule {
                     + " ran; reboot a clone first"
             )
         }
-        if other.publicKey == join.host.publicKey {
+        if other.publicKey == join.host.publicKey || other.identity == join.host.identity {
             throw ChangeRefusal(
                 "this host has the host key of \(other.name); remove its host.key and join again"
             )

@@ -10,7 +10,7 @@ package struct ChangeStanding: Sendable {
     /// The voters that do not have the configuration fully in force yet.
     package let waiting: HostSet
     /// The host that proposes joins and later steps.
-    let leader: HostIndex?
+    package let leader: HostIndex?
     /// The view that a change would follow.
     let epoch: Epoch
     /// Whether a failed host waits for its certificate, or the newest view names another configuration.

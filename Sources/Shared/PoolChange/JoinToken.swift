@@ -1,5 +1,5 @@
 /// What the pool knows of a join token; the token itself is stored nowhere.
-package struct JoinToken: Codable, Equatable, Sendable {
+package struct JoinToken: Codable, Hashable, Sendable {
     /// The public key that is derived from the token, in hex digits.
     package var publicKey: String
     /// The end of the token's validity, in seconds since 1970.

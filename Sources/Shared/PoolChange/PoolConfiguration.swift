@@ -3,11 +3,13 @@ package import PoolModel
 /// One state of everything that the hosts of a pool share: settings, hosts, keys and join tokens.
 ///
 /// It never changes. A change makes a new one, and a view puts that in force ([CONF-1]). It holds secrets.
-package struct PoolConfiguration: Codable, Equatable, Sendable {
+package struct PoolConfiguration: Codable, Hashable, Sendable {
     /// The random number by which views and slots name it; never 0.
     package var id: UInt32
     /// The id of the configuration that it replaces; 0 for the first.
     package var parent: UInt32 = 0
+    /// The id of the first configuration, by which hosts tell their pool from another.
+    package let origin: UInt32
     /// The configuration epoch: 1 for the first, and one more with each change.
     package var epoch = 1
     /// What the operator sets.
@@ -34,7 +36,7 @@ package struct PoolConfiguration: Codable, Equatable, Sendable {
     package init(id: UInt32, settings: PoolSettings, room: Int, founder: PoolHost, key: String) {
         (self.id, self.settings, self.room, hosts) = (id, settings, room, [founder])
         largestDNanoseconds = settings.times.certainlyDead.nanoseconds
-        keys = PoolSecrets(current: key)
+        (keys, origin) = (PoolSecrets(current: key), id)
     }
 
     package var largestD: TimeSpan { TimeSpan(nanoseconds: largestDNanoseconds) }
@@ -73,6 +75,9 @@ package struct PoolConfiguration: Codable, Equatable, Sendable {
 
     package func host(named name: String) -> PoolHost? { hosts.first { $0.name == name } }
 
+    /// Whether this machine is a host of the pool, under any of its keys.
+    package func contains(_ host: PoolHost) -> Bool { hosts.contains { $0.identity == host.identity } }
+
     /// The names of these rows, for messages.
     package func list(_ rows: some Sequence<HostIndex>) -> String {
         rows.map { row in hosts.first { $0.row == row.row }?.name ?? "\(row)" }.joined(separator: ", ")
@@ -87,13 +92,29 @@ package struct PoolConfiguration: Codable, Equatable, Sendable {
     }
 }
 
-package struct PoolHost: Codable, Equatable, Sendable {
+package struct PoolHost: Codable, Hashable, Sendable {
     package var row: Int
     package var name: String
     /// The public half of its host key, in hex digits; each configuration is sealed to it.
     package var publicKey: String
     /// A hash of the host's machine-id; 0 for unknown.
     package var machine: UInt64
+    /// The `identity`, once the host key has been replaced.
+    private var firstIdentity: String?
+
+    /// How many host keys a host keeps and signs with.
+    package static let keyLimit = 4
+
+    /// Names the machine in this row from its join to its removal; a new host key does not change it.
+    package var identity: String { firstIdentity ?? String(publicKey.prefix(16)) }
+
+    mutating func replaceKey(by key: String) { (firstIdentity, publicKey) = (identity, key) }
+
+    /// Which of its public `keys`, newest first, a host keeps beside a new one ([CONF-8]).
+    package static func keptKeys(_ keys: [String], inForce: String) -> [String] {
+        let others = keys.filter { $0 != inForce }.prefix(keyLimit - 2)
+        return keys.filter { $0 == inForce || others.contains($0) }
+    }
 
     package init(row: Int, name: String, publicKey: String, machine: UInt64) {
         (self.row, self.name, self.publicKey, self.machine) = (row, name, publicKey, machine)
@@ -101,7 +122,7 @@ package struct PoolHost: Codable, Equatable, Sendable {
 }
 
 /// The pool's keys, each in hex digits.
-package struct PoolSecrets: Codable, Equatable, Sendable {
+package struct PoolSecrets: Codable, Hashable, Sendable {
     /// Hosts sign with this key.
     package var current: String
     /// Hosts accept this key as well, during a rotation.
@@ -111,7 +132,7 @@ package struct PoolSecrets: Codable, Equatable, Sendable {
 }
 
 /// The steps that are left of a change.
-package enum PoolWork: Codable, Equatable, Sendable {
+package enum PoolWork: Codable, Hashable, Sendable {
     /// Every host accepts the new key; next they sign with it.
     case signWithNewKey
     /// Every host signs with the new key; next the old one is retired.
@@ -121,7 +142,7 @@ package enum PoolWork: Codable, Equatable, Sendable {
 }
 
 /// One change in the history of a pool.
-package struct ChangeEntry: Codable, Equatable, Sendable {
+package struct ChangeEntry: Codable, Hashable, Sendable {
     /// The configuration epoch in which the change began.
     package var epoch: Int
     /// Identifies the request, so that its command can follow it.

@@ -1,8 +1,8 @@
 package import PoolModel
 
 /// The settings that all hosts of a pool share.
-package struct PoolSettings: Codable, Equatable, Sendable {
-    package struct Network: Codable, Equatable, Sendable {
+package struct PoolSettings: Codable, Hashable, Sendable {
+    package struct Network: Codable, Hashable, Sendable {
         package var name: String
         /// An address that answers pings while the network works.
         package var pingTarget: String?
@@ -21,7 +21,7 @@ package struct PoolSettings: Codable, Equatable, Sendable {
     /// The majority lease Tm; nil for the default.
     private var majorityLeaseNanoseconds: Int64?
     /// The UDP port of the heartbeats.
-    package var port: UInt16 = 7694
+    package var port: UInt16 = 694
     package var networks: [Network]
     /// All further sections, as TOML.
     package var other = ""

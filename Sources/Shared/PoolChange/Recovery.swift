@@ -1,7 +1,7 @@
 package import PoolModel
 
 /// The last time that `pool recover` gave the pool a new statefile.
-package struct PoolRecovery: Codable, Equatable, Sendable {
+package struct PoolRecovery: Codable, Hashable, Sendable {
     /// How many recoveries the pool has had, this one included.
     package var count: Int
     /// The random number of the command that made it.
@@ -10,6 +10,8 @@ package struct PoolRecovery: Codable, Equatable, Sendable {
     package var at: Int64
     /// The UUID of the statefile that it formatted; nil in the simulator, whose statefiles all have one UUID.
     package var generation: String?
+    /// The epoch of the first view on that statefile.
+    package var firstEpoch: UInt64 = 0
     /// The rows of the hosts that the operator confirmed off.
     package var off: [Int]
     /// The pool has not been active since.
@@ -19,7 +21,7 @@ package struct PoolRecovery: Codable, Equatable, Sendable {
 }
 
 /// What `pool recover` asks of one host ([RECOVER-1]); each step includes those before it.
-package struct RecoveryOrder: Codable, Equatable, Sendable {
+package struct RecoveryOrder: Codable, Hashable, Sendable {
     package enum Step: Int, Codable, Comparable, Sendable {
         /// Try the new place, and change nothing.
         case survey
@@ -49,7 +51,7 @@ package struct RecoveryOrder: Codable, Equatable, Sendable {
 }
 
 /// What a host remembers of its statefile across boots.
-package struct StatefileMemory: Codable, Equatable, Sendable {
+package struct StatefileMemory: Codable, Hashable, Sendable {
     /// The epoch of the newest view that the host has known.
     package var epoch: UInt64 = 0
     /// The highest admitted incarnation number of each row in that view.
@@ -58,6 +60,8 @@ package struct StatefileMemory: Codable, Equatable, Sendable {
     package var order: RecoveryOrder?
     /// The room for one copy of the pool record, in bytes.
     package var recordBytes: Int?
+    /// A later recovery that no known host has confirmed ([RECOVER-5]).
+    package var unconfirmed: RecoveryOrder?
 
     package init() {}
 
@@ -77,6 +81,11 @@ package struct StatefileMemory: Codable, Equatable, Sendable {
         order.flatMap { $0.count > configuration.recoveryCount ? $0 : nil }
     }
 
+    /// The unconfirmed recovery because of which a host with this configuration starts no engine.
+    package func unconfirmed(for configuration: PoolConfiguration) -> RecoveryOrder? {
+        unconfirmed.flatMap { $0.count > configuration.recoveryCount ? $0 : nil }
+    }
+
     /// Whether a statefile with this newest view is older than what this host knows ([RECOVER-3]).
     package func isAhead(of newest: View) -> Bool { epoch > newest.epoch.rawValue }
 }
@@ -88,6 +97,8 @@ package struct RecoveryAnswer: Codable, Equatable, Sendable {
     package var done: RecoveryOrder.Step?
     /// Why the host cannot take part.
     package var obstacle: String?
+    /// As in the host's `PoolConfiguration`.
+    package var origin: UInt32 = 0
     package var recovery: PoolRecovery?
     package var configurationEpoch = 0
     package var statefile = ""
@@ -103,6 +114,12 @@ package struct RecoveryAnswer: Codable, Equatable, Sendable {
     package var recordBytes: Int?
 
     package init() {}
+
+    /// What a host with this configuration says about its pool.
+    package init(of pool: PoolConfiguration, statefile: String) {
+        (origin, recovery, configurationEpoch) = (pool.origin, pool.recovery, pool.epoch)
+        self.statefile = statefile
+    }
 }
 
 extension PoolConfiguration {

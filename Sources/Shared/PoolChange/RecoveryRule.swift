@@ -33,6 +33,42 @@ package enum RecoveryRule {
         return step == .release ? .restart : .done(.disarm)
     }
 
+    /// The host with this `identity`, if it has signed the message with the key that `pool` lists for it.
+    ///
+    /// The pool key plays no part, because either host may have missed a rotation ([RECOVER-4]).
+    package static func sender(
+        _ identity: String,
+        in pool: PoolConfiguration,
+        hasSigned: (_ publicKey: String) -> Bool
+    ) -> PoolHost? {
+        pool.hosts.first { $0.identity == identity && hasSigned($0.publicKey) }
+    }
+
+    /// What a host does about another host's recovery.
+    package enum Response: Equatable, Sendable {
+        /// It abandons its statefile for good, and fences itself if it is a member.
+        case abandon(RecoveryOrder)
+        /// Unless it or a known peer is a member, it starts no engine for now ([RECOVER-5]).
+        case stayOut(RecoveryOrder)
+    }
+
+    /// The response to a notice or an answer; nil if it tells of no recovery that this host has missed.
+    ///
+    /// Without a `sender` it may be forged. But it may also come from a host that has joined, was removed, or
+    /// has got new keys while this one was off, and that runs the VMs.
+    package static func response(
+        to answer: RecoveryAnswer,
+        from sender: PoolHost?,
+        _ configuration: PoolConfiguration,
+        _ memory: StatefileMemory,
+        mutation: Mutation = Mutation()
+    ) -> Response? {
+        guard answer.origin == configuration.origin,
+            let order = order(following: answer, configuration, memory)
+        else { return nil }
+        return sender != nil ? .abandon(order) : mutation.recoveryOfStrangerIgnored ? nil : .stayOut(order)
+    }
+
     /// The order that a peer's answer implies for a host that has missed a recovery; nil if it has not.
     ///
     /// Of two recoveries that were made without each other's hosts, the later one counts ([RECOVER-4]).
@@ -122,7 +158,10 @@ package enum RecoveryRule {
         next.history = (pool.history + [entry]).suffix(ChangeRule.historyLimit)
         next.history[next.history.count - 1].epoch = next.epoch
         var view = View.first(configuration: next.id, vacant: next.vacant)
-        view.epoch = Epoch((answers.values.map(\.epoch).max() ?? 0) &+ epochLeap)
+        // A host can have the configuration of the last recovery, and have seen none of its views.
+        let known = max(answers.values.map(\.epoch).max() ?? 0, pool.recovery?.firstEpoch ?? 0)
+        view.epoch = Epoch(known &+ epochLeap)
+        next.recovery?.firstEpoch = view.epoch.rawValue
         for row in 0..<pool.rowsUsed {
             let known = answers.values.filter { $0.numbers.count > row }.map { $0.numbers[row] }.max() ?? 0
             let held = mutation.recoveryForgetsGuests ? 0 : answers[row]?.heldNumber ?? 0

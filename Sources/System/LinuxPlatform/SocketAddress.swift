@@ -55,7 +55,7 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
         bytes == other.bytes && port == other.port
     }
 
-    /// Parses `10.77.0.2`, `10.77.0.2:7694`, `fd00::2`, `[fd00::2]:7694` or `fe80::1%eth0`.
+    /// Parses `10.77.0.2`, `10.77.0.2:694`, `fd00::2`, `[fd00::2]:694` or `fe80::1%eth0`.
     package init?(_ text: String, defaultPort: UInt16) {
         var host = text
         var port = defaultPort
@@ -108,6 +108,6 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
         return text + (zone.map { "%" + $0 } ?? "")
     }
 
-    /// `10.77.0.2:7694` or `[fd00::2]:7694`.
+    /// `10.77.0.2:694` or `[fd00::2]:694`.
     package var description: String { family == 4 ? "\(host):\(port)" : "[\(host)]:\(port)" }
 }

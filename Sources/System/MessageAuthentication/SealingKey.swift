@@ -1,25 +1,40 @@
 import ByteFormat
 import CCrypto
 
-/// A private X25519 key (RFC 7748), with which a host or a join token opens the pool configuration.
+/// The private key of a host or a join token, with which it opens the pool configuration and signs.
 ///
-/// All functions allocate; they are for ordinary threads.
+/// One secret gives an X25519 key (RFC 7748) and, through its hash, an Ed25519 key (RFC 8032). All functions
+/// allocate; they are for ordinary threads.
 package struct SealingKey: Sendable {
-    private let secret: [UInt8]
-    /// The public half, 32 bytes.
+    /// The size of a signature.
+    package static let signatureBytes = 64
+
+    /// The 32 bytes that the key is made from.
+    package let secret: [UInt8]
+    /// The public X25519 key and then the public Ed25519 key, of 32 bytes each.
     package let publicKey: [UInt8]
 
     /// The key with these 32 bytes; nil if libcrypto refuses them.
     package init?(_ secret: [UInt8]) {
+        guard let sealing = Self.publicKey(EVP_PKEY_X25519, of: secret),
+            let signing = Self.publicKey(EVP_PKEY_ED25519, of: Self.signingSecret(secret))
+        else { return nil }
+        (self.secret, publicKey) = (secret, sealing + signing)
+    }
+
+    private static func signingSecret(_ secret: [UInt8]) -> [UInt8] {
+        HMACAuthenticator.hash(Array("holdfast signature".utf8) + secret)
+    }
+
+    private static func publicKey(_ algorithm: Int32, of secret: [UInt8]) -> [UInt8]? {
         // The bytes are copied, the key is freed here, and at most `count` bytes are written.
-        guard let key = unsafe EVP_PKEY_new_raw_private_key(EVP_PKEY_X25519, nil, secret, secret.count) else {
+        guard let key = unsafe EVP_PKEY_new_raw_private_key(algorithm, nil, secret, secret.count) else {
             return nil
         }
         defer { unsafe EVP_PKEY_free(key) }
         var bytes = [UInt8](repeating: 0, count: 32)
         var count = bytes.count
-        guard unsafe EVP_PKEY_get_raw_public_key(key, &bytes, &count) == 1 else { return nil }
-        (self.secret, publicKey) = (secret, bytes)
+        return unsafe EVP_PKEY_get_raw_public_key(key, &bytes, &count) == 1 ? bytes : nil
     }
 
     /// The key that a join token stands for.
@@ -30,18 +45,39 @@ package struct SealingKey: Sendable {
         HexDigits.text(Array(HMACAuthenticator.hash(publicKey).prefix(8)))
     }
 
-    /// Signs `message` for the owner of `other`, or recomputes that owner's signature for this key.
-    ///
-    /// The signature is the HMAC-SHA256 under the hash of the secret that the two keys share, cut to 96 bits,
-    /// in hex digits. Only the two can make it, so each knows that the other did. The result is nil if
-    /// `other` is invalid.
-    package func signature(of message: [UInt8], sharedWith other: [UInt8]) -> String? {
-        guard let shared = secret(sharedWith: other),
-            let key = PoolKey(HMACAuthenticator.hash(Array("holdfast signature".utf8) + shared))
+    /// The Ed25519 signature of `message`; nil if libcrypto fails.
+    package func signature(of message: [UInt8]) -> [UInt8]? {
+        let seed = Self.signingSecret(secret)
+        // The bytes are copied, every object is freed here, and at most `count` bytes are written.
+        let key = unsafe EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nil, seed, seed.count)
+        let context = unsafe EVP_MD_CTX_new()
+        defer {
+            unsafe EVP_MD_CTX_free(context)
+            unsafe EVP_PKEY_free(key)
+        }
+        var signature = [UInt8](repeating: 0, count: Self.signatureBytes)
+        var count = signature.count
+        guard unsafe key != nil, unsafe context != nil,
+            unsafe EVP_DigestSignInit(context, nil, nil, nil, key) == 1,
+            unsafe EVP_DigestSign(context, &signature, &count, message, message.count) == 1
         else { return nil }
-        var authenticator = HMACAuthenticator(current: key)
-        let code = authenticator.code(of: message.span)
-        return HexDigits.text((0..<12).map { code[$0] })
+        return signature
+    }
+
+    /// Whether the owner of `publicKey`, which is in hex digits, has made this signature of `message`.
+    package static func isValid(_ signature: [UInt8], of message: [UInt8], by publicKey: String) -> Bool {
+        guard let bytes = HexDigits.bytes(publicKey), bytes.count == 64 else { return false }
+        // The bytes are only read, and every object is freed here.
+        let key = unsafe EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nil, Array(bytes.suffix(32)), 32)
+        let context = unsafe EVP_MD_CTX_new()
+        defer {
+            unsafe EVP_MD_CTX_free(context)
+            unsafe EVP_PKEY_free(key)
+        }
+        guard unsafe key != nil, unsafe context != nil,
+            unsafe EVP_DigestVerifyInit(context, nil, nil, nil, key) == 1
+        else { return false }
+        return unsafe EVP_DigestVerify(context, signature, signature.count, message, message.count) == 1
     }
 
     /// 128 bits of the hash of a public key, in hex digits; a token names its maker by it.
@@ -51,9 +87,10 @@ package struct SealingKey: Sendable {
 
     /// The secret that this key shares with the owner of `other`.
     fileprivate func secret(sharedWith other: [UInt8]) -> [UInt8]? {
+        guard other.count == publicKey.count else { return nil }
         // The bytes are copied, every object is freed here, and at most `count` bytes are written.
         let own = unsafe EVP_PKEY_new_raw_private_key(EVP_PKEY_X25519, nil, secret, secret.count)
-        let peer = unsafe EVP_PKEY_new_raw_public_key(EVP_PKEY_X25519, nil, other, other.count)
+        let peer = unsafe EVP_PKEY_new_raw_public_key(EVP_PKEY_X25519, nil, other, 32)
         let context = unsafe own == nil ? nil : EVP_PKEY_CTX_new(own, nil)
         defer {
             unsafe EVP_PKEY_CTX_free(context)

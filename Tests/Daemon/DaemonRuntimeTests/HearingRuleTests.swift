@@ -17,8 +17,8 @@ import Testing
     private static let running: StatusReport = {
         var network = NetworkReport()
         network.name = "a"
-        network.bind = "10.0.0.1:7694"
-        network.peers = ["lab2": "10.0.0.2:7694", "lab3": "10.0.0.3:7694"]
+        network.bind = "10.0.0.1:694"
+        network.peers = ["lab2": "10.0.0.2:694", "lab3": "10.0.0.3:694"]
         network.heartbeatAgesMilliseconds = ["lab2": 500, "lab3": 60_000]
         var report = StatusReport()
         report.networks = [network]
@@ -31,7 +31,7 @@ import Testing
         deaf: Set<Int> = [],
         _ running: StatusReport? = running
     ) -> [String] {
-        let address = source.flatMap { SocketAddress($0, defaultPort: 7694) }
+        let address = source.flatMap { SocketAddress($0, defaultPort: 694) }
         return HearingRule(
             networks: networks,
             sources: [address.map { ["lab2": $0] } ?? [:]],
@@ -56,10 +56,10 @@ import Testing
             #expect(said.count == 1)
             #expect(
                 said[0].hasPrefix(
-                    "heartbeat.network.a.addresses.lab1 = \"10.0.0.11:7694\": no heartbeat of lab2"
+                    "heartbeat.network.a.addresses.lab1 = \"10.0.0.11:694\": no heartbeat of lab2"
                 )
             )
-            #expect(said[0].contains("the running daemon hears lab2 on 10.0.0.1:7694"))
+            #expect(said[0].contains("the running daemon hears lab2 on 10.0.0.1:694"))
         }
     }
 
@@ -69,9 +69,9 @@ import Testing
             let said = Self.said(networks, lab2From: "10.0.0.2", running)
             #expect(said.count == 1)
             #expect(
-                said[0].hasPrefix("heartbeat.network.a.addresses.lab2 = \"10.0.0.22:7694\": its heartbeats")
+                said[0].hasPrefix("heartbeat.network.a.addresses.lab2 = \"10.0.0.22:694\": its heartbeats")
             )
-            #expect(said[0].contains("10.0.0.2:7694"))
+            #expect(said[0].contains("10.0.0.2:694"))
         }
     }
 

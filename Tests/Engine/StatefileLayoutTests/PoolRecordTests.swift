@@ -97,6 +97,32 @@ struct PoolRecordTests {
         #expect(!heading(0, 3, 1).isNewer(than: heading(0, 3, 1)))
     }
 
+    @Test("a slot, a view and a pool record under another key are refused")
+    func otherKey() throws {
+        var bench = try Bench(hostCount: 3)
+        var records = RandomRecords(seed: 1, hostCount: 3)
+        let host = HostIndex(0)
+        var ballot = records.ballot(of: host)
+        let (slot, view) = (bench.bytes(of: Slot(emptyFor: host)), bench.bytes(of: ballot, subBlock: 0))
+        let heading = PoolRecordHeading(writer: host, epoch: Epoch(1), sequence: 1, payloadBytes: 1)
+        let record = try encode(&bench, heading, copy: 0, payload: [1])
+        for key in [1, 2] as [UInt8] {
+            bench.authenticator = try Bench.authenticator(key)
+            let rejections = [
+                bench.rejection(slot, of: 0), bench.decode(view, of: 0, subBlock: 0, into: &ballot),
+            ]
+            #expect(rejections.allSatisfy { $0 == (key == 1 ? nil : .wrongCode) })
+            let read = bench.codec.decodePoolRecord(
+                record.span,
+                of: host,
+                copy: 0,
+                authenticator: &bench.authenticator
+            )
+            let isValid = if case .valid = read { true } else { false }
+            #expect(isValid == (key == 1))
+        }
+    }
+
     @Test("a record cut short, torn or with mutated bytes is never accepted and never traps")
     func fuzz() throws {
         var bench = try Bench(hostCount: 3)

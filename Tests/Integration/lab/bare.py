@@ -14,6 +14,12 @@ from lab.libvirt import LibvirtLab
 VMS = {"vm-db": "order=1", "vm-web": "order=2", "vm-batch": "ha-restart-priority=best-effort"}
 
 
+def token_in(text):
+    """The token that `pool create` or `pool tokens new` has printed; None if there is none."""
+    found = re.search(r'(?:this token: |"token" ?: ?")(\w+)', text)
+    return found and found[1]
+
+
 def setup_words(settings, file):
     """The options that give a lab host its emulated devices and its folders."""
     words = ["--name", settings["host"]["name"], "--config", file, "--yes"]
@@ -64,13 +70,17 @@ class BarePool(LibvirtLab):
         """Makes a pool of lab1, and returns the token for further hosts."""
         text = run(*self.create_command(*words)).stdout
         self.hosts = ["lab1"]
-        return re.search(r'(--token |"token" ?: ?")([^\s"]+)', text)[2]
+        return token_in(text)
 
     def token(self, *words):
         return self.ask("pool", "tokens", "new", *words)
 
     def join_command(self, host, token, *words):
-        return self.command(host, "pool", "join", self.place(host), "--token", token, *self.setup(host), *words)
+        return self.command(host, "pool", "join", self.place(host), *self.token_words(host, token), *self.setup(host), *words)
+
+    def token_words(self, host, token):
+        (self.work / f"token-of-{host}").write_text(token + "\n")
+        return "--token-file", self.work / f"token-of-{host}"
 
     def join(self, host, token, *words):
         text = run(*self.join_command(host, token, *words)).stdout

@@ -33,8 +33,11 @@ def wait(seconds, sentence, condition):
 
 
 @contextmanager
-def private_machine(programs, run_directory):
-    """Installs the page and the accounts for this process only. `holdfast` talks to the sockets in `run_directory`."""
+def private_machine(programs, run_directory, daemon=None):
+    """Installs the page and the accounts for this process only. `holdfast` talks to the sockets in `run_directory`.
+
+    Root's commands run in the PID namespace of the process that matches `daemon`, so that the services see their login UID.
+    """
     with tempfile.TemporaryDirectory(prefix="holdfast-page-", dir="/tmp") as folder, private_mounts():
         work = Path(folder)
         run("mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", work)
@@ -43,7 +46,8 @@ def private_machine(programs, run_directory):
             (work / folder).mkdir(parents=True)
         shutil.copytree(TREE / "integrations/cockpit/holdfast", work / "share/cockpit/holdfast")
         shutil.copy(programs / "holdfast", work)
-        (work / "bin/holdfast").write_text(f'#!/bin/sh\nHOLDFAST_RUN_DIRECTORY={run_directory} exec {work}/holdfast "$@"\n')
+        enter = f'[ "$1" != feed ] && [ "$(id -u)" = 0 ] && pid=$(pgrep -of "{daemon}") && enter="nsenter --pid --target $pid"\n' * bool(daemon)
+        (work / "bin/holdfast").write_text(f'#!/bin/sh\n{enter}HOLDFAST_RUN_DIRECTORY={run_directory} exec $enter {work}/holdfast "$@"\n')
         (work / "bin/holdfast").chmod(0o755)
         for folder, place in {"etc": "/etc", "bin": "/usr/local/bin", "share": "/usr/local/share"}.items():
             run("mount", "--bind", work / folder, place)

@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from lab.boards import ADDRESS
+from lab.bare import token_in
 from lab.commands import expect, run, within
 from lab.counting_guest import define
 from lab.debian import host_system, install_holdfast, overlay
@@ -200,7 +201,7 @@ def make_pool(hosts, place, options=""):
     text = first.shell(f"holdfast pool create --statefile {place} --network 10.77.0.0/24 --uses {len(others)} {options} {setup}",
                        seconds=900)
     for host in others:
-        host.shell(f"holdfast pool join {place} --token {text.split('--token ')[1].split()[0]} {setup}", seconds=900)
+        host.shell(f"echo {token_in(text)} | holdfast pool join {place} {setup}", seconds=900)
 
 
 def wait_for_gates(hosts):

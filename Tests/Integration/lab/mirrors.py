@@ -7,6 +7,7 @@ import sys
 import time
 
 from lab.boards import ADDRESS
+from lab.bare import token_in
 from lab.commands import TREE, Broken, expect, run, within
 from lab.counting_guest import boot_sector, define, emulator_of
 from lab.gated_machines import Host, UserModeHost
@@ -112,18 +113,18 @@ class Pair:
             within(300, "libvirtd answers", lambda: host.shell("virsh uri"), every=2)
 
     def follow_the_page(self):
-        token, count = "TOKEN", len(self.hosts)
+        token, count = None, len(self.hosts)
         for number, command in page_commands():
             if not command.startswith(self.programs):
                 continue
-            command = command.replace("nfs://10.0.0.10/export/holdfast", self.statefile).replace("TOKEN", token)
+            command = command.replace("nfs://10.0.0.10/export/holdfast", self.statefile)
             if command.startswith(("apt", "holdfast pool")):
                 command += " --yes" + " --allow-softdog" * (self.hosts[0].watchdog == "softdog")
                 command += f" --uses {count - 1}" * ("create" in command and count > 2)
             for host in self.hosts[1:] if "join" in command else [self.hosts[number - 1]]:
-                text = host.shell(command, check="protect" not in command, seconds=600)
+                text = host.shell(f"echo {token} | " * ("join" in command) + command, check="protect" not in command, seconds=600)
                 print(f"{host.name}# {command}\n{text}", flush=True)
-                token, *_ = *re.findall(r"--token (\w{32,})", text), token
+                token = token_in(text) or token
 
     def ask(self, command, on=None):
         host = on or next(host for host in self.hosts if host.is_on())

@@ -147,7 +147,7 @@ struct RecordLogTests {
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
         func open() throws -> LocalCopyFile {
-            try LocalCopyFile(directory: folder.path, hostKey: "k") { Issue.record("\($0)") }
+            try LocalCopyFile(directory: folder.path, hostIdentity: "k") { Issue.record("\($0)") }
         }
         var (pool, records) = (SamplePool(vms: 30), [PoolRecord]())
         let file = try open()

@@ -48,8 +48,10 @@ extension FuzzTarget {
         }
         var answer = RecoveryAnswer()
         answer.numbers = [1]
-        let message = RecoveryMessage.order(order)
-        return [Array(datagram.prefix(count)), try message.jsonBytes(), try answer.jsonBytes()]
+        let question = hostKey.map {
+            RecoveryDatagram.encode(.question, .order(order), from: pool.hosts[0].identity, HostKeys($0))
+        }
+        return [Array(datagram.prefix(count)), question ?? [], try answer.jsonBytes()]
     } run: { input in
         if let keys {
             var authenticator = HMACAuthenticator(following: LiveValue(keys))
@@ -70,7 +72,7 @@ extension FuzzTarget {
         var authenticator = TrustingAuthenticator()
         return verifier.admit(input.span, from: HostIndex(1), into: &heartbeat, authenticator: &authenticator)
             == .accepted
-            || (try? RecoveryMessage(jsonBytes: input)) != nil
+            || RecoveryDatagram.decode(input, in: pool) != nil
     }
 
     static let statefile = FuzzTarget(description: "statefile") {
@@ -152,9 +154,10 @@ extension FuzzTarget {
             token: "00",
             replaces: false
         )
-        (note.join, note.proofs) = (ChangeRequest(.join(request), ticket: "t", by: "", text: ""), ["00"])
+        (note.join, note.signature) = (ChangeRequest(.join(request), ticket: "t", by: "", text: ""), "00")
         return [
-            hostKey.flatMap { SealedConfiguration(pool, now: 0, signer: $0) }?.bytes ?? [], pool.json,
+            hostKey.flatMap { SealedConfiguration(pool, now: 0, signer: HostKeys($0)) }?.bytes ?? [],
+            pool.json,
             try note.jsonBytes(),
         ]
     } run: { input in
@@ -165,13 +168,13 @@ extension FuzzTarget {
             return true
         }
         if let note = try? ChangeNote(jsonBytes: input) {
-            _ = note.isSigned(forRow: 0, key: hostKey)
+            _ = note.isSigned
             if let join = note.join {
                 _ = try? ChangeRule.apply(join, to: pool, signs: HostSigns(), newKey: "", now: 0)
             }
             return true
         }
-        let opened = SealedConfiguration(bytes: input)?.open(with: hostKey, isDecided: true) { _ in true }
+        let opened = SealedConfiguration(bytes: input)?.open(with: [hostKey], isDecided: true) { _ in true }
         if case .found = opened { return true }
         return false
     }

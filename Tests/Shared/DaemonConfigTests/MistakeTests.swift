@@ -67,8 +67,8 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
         ),
         Spoiled(#"profile = "fast""#, #"storage-stall-tolerance = "20""#, "must be a length of time such as"),
         Spoiled(#"profile = "fast""#, #"storage-stall-tolerance = "11min""#, "must be 0 s ... 600 s"),
-        Spoiled("port = 7694", "port = 70000", "heartbeat.port = 70000: must be a whole number, 1 ... 65535"),
-        Spoiled("port = 7694", "port = \"x\"", "heartbeat.port = \"x\""),
+        Spoiled("port = 694", "port = 70000", "heartbeat.port = 70000: must be a whole number, 1 ... 65535"),
+        Spoiled("port = 694", "port = \"x\"", "heartbeat.port = \"x\""),
         Spoiled(#"lab2 = "10.77.0.2""#, #"lab2 = "lab2.example""#, "addresses.lab2", "numeric IPv4 or IPv6"),
         Spoiled(#"lab2 = "10.77.0.2""#, #"lab2 = "fd00::2""#, "is not of the same kind (IPv4, IPv6)"),
         Spoiled(#"lab2 = "10.77.0.2""#, #"lab2 = "0.0.0.0""#, "addresses.lab2", "is not a host address"),
@@ -202,7 +202,7 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
             Issue.record("lab3 is in no row")
         } catch {
             let said = error.description
-            #expect(said.contains("addresses.lab3 = \"10.77.0.3:7694\": is not in the header's host table"))
+            #expect(said.contains("addresses.lab3 = \"10.77.0.3:694\": is not in the header's host table"))
             #expect(said.contains("addresses.lab4: is missing"))
             #expect(said.contains("timing = profile \"fast\": gives D ="))
         }

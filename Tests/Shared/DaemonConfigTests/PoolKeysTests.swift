@@ -20,7 +20,7 @@ private let other = "ff112233445566778899aabbccddeeff00112233445566778899aabbccd
     @Test(arguments: [
         ("", "holds no key"),
         ("abc\n", "line 1: must be a key of 64 hex digits (32 bytes), not 3 characters"),
-        (key + "\n" + key, "the same key"), (key + "\n" + other + "\n" + key, "at most two"),
+        (key + "\n" + key, "the same key"), (key + "\n" + other + "\n" + key, "at most 2"),
         (String(repeating: "0", count: 64), "not a random key"),
         (String(repeating: "g", count: 64), "64 hex digits"),
     ])

@@ -8,7 +8,7 @@ enum SampleText {
         [timing]
         profile = "fast"
         [heartbeat]
-        port = 7694
+        port = 694
         [[heartbeat.network]]
         name = "storage-a"
         ping-target = "10.77.0.254"

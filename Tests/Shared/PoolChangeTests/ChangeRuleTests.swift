@@ -83,6 +83,44 @@ struct ChangeRuleTests {
     @Test("a host that may be alive is not removed")
     func livingHost() { #expect(refusal(.remove(host: "lab1")).contains("may still run VMs")) }
 
+    @Test("the first step of a rotation revokes every token that any host's clock could find open [CONF-4]")
+    mutating func rotationRevokesTokens() throws {
+        pool.tokens.append(JoinToken(publicKey: "expired", expiresAt: 10, limit: nil))
+        for kind in [PoolChangeKind.rotateKey, .rotateHostKey(host: "lab1", publicKey: "other")] {
+            let next = try apply(kind, now: 50)
+            #expect(next.keys.other == "new" && next.openTokens(at: 0).isEmpty)
+        }
+    }
+
+    @Test("a host stays the same machine under a new key, and keeps the key in force [CONF-8]")
+    func hostKey() throws {
+        let next = try apply(.rotateHostKey(host: "lab1", publicKey: "other"))
+        #expect(
+            next.hosts[0].publicKey == "other" && next.contains(pool.hosts[0])
+        )
+        #expect(PoolHost.keptKeys(["d", "c", "b", "a"], inForce: "d") == ["d", "c", "b"])
+        #expect(PoolHost.keptKeys(["d", "c", "b", "a"], inForce: "a") == ["d", "c", "a"])
+    }
+
+    @Test("a removed host's recovery only keeps a starting host out, and another pool's does not [RECOVER-5]")
+    mutating func removedHost() throws {
+        pool = try apply(join(2))
+        let (other, order) = (pool.hosts[1], RecoveryOrder(count: 1, attempt: 7, address: ""))
+        let entry = ChangeEntry(epoch: 0, ticket: "", text: "", by: "", at: 1)
+        let recovered = RecoveryRule.outcome(of: order, [:], off: [0], pool, entry: entry).configuration
+        var notice = RecoveryAnswer(of: recovered, statefile: "")
+        func response() -> RecoveryRule.Response? {
+            let sender = RecoveryRule.sender(other.identity, in: pool) { $0 == other.publicKey }
+            return RecoveryRule.response(to: notice, from: sender, pool, StatefileMemory())
+        }
+        let implied = try #require(RecoveryRule.order(following: notice, pool, StatefileMemory()))
+        #expect(response() == .abandon(implied))
+        pool = try apply(.remove(host: "lab2"))
+        #expect(response() == .stayOut(implied))
+        notice.origin += 1
+        #expect(response() == nil)
+    }
+
     @Test("each step of a rotation accepts what the step before it signs with")
     func rotation() throws {
         let steps = Array(sequence(first: try apply(.rotateKey)) { $0.nextStep { ["digest"] } })

@@ -8,8 +8,21 @@ struct SealingTests {
         let secret = HexDigits.bytes("77076d0a7318a57d3c16c17251b26645df4c2f87ebc0992ab177fba51db92c2a")
         let key = try #require(secret.flatMap { SealingKey($0) })
         #expect(
-            HexDigits.text(key.publicKey)
+            HexDigits.text(Array(key.publicKey.prefix(32)))
                 == "8520f0098930a754748b7ddcb43ef75a0dbf3a0d26381af4eba4a98eaa9b4e6a"
+        )
+    }
+
+    @Test("a signature is valid only for its message and its key")
+    func signatures() throws {
+        let keys = ["one", "two"].compactMap { SealingKey(token: $0) }
+        let (signature, names) = (
+            try #require(keys[0].signature(of: [1])), keys.map { HexDigits.text($0.publicKey) }
+        )
+        #expect(names.map { SealingKey.isValid(signature, of: [1], by: $0) } == [true, false])
+        #expect(!SealingKey.isValid(signature, of: [2], by: names[0]))
+        #expect(
+            !SealingKey.isValid([], of: [1], by: names[0]) && !SealingKey.isValid(signature, of: [1], by: "")
         )
     }
 

@@ -114,7 +114,7 @@ import Testing
             func transport(_ own: UInt8, _ zone: String, peer: UInt8) throws -> UDPTransport {
                 func address(_ last: UInt8) throws -> SocketAddress {
                     let bytes: [UInt8] = [0xFE, 0x80] + Array(repeating: 0, count: 13) + [last]
-                    return try #require(SocketAddress(bytes: bytes, port: 7694, zone: zone))
+                    return try #require(SocketAddress(bytes: bytes, port: 694, zone: zone))
                 }
                 let peers = [HostIndex(1): try address(peer)]
                 return try UDPTransport([NetworkEndpoint(name: "a", bind: try address(own), peers: peers)])

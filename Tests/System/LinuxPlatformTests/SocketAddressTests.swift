@@ -3,12 +3,12 @@ import Testing
 
 @Suite struct SocketAddressTests {
     @Test(arguments: [
-        ("10.77.0.2", "10.77.0.2:7694"), ("10.77.0.2:99", "10.77.0.2:99"), ("fd00::2", "[fd00::2]:7694"),
-        ("[fd00::2]:99", "[fd00::2]:99"), ("[fd00::2]", "[fd00::2]:7694"), ("::1", "[::1]:7694"),
-        ("FD00:0:0::2", "[fd00::2]:7694"),
+        ("10.77.0.2", "10.77.0.2:694"), ("10.77.0.2:99", "10.77.0.2:99"), ("fd00::2", "[fd00::2]:694"),
+        ("[fd00::2]:99", "[fd00::2]:99"), ("[fd00::2]", "[fd00::2]:694"), ("::1", "[::1]:694"),
+        ("FD00:0:0::2", "[fd00::2]:694"),
     ])
     func readsNumbers(text: String, expected: String) throws {
-        #expect(try #require(SocketAddress(text, defaultPort: 7694)).description == expected)
+        #expect(try #require(SocketAddress(text, defaultPort: 694)).description == expected)
     }
 
     @Test(arguments: [
@@ -16,11 +16,11 @@ import Testing
         "::1::",
     ])
     func refusesNamesAndNonsense(text: String) {
-        #expect(SocketAddress(text, defaultPort: 7694) == nil)
+        #expect(SocketAddress(text, defaultPort: 694) == nil)
     }
 
     @Test func keepsTheScopeOfALinkLocalAddress() throws {
-        let address = try #require(SocketAddress("fe80::1%lo", defaultPort: 7694))
+        let address = try #require(SocketAddress("fe80::1%lo", defaultPort: 694))
         #expect(address.scope == 1)
     }
 

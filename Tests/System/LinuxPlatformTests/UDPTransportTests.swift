@@ -31,6 +31,33 @@ import Testing
         return (received, Array(buffer.prefix(min(received.byteCount, 64))))
     }
 
+    @Test(
+        "a privileged port hears no unprivileged one",
+        .enabled(if: geteuid() == 0),
+        arguments: ["127.0.10.7", "::1"]
+    )
+    func privilegedPorts(host: String) throws {
+        let low = try Self.address(host, 600)
+        var daemon = try UDPTransport([
+            NetworkEndpoint(name: "a", bind: try Self.address(host), peers: [Self.peer: low])
+        ])
+        let port = try Self.port(of: daemon, 0)
+        #expect(port < 1024)
+        let target = try Self.address(host, port)
+        var stranger = try Self.transport([host])
+        stranger.setAddress(of: Self.peer, on: 0, to: target)
+        var command = try UDPTransport([
+            NetworkEndpoint(name: "a", bind: try Self.address(host), peers: [Self.peer: target])
+        ])
+        let (flood, question): ([UInt8], [UInt8]) = ([1], [2])
+        let sent = [
+            stranger.send(flood.span, to: Self.peer, over: 0),
+            command.send(question.span, to: Self.peer, over: 0),
+        ]
+        let received = [Self.receive(&daemon)?.1, Self.receive(&daemon)?.1]
+        #expect(sent == [.sent, .sent] && received == [question, nil])
+    }
+
     @Test(arguments: [
         ["127.0.10.1"], ["::1"], ["127.0.10.1", "127.0.11.1"],
         ["127.0.10.1", "::1", "127.0.11.1", "127.0.12.1"],
@@ -79,8 +106,8 @@ import Testing
 
     @Test(.enabled(if: geteuid() == 0, "listening in needs root"))
     func aTapOnAnAddressThatThisHostHasNotIsRefused() throws {
-        let address = try Self.address("192.0.2.1", 7694)
-        #expect(throws: SystemError(call: "bind", subject: "192.0.2.1:7694", code: EADDRNOTAVAIL)) {
+        let address = try Self.address("192.0.2.1", 694)
+        #expect(throws: SystemError(call: "bind", subject: "192.0.2.1:694", code: EADDRNOTAVAIL)) {
             _ = try DatagramTap(address)
         }
     }
@@ -118,7 +145,7 @@ import Testing
     @Test func anAddressThatIsNotConfiguredYetIsNoError() throws {
         var transport = try Self.transport(["192.0.2.77"])
         #expect(transport.counters[0].figures.openError == 0)
-        transport.setAddress(of: Self.peer, on: 0, to: try Self.address("192.0.2.78", 7694))
+        transport.setAddress(of: Self.peer, on: 0, to: try Self.address("192.0.2.78", 694))
         let outcome = transport.send([1].span, to: Self.peer, over: 0)
         #expect(outcome == .unreachable)
         #expect(transport.counters[0].figures.unreachable == 1)
@@ -133,7 +160,7 @@ import Testing
             NetworkEndpoint(
                 name: "a",
                 bind: try Self.address("127.0.10.9", port),
-                peers: [Self.peer: try Self.address("127.0.10.10", 7694)]
+                peers: [Self.peer: try Self.address("127.0.10.10", 694)]
             )
         ])
         #expect(SystemError.name(of: second.counters[0].figures.openError) == "EADDRINUSE")

@@ -27,16 +27,14 @@ export function ask(command, names, options = []) {
     }).then(JSON.parse);
 }
 
-/** Makes a request in the user's name, and resolves to the master's answer. */
+/** Makes a request, and resolves to the master's answer. */
 export async function request(command, names, options = []) {
-    const by = state.user ? [`--by=${state.user}`] : [];
-    return JSON.parse(await spawn(line(command, [...options, ...by], names))).message;
+    return JSON.parse(await spawn(line(command, options, names))).message;
 }
 
 /** Protects a VM outside the pool, and resolves to the sentences that say how that went. */
 export async function protect(vm) {
-    const by = state.user ? [`--by=${state.user}`] : [];
-    const { vms, refusals, obstacles } = await ask("vm protect", [vm.uuid], [`--host=${vm.home}`, ...by]);
+    const { vms, refusals, obstacles } = await ask("vm protect", [vm.uuid], [`--host=${vm.home}`]);
     if (refusals.length) throw new Error(refusals.join(" "));
     return [`${vm.name} is ${vms[0]?.risk ? "in the pool, but not " : ""}protected.`, obstacles];
 }
@@ -44,8 +42,7 @@ export async function protect(vm) {
 /** Runs a command that a condition recommends. `isQuestion` says that it has done nothing, and asks for confirmation. */
 export function runAdvice(command, isConfirmed) {
     const words = ["holdfast", ...command.split(" "), ...isConfirmed ? ["--yes"] : []];
-    const environ = state.user ? [`SUDO_USER=${state.user}`] : [];
-    return new Promise((resolve, reject) => cockpit.spawn(words, { superuser: "try", err: "out", environ })
+    return new Promise((resolve, reject) => cockpit.spawn(words, { superuser: "try", err: "out" })
         .then(text => resolve({ text }))
         .catch((error, text) => text ? resolve({ text, isQuestion: error.exit_status === 64 && !isConfirmed }) : reject(error)));
 }

@@ -114,7 +114,6 @@ cockpit.addEventListener("locationchanged", changed);
 cockpit.addEventListener("visibilitychange", () => {
     if (cockpit.hidden || feeds.length === 0) restartFeeds();
 });
-cockpit.user().then(user => { state.user = user.name; });
 
 const permission = cockpit.permission({ admin: true });
 let wasAllowed = null;

@@ -8,7 +8,6 @@ export const state = {
     /** When the last status arrived, by `performance.now()`. */
     statusAt: 0,
     mayChange: false,
-    user: "",
     /** The outcome of the last action. */
     notice: "",
     vmFilter: { text: "", show: "all", order: "name", page: 0 },

@@ -140,7 +140,7 @@ extension ChangeRequest {
         self.init(
             request,
             ticket: ticket,
-            by: String((asker.name ?? "root").prefix(64)),
+            by: asker.name ?? "",
             text: String(text.prefix(200))
         )
     }

@@ -72,29 +72,6 @@ struct PoolRemove: ParsableCommand {
     }
 }
 
-struct PoolKeyRotate: ParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "rotate",
-        abstract: "Replace the pool's key on all hosts, while the pool runs.",
-        discussion: """
-            All members first accept the new key, then sign with it, and then retire the old one. A host that \
-            is off gets the new key from the statefile when it returns. A host that was removed does not.
-
-            EXAMPLE: holdfast pool key rotate --yes
-            """
-    )
-
-    @OptionGroup var changing: PoolChanging
-
-    func run() throws {
-        _ = try changing.report()
-        try changing.announce(
-            "The pool's key is replaced in three steps. Protection does not change, and nothing restarts."
-        )
-        try changing.finish(.rotateKey, "rotate the key")
-    }
-}
-
 extension PoolConfiguration {
     func knownHost(_ name: String) throws(CommandFailure) -> PoolHost {
         if let host = host(named: name) { return host }

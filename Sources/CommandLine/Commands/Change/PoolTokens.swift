@@ -93,9 +93,10 @@ struct PoolTokens: ParsableCommand {
 
     struct Revoke: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Make a token useless.",
+            abstract: "Close a token, so that it no longer opens the pool configuration.",
             discussion: """
-                If a stranger may have used it to read the pool's key, run 'holdfast pool key rotate' afterwards.
+                If a stranger may have used it to read the pool's key, run 'holdfast pool key rotate' instead. \
+                That revokes all tokens, and replaces the key.
 
                 EXAMPLE: holdfast pool tokens revoke 3f9a21c0
                 """
@@ -154,13 +155,13 @@ struct NewToken {
         let quoted = statefile.split(separator: "'", omittingEmptySubsequences: false).joined(
             separator: #"'\''"#
         )
-        let command = "holdfast pool join '\(quoted)' --token \(text)"
+        let command = "holdfast pool join '\(quoted)'"
         try output.show(
             Shown(id: record.id, token: text, expiresAtUnixSeconds: record.expiresAt, joinCommand: command)
         ) { _ in
             let hosts = record.limit == 1 ? "the next host" : "up to \(record.limit ?? 0) further hosts"
             return "\n'holdfast pool tokens new' makes another token. Run this on \(hosts), before"
-                + " \(TimeText.minute(record.expiresAt)):\n\(command)"
+                + " \(TimeText.minute(record.expiresAt)):\n\(command)\nIt asks for this token: \(text)"
         }
     }
 }

@@ -30,6 +30,9 @@ protocol OrderCommand: ParsableCommand {
 }
 
 extension OrderCommand {
+    /// This host's name, for the history.
+    var ownHost: String { (try? connection.ask(.daemon, StatusCommand()))?.host ?? "a host" }
+
     /// Sends the command and prints the daemon's reply.
     func order(_ command: some DaemonOrder) throws(CommandFailure) {
         try output.say(connection.ask(.daemon, command).message)

@@ -20,5 +20,8 @@ struct HostClearHoldOut: OrderCommand {
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
-    func run() throws { try order(.clearHoldOut, on: host, by: asker.name) }
+    func run() throws {
+        try order(.clearHoldOut, on: host, by: asker.name)
+        connection.record("let \(host ?? ownHost) join again", by: asker.name)
+    }
 }

@@ -38,5 +38,6 @@ struct HostConfirmDead: OrderCommand {
             """
         )
         try order(ConfirmDeadCommand(host: host, by: name))
+        connection.record("confirm that \(host) is dead", by: name)
     }
 }

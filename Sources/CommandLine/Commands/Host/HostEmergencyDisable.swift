@@ -35,5 +35,6 @@ struct HostEmergencyDisable: OrderCommand {
             """
         )
         try order(.emergencyDisable, on: host, by: name)
+        connection.record("disable high availability on \(host ?? ownHost) in an emergency", by: name)
     }
 }

@@ -42,14 +42,20 @@ struct HostFence: OrderCommand {
         // Just send the order if this host cannot follow it; a host never sees its own death certificate.
         guard lives.isActive, lives.own != host, let life = lives.hosts.first(where: { $0.name == host }),
             !noWait || !life.isMember
-        else { return try order(command) }
+        else {
+            try order(command)
+            return connection.record("fence \(host)", by: asker.name)
+        }
         guard life.reason != .left || life.isMember, life.phase != .unguarded || life.isCertified else {
             throw CommandFailure(
                 .refused,
                 "\(host) has no armed watchdog, so the pool cannot stop it; switch it off"
             )
         }
-        if life.isMember { _ = try connection.ask(.daemon, command) }
+        if life.isMember {
+            _ = try connection.ask(.daemon, command)
+            connection.record("fence \(host)", by: asker.name)
+        }
         if noWait, !life.isCertified {
             return try output.say("\(host) is removed already, and may still run")
         }

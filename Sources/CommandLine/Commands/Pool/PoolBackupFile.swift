@@ -132,7 +132,7 @@ struct PoolImport: RequestCommand {
 
     private func read() throws(CommandFailure) -> PoolBackup {
         do {
-            return try PoolBackup(jsonBytes: Data(SmallFile.read(file, limit: TextFile.limitBytes)))
+            return try PoolBackup(jsonBytes: SmallFile.read(file, limit: TextFile.limitBytes))
         } catch let error as DecodingError {
             throw CommandFailure(.badData, "\(file) is not a backup of a pool: \(error)")
         } catch {

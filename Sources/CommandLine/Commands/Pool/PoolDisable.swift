@@ -36,6 +36,8 @@ struct PoolDisable: ParsableCommand {
         try confirmation.ask("No VM of this pool will be restarted until high availability is on again.")
         // Save the timer first, so that an interrupted command never leaves the pool disabled.
         let rearming = try planRearming()
+        // Record it first, because afterwards there is no master.
+        connection.record("switch high availability off", by: asker.name, wait: 2)
         _ = try connection.ask(.daemon, DisableCommand(by: asker.name))
         try output.say(outcome())
         if let rearming, !output.json { print(rearming) }

@@ -79,6 +79,7 @@ struct PoolEnable: ParsableCommand {
                 let used = status.statefile.path
                 return try fail(.active, "high availability is on, with the statefile \(used)", found)
             }
+            connection.record("switch high availability on", by: asker.name)
             return try report(.active, "high availability is on", found)
         }
         // The pool is already enabled elsewhere, so do not enable it from here: if this host joined slowly,
@@ -103,6 +104,7 @@ struct PoolEnable: ParsableCommand {
         _ = try connection.ask(.daemon, EnableCommand(by: asker.name))
         var arming = Arming(pool: connection, says: !output.json, before: before)
         if try arming.succeeds(within: .seconds(within)) {
+            connection.record("switch high availability on", by: asker.name)
             return try report(.active, "high availability is on: \(arming.members)", found)
         }
         try arming.takeBack(by: asker.name)

@@ -30,5 +30,6 @@ struct PoolForceForm: OrderCommand {
             """
         )
         try order(ForceFormCommand(isConfirmed: true, by: name))
+        connection.record("form the pool by force", by: name)
     }
 }

@@ -20,5 +20,8 @@ struct PoolSetMaster: OrderCommand {
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
-    func run() throws { try order(MoveMasterCommand(host: host, by: asker.name)) }
+    func run() throws {
+        try order(MoveMasterCommand(host: host, by: asker.name))
+        connection.record("make \(host) master", by: asker.name)
+    }
 }

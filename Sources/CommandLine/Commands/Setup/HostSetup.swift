@@ -22,7 +22,6 @@ struct HostSetup {
     private(set) var settings: DaemonSettings
     /// This host's key; it is new unless an interrupted command has left one.
     let key: SealingKey
-    private let secret: [UInt8]
 
     /// Checks what can be checked without the pool; nothing is written.
     init(_ options: HostOptions, statefile: String) throws(CommandFailure) {
@@ -38,8 +37,7 @@ struct HostSetup {
             )
         }
         let left = hasFile ? nil : try? PoolKeys(contentsOf: settings.keyFile).current
-        secret = left ?? HexDigits.randomKey()
-        guard let key = SealingKey(secret) else {
+        guard let key = SealingKey(left ?? HexDigits.randomKey()) else {
             throw CommandFailure(.refused, "libcrypto cannot make an X25519 key")
         }
         self.key = key
@@ -184,7 +182,7 @@ struct HostSetup {
         } catch {
             throw CommandFailure(.notWritten, "\(error)")
         }
-        try TextFile.write(HexDigits.text(secret), to: settings.keyFile)
+        try TextFile.write(HostKeys(key).text, to: settings.keyFile)
     }
 
     private var fileName: String { String(options.config.dropFirst(options.folder.count + 1)) }

@@ -30,8 +30,8 @@ final class JoinSession {
         }
         guard let first else {
             throw ChangeRefusal(
-                "the statefile holds no pool configuration from the host that made the token; start holdfastd there,"
-                    + " or make a token on another host"
+                "the token is wrong, or the statefile holds no pool configuration from the host that made it; check"
+                    + " the token, start holdfastd on that host, or make a token on another host"
             )
         }
         pool = first
@@ -58,14 +58,7 @@ final class JoinSession {
         _ hostKey: SealingKey,
         signedBy isTrusted: (String) -> Bool
     ) throws(ChangeRefusal) -> PoolConfiguration? {
-        let notes = try directory.notes()
-        let fetched = notes.newest(after: epoch) { row in
-            let own = directory.fetch(row: row, isDecided: true, with: hostKey, signedBy: isTrusted)
-            return if case .found = own { own } else {
-                directory.fetch(row: row, isDecided: true, with: token, signedBy: isTrusted)
-            }
-        }
-        switch fetched {
+        switch try directory.newest(after: epoch, with: [hostKey, token], signedBy: isTrusted) {
         case .nothing: return nil
         case .found(let found):
             guard let keys = KeySet(found.keys) else {
@@ -130,10 +123,10 @@ final class JoinSession {
         let deadline = clock.now() + ChangeLoop.queueLimit + ChangeLoop.answerLimit
         var note = ChangeNote()
         note.join = request
+        note.sign(with: token)
         var failure = ""
         while clock.now() < deadline {
             note.beat += 1
-            note.sign(with: token, for: pool)
             do throws(ChangeRefusal) { try repeatRequest(note) } catch { failure = " (\(error.text))" }
             clock.sleep(until: clock.now() + .milliseconds(100))
             guard let notes = try? directory.notes() else { continue }

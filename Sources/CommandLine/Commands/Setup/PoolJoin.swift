@@ -1,5 +1,7 @@
 import ArgumentParser
 import Config
+import Control
+import DaemonAPI
 import LinuxPlatform
 import LivesetEngine
 import MessageAuthentication
@@ -12,13 +14,14 @@ struct PoolJoin: ParsableCommand {
         commandName: "join",
         abstract: "Add this host to a running pool.",
         discussion: """
-            The token opens the pool configuration on the statefile. Before anything is written, the command \
+            The command asks for the token, or reads it from standard input. The token opens the pool \
+            configuration on the statefile. Before anything is written, the command \
             checks the token, this host's name, machine-id, boot id and watchdog, and that every member \
             answers on every heartbeat network. The pool stays protected, and nothing restarts. If the command \
             is interrupted, run it again.
 
-            EXAMPLE: holdfast pool join 'nfs://10.0.0.9/ha' --token TOKEN
-            EXAMPLE: holdfast pool join 'nfs://10.0.0.9/ha' --token TOKEN --name lab2 --replace
+            EXAMPLE: holdfast pool join 'nfs://10.0.0.9/ha'
+            EXAMPLE: holdfast pool join 'nfs://10.0.0.9/ha' --name lab2 --replace
             """
     )
 
@@ -26,13 +29,8 @@ struct PoolJoin: ParsableCommand {
     var statefile: String
 
     @Option(
-        help: "The token from 'holdfast pool create' or 'holdfast pool tokens new'; '-' for standard input."
-    )
-    var token: String?
-
-    @Option(
         help: ArgumentHelp(
-            "A file that holds the token, which other users cannot read as they can an argument.",
+            "A file with the token from 'holdfast pool create' or 'holdfast pool tokens new'.",
             valueName: "file"
         ),
         completion: .file()
@@ -53,9 +51,6 @@ struct PoolJoin: ParsableCommand {
     @OptionGroup var output: Output
 
     func validate() throws {
-        guard token == nil || tokenFile == nil else {
-            throw ValidationError("give either --token or --token-file")
-        }
         if let shared = host.set.first(where: { ConfigTree.belongsToPool($0.key) }) {
             throw ValidationError("\(shared.key) belongs to the whole pool; use 'holdfast pool set'")
         }
@@ -69,10 +64,9 @@ struct PoolJoin: ParsableCommand {
 
     func run() throws {
         var setup = try HostSetup(host, statefile: statefile)
-        let file = tokenFile ?? (token == "-" ? "-" : nil)
-        let text = try
-            (file.map(TextFile.read) ?? token ?? confirmation.answer("What is the token?", "--token")).filter
-        { !$0.isWhitespace }
+        let text = try (tokenFile.map(TextFile.read) ?? Confirmation.secret("Token:")).filter {
+            !$0.isWhitespace
+        }
         let token = try PoolJoin.key(ofToken: text)
         var progress = ProgressBar(output)
         let pool: PoolConfiguration
@@ -129,7 +123,7 @@ struct PoolJoin: ParsableCommand {
             throw CommandFailure(
                 .usage,
                 "the token is empty; nothing was written. Run 'holdfast pool tokens new' on a host of the pool,"
-                    + " and pass its token with --token"
+                    + " and give its token at the prompt, on standard input or with --token-file"
             )
         }
         guard let key = SealingKey(token: text) else {
@@ -175,6 +169,9 @@ struct PoolJoin: ParsableCommand {
         )
         join.featureLevel = EngineSettings.newestFeatureLevel
         let text = "\(replace ? "replace" : "add") the host \(setup.host.name)"
-        return ChangeRequest(.join(join), by: asker, text: text)
+        var request = ChangeRequest(.join(join), by: asker, text: text)
+        // No service of this host runs yet, so the command names its own account.
+        request.by = AdminPeer.own.author(for: asker.name)
+        return request
     }
 }

@@ -14,10 +14,11 @@ struct Recovering: ~Copyable {
     private let isMove: Bool
     private let pool: PoolConfiguration
     private let own: Int
+    private let identity: String
     private let target: StatefileSource
     private let off: [Int]
     private let keys: LiveValue<KeySet>
-    private let hostKey: SealingKey
+    private let hostKeys: HostKeys
     private let endpoints: [NetworkEndpoint]
     private var order: RecoveryOrder
     private var answers: [Int: RecoveryAnswer] = [:]
@@ -42,17 +43,18 @@ struct Recovering: ~Copyable {
         guard "\(target)".utf8.count <= Self.addressLimit else {
             throw CommandFailure(.usage, "the address is longer than \(Self.addressLimit) bytes")
         }
-        let found: (keys: KeySet, host: SealingKey)
-        do throws(ConfigError) { found = (try settings.keys(), try settings.hostKey()) } catch {
+        let found: (keys: KeySet, host: HostKeys)
+        do throws(ConfigError) { found = (try settings.keys(), try settings.hostKeys()) } catch {
             throw CommandFailure(.badData, "\(error)")
         }
         self.isMove = isMove
         self.pool = pool
         self.own = own
+        identity = settings.hostIdentity
         self.target = target
         off = rows.compactMap(\.1)
         keys = LiveValue(found.keys)
-        hostKey = found.host
+        hostKeys = found.host
         // This host's daemon is asked like any other.
         endpoints = settings.endpoints(pool.names).map { network in
             var network = network
@@ -76,7 +78,9 @@ struct Recovering: ~Copyable {
     private mutating func ask(_ step: RecoveryOrder.Step, for limit: TimeSpan) throws(CommandFailure) -> [Int]
     {
         var call: RecoveryCall
-        do throws(SystemError) { call = try RecoveryCall(endpoints, keys: keys) } catch {
+        do throws(SystemError) {
+            call = try RecoveryCall(endpoints, in: pool, from: identity, hostKeys)
+        } catch {
             throw CommandFailure(.refused, "the hosts cannot be asked: \(error)")
         }
         order.step = step
@@ -91,7 +95,8 @@ struct Recovering: ~Copyable {
             let waited = clock.now() - begun
             // A host that is said to be off gets time to contradict. A silent host gets no more time.
             let isSurveyed =
-                step == .survey && waited >= .seconds(4) && missing.allSatisfy { answers[$0] == nil }
+                step == .survey && waited >= .seconds(4)
+                && missing.allSatisfy { answers[$0].map { $0.configurationEpoch > pool.epoch } ?? true }
             if missing.isEmpty && (step != .survey || off.isEmpty) || isSurveyed || waited >= limit {
                 return missing
             }
@@ -101,7 +106,12 @@ struct Recovering: ~Copyable {
     /// Throws unless every host can take part or is off; nothing is changed.
     mutating func survey() throws(CommandFailure) {
         for row in try ask(.survey, for: .seconds(40)) where answers[row] != nil {
-            answers[row]?.obstacle = "it gets no answer from \(target)"
+            let hasAccepted = answers[row]?.attempt == order.attempt
+            answers[row]?.obstacle =
+                hasAccepted
+                ? "it gets no answer from \(target)"
+                : "it does not accept this host's order; if it was off when this host joined, run the command on a"
+                    + " host that it knows"
         }
         guard let refusal = RecoveryRule.refusal(answers, off: off, pool, isMove: isMove) else { return }
         throw CommandFailure(.refused, "nothing was changed: \(refusal.text)")
@@ -190,7 +200,7 @@ struct Recovering: ~Copyable {
             epoch: 0,
             ticket: String(order.attempt, radix: 16),
             text: String("\(deed) \(target)\(without)".prefix(200)),
-            by: String(by.prefix(64)),
+            by: by,
             at: WallClock.secondsSince1970
         )
         var (configuration, view) = RecoveryRule.outcome(of: order, answers, off: off, pool, entry: entry)
@@ -219,7 +229,7 @@ struct Recovering: ~Copyable {
         }
         do throws(ChangeRefusal) {
             let directory = try PoolDirectory(target, .readWrite, keys: keys)
-            try directory.publish(configuration, row: own, isDecided: true, signer: hostKey)
+            try directory.publish(configuration, row: own, isDecided: true, signer: hostKeys)
             var note = ChangeNote()
             note.epoch = configuration.epoch
             try directory.write(note, row: own)

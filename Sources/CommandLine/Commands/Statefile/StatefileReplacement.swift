@@ -1,5 +1,6 @@
 import ArgumentParser
 import Config
+import Control
 import DaemonAPI
 import Glibc
 import LinuxPlatform
@@ -39,7 +40,7 @@ struct StatefileReplacement: ParsableArguments {
             throw CommandFailure(.usage, "the address of the new statefile \(error)")
         }
         if let warning = target.address.path.flatMap(LocalDisk.warning) { output.note(warning) }
-        let by = off.isEmpty || dryRun ? asker.name ?? "root" : try asker.answerable()
+        let by = AdminPeer.own.author(for: off.isEmpty || dryRun ? asker.name : try asker.answerable())
         var connection = Connection()
         connection.runDirectory = settings.paths.runDirectory
         connection.timeout = 5

@@ -1,5 +1,6 @@
 import ArgumentParser
-import FoundationEssentials
+import Control
+import DaemonAPI
 import Glibc
 
 /// Asks for confirmation before an irreversible action.
@@ -33,27 +34,29 @@ struct Confirmation: ParsableArguments {
         guard let line = readLine(), !line.isEmpty else { throw CommandFailure(.usage, "nothing was done") }
         return line
     }
+
+    /// Reads one line from standard input; a terminal shows `prompt`, and not what is typed.
+    static func secret(_ prompt: String) -> String {
+        guard isatty(STDIN_FILENO) == 1 else { return readLine() ?? "" }
+        // The result is null, or a string that ends with 0 and is copied at once.
+        return unsafe getpass(prompt + " ").map { unsafe String(cString: $0) } ?? ""
+    }
 }
 
-/// Who asks, for the record.
+/// For whom a command is given; the services record the caller's account by themselves.
 struct Operator: ParsableArguments {
     @Option(
-        help: ArgumentHelp("Your name, for the record. (default: SUDO_USER or LOGNAME)", valueName: "name")
+        name: .customLong("by"),
+        help: ArgumentHelp("A person or tool to record beside your login account.", valueName: "name")
     )
-    var by: String?
-
-    /// The name from `--by`, or else the login name; nil if there is neither.
-    var name: String? {
-        let environment = ProcessInfo.processInfo.environment
-        return [by, environment["SUDO_USER"], environment["LOGNAME"], environment["USER"]]
-            .compactMap { $0 }.first { !$0.isEmpty }
-    }
+    var name: String?
 
     /// The name for actions that need an accountable person; the login `root` is not enough.
     func answerable() throws(CommandFailure) -> String {
-        guard let name, by != nil || name != "root" else {
+        let account = AdminPeer.own.author(for: nil)
+        guard name?.isEmpty == false || account != "root" else {
             throw CommandFailure(.usage, "this action is recorded with the name of a person: add --by NAME")
         }
-        return name
+        return name ?? account
     }
 }

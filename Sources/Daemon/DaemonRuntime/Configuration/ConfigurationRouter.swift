@@ -22,7 +22,12 @@ enum ConfigurationRouter {
                         + " 'holdfast status', or use another host"
                 )
             }
-            let text = "'\(command.request.by)' (user \(peer.userID)) asks: \(command.request.text)"
+            if case .rotateHostKey(let host, let key) = command.request.request {
+                try checkNewKey(key, of: host, requests.shared)
+            }
+            var command = command
+            command.request.by = peer.author(for: command.request.by)
+            let text = "\(command.request.by) asks: \(command.request.text)"
             requests.log.note(.operatorRequest, .notice, text)
             store.state.withLock { $0.inbox.append(command) }
             store.waker.wake()
@@ -30,6 +35,18 @@ enum ConfigurationRouter {
         }
         router.on(VersionsCommand.self) { _, _ throws(AdminFailure) in
             versions(try status(requests), names: try requests.parts().header.hostNames)
+        }
+    }
+
+    /// Refuses a host key whose private half this daemon does not have; it could not open the next copy.
+    private static func checkNewKey(_ key: String, of host: String, _ shared: DaemonSharedState)
+        throws(AdminFailure)
+    {
+        guard host == shared.settings.host.name else {
+            throw AdminFailure(.wrongHost, "nothing was changed: run this command on \(host)")
+        }
+        do throws(ConfigError) { _ = try shared.hostKeys(including: key) } catch {
+            throw AdminFailure(.failed, "nothing was changed: \(error)")
         }
     }
 

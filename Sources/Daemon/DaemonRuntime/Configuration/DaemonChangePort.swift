@@ -19,10 +19,12 @@ final class DaemonChangePort: ChangePort {
     private let shared: DaemonSharedState
     private let parts: RunningParts
     private let log: DaemonLog
-    private let hostKey: SealingKey
+    private var hostKeys: HostKeys
     private let row: Int
     /// Open while the loop has work.
     private var directory: PoolDirectory?
+    /// The open tokens and the absent hosts for which `closeAbsentCopies` has done its work.
+    private var closed: (tokens: [JoinToken], rows: HostSet)?
     /// The result of each examination, and when a pending one fails.
     private var examinations: [UInt32: (result: Examination, until: MonotonicInstant)] = [:]
 
@@ -34,14 +36,14 @@ final class DaemonChangePort: ChangePort {
         _ shared: DaemonSharedState,
         _ parts: RunningParts,
         _ log: DaemonLog,
-        _ hostKey: SealingKey,
+        _ hostKeys: HostKeys,
         row: Int
     ) {
         self.store = store
         self.shared = shared
         self.parts = parts
         self.log = log
-        self.hostKey = hostKey
+        self.hostKeys = hostKeys
         self.row = row
     }
 
@@ -50,13 +52,13 @@ final class DaemonChangePort: ChangePort {
         _ shared: DaemonSharedState,
         _ parts: RunningParts,
         log: DaemonLog,
-        hostKey: SealingKey,
+        hostKeys: HostKeys,
         own: HostIndex
     ) throws(SystemError) {
         guard let store = parts.configuration else { return }
         let first = store.state.withLock { $0.applied }
         _ = try PlatformThread.start(name: "hf-config", stackByteCount: 2 << 20) {
-            let port = DaemonChangePort(store, shared, parts, log, hostKey, row: own.row)
+            let port = DaemonChangePort(store, shared, parts, log, hostKeys, row: own.row)
             let loop = ChangeLoop(first, own: own, port: port)
             while true { _ = store.waker.wait(until: port.turn(loop)) }
         }
@@ -65,8 +67,10 @@ final class DaemonChangePort: ChangePort {
     private func turn(_ loop: ChangeLoop) -> MonotonicInstant {
         let now = BootClock().now()
         let taken = store.state.withLock { $0.inbox }
+        hostKeys = (try? shared.hostKeys()) ?? hostKeys
         for command in taken { loop.submit(command.request, basis: command.basis, now: now) }
-        let next = loop.turn(now: now)
+        var next = loop.turn(now: now)
+        if !closeAbsentCopies(of: loop.current) { next = min(next, now + .seconds(1)) }
         let (open, refusals) = (loop.openTickets, loop.refusals)
         store.state.withLock { state in
             state.inbox.removeFirst(taken.count)
@@ -103,13 +107,31 @@ final class DaemonChangePort: ChangePort {
         return open
     }
 
+    /// Lets the leader close the copies that their own hosts do not rewrite; false if it must try again.
+    ///
+    /// Otherwise a token that is no longer open would still find the pool key there ([CONF-9]).
+    private func closeAbsentCopies(of pool: PoolConfiguration) -> Bool {
+        guard let status = status(), ChangeStanding(status, pool)?.leader == status.own else { return true }
+        // Without the statefile, every host looks absent.
+        guard status.isStorageLive else { return false }
+        let present = status.peers.hosts { $0.isStorageLive && !$0.phase.isTombstone }.subtracting(
+            pool.vacant
+        )
+        let absent = HostSet(first: pool.rowsUsed).subtracting(present).without(status.own)
+        let tokens = pool.openTokens(at: wallSeconds)
+        guard closed?.tokens != tokens || closed?.rows != absent else { return true }
+        for host in absent where (try? opened().closeCopy(of: host.row, except: tokens)) == nil {
+            return false
+        }
+        closed = (tokens, absent)
+        return true
+    }
+
     // Errors are ignored here: the rounds report a failing statefile, and the loop tries again.
     func readNotes(rowCount: Int) -> [Int: FoundNote]? {
         try? opened().notes(rowCount: rowCount).mapValues { found in
             var found = found
-            if found.note.join != nil, !found.note.isSigned(forRow: row, key: hostKey) {
-                found.note.join = nil
-            }
+            if !found.note.isSigned { found.note.join = nil }
             return found
         }
     }
@@ -118,7 +140,7 @@ final class DaemonChangePort: ChangePort {
     func recordsUnderOtherKeys() -> [String]? { try? opened().recordsUnderOtherKeys(store.keys) }
 
     func publish(_ configuration: PoolConfiguration, isDecided: Bool) throws(ChangeRefusal) {
-        try opened().publish(configuration, row: row, isDecided: isDecided, signer: hostKey)
+        try opened().publish(configuration, row: row, isDecided: isDecided, signer: hostKeys)
     }
 
     func fetch(row: Int, isDecided: Bool) -> Fetched {
@@ -129,7 +151,7 @@ final class DaemonChangePort: ChangePort {
         let fetched = directory.fetch(
             row: row,
             isDecided: isDecided,
-            with: hostKey,
+            with: hostKeys.all,
             signedBy: trusted.contains
         )
         if directory.untrustedRows.count > known.count {
@@ -137,7 +159,7 @@ final class DaemonChangePort: ChangePort {
                 .configuration,
                 .error,
                 "the pool configuration in row \(row) of the statefile is ignored, because no host of the pool has"
-                    + " signed it; upgrade that host, or find out who else can write to the statefile",
+                    + " signed it; find out who else can write to the statefile",
                 ["REASON": "untrusted-configuration"]
             )
         }
@@ -200,7 +222,7 @@ final class DaemonChangePort: ChangePort {
         // Refuse a new host that a fence agent already names. The agent may belong to a former machine, and
         // would then say that the new machine is off.
         for host in configuration.hosts
-        where present.pool?.hosts.contains(host) == false
+        where present.pool?.contains(host) == false
             && final.fencing.agents.contains(where: { $0.host == host.name })
         {
             mistakes.append(

@@ -15,13 +15,17 @@ enum PoolCatchUp {
     static func newer(than settings: DaemonSettings, at source: StatefileSource) throws(ChangeRefusal)
         -> PoolConfiguration?
     {
-        let key: SealingKey
-        do throws(ConfigError) { key = try settings.hostKey() } catch {
+        let keys: HostKeys
+        do throws(ConfigError) { keys = try settings.hostKeys() } catch {
             throw ChangeRefusal(error.description)
         }
         let directory = try PoolDirectory(source, .read, keys: nil)
-        let trusted = settings.pool?.hosts.map(\.publicKey) ?? [HexDigits.text(key.publicKey)]
-        switch try directory.newest(after: settings.pool?.epoch ?? 0, with: key, signedBy: trusted.contains) {
+        let trusted = settings.pool?.hosts.map(\.publicKey) ?? [HexDigits.text(keys.newest.publicKey)]
+        switch try directory.newest(
+            after: settings.pool?.epoch ?? 0,
+            with: keys.all,
+            signedBy: trusted.contains
+        ) {
         case .nothing: return nil
         case .excluded: throw removal
         case .found(let newer): return newer

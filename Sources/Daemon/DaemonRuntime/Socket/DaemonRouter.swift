@@ -7,6 +7,7 @@ import LinuxPlatform
 import LivesetEngine
 import NodeRuntime
 import PoolModel
+import Synchronization
 
 /// Handles the commands of the daemon's control socket.
 enum DaemonRouter {
@@ -62,7 +63,7 @@ enum DaemonRouter {
             requests.log.note(
                 .flightRecording,
                 .info,
-                "user \(peer.userID) had the flight recording saved: \(saved.path)"
+                "\(peer.author(for: nil)) had the flight recording saved: \(saved.path)"
             )
             return saved
         }
@@ -208,15 +209,16 @@ enum DaemonRouter {
             try requests.mustConfirm(true, by: command.by, "")
             let host = try requests.host(command.host, try requests.parts())
             let isOwn = command.host == requests.shared.settings.host.name
+            let author = peer.author(for: command.by)
             return try requests.ask(
                 .confirmDead(host),
                 "confirm that \(command.host) is dead",
                 by: command.by,
                 peer: peer,
                 message: isOwn
-                    ? "\(command.by) confirmed that no other host is called \(command.host), and no earlier"
+                    ? "\(author) confirmed that no other host is called \(command.host), and no earlier"
                         + " life of it runs [INC-2]; this host joins"
-                    : "\(command.host) counts as dead, as confirmed by \(command.by) [DEAD-5]; its VMs are"
+                    : "\(command.host) counts as dead, as confirmed by \(author) [DEAD-5]; its VMs are"
                         + " restarted"
             )
         }
@@ -287,6 +289,17 @@ enum DaemonRouter {
         router.on(ClearHoldOutCommand.self) { command, peer throws(AdminFailure) in
             let isHeldOut = (try? requests.parts())?.engine.status.read()?.phase == .heldOut
             clearReturns()
+            if requests.shared.parts == nil, requests.shared.settings.pool != nil {
+                requests.shared.isUnconfirmedRecoveryCleared.store(true, ordering: .releasing)
+                requests.log.note(
+                    .operatorRequest,
+                    .notice,
+                    "\(peer.author(for: command.by)) asks: clear the hold-out"
+                )
+                return Accepted(
+                    message: "this host joins as soon as it can; 'holdfast status' shows what it waits for"
+                )
+            }
             return try requests.ask(
                 .clearHoldOut,
                 "clear the hold-out",
@@ -310,7 +323,7 @@ enum DaemonRouter {
                 "form the pool by force",
                 by: command.by,
                 peer: peer,
-                message: "this host forms the pool, as confirmed by \(command.by)"
+                message: "this host forms the pool, as confirmed by \(peer.author(for: command.by))"
             )
         }
     }

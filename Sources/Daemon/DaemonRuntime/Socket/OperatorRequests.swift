@@ -39,7 +39,7 @@ struct OperatorRequests: Sendable {
         message: String
     ) throws(AdminFailure) -> Accepted {
         let parts = try parts()
-        let who = by.map { "'\($0)' (user \(peer.userID))" } ?? "user \(peer.userID)"
+        let who = peer.author(for: by)
         guard let answer = parts.engineClient.ask(request) else {
             log.note(.operatorRequest, .error, "\(who) asks: \(what): the engine gave no answer")
             throw AdminFailure(

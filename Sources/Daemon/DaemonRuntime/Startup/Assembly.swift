@@ -34,16 +34,22 @@ struct Assembly {
     func start(_ found: HeaderFound, run: RunStart, _ mailbox: RecoveryMailbox?) throws(StartFailure) {
         let engineSettings = try engineSettings(found)
         let device = try device(engineSettings)
-        var hostKey: SealingKey?
+        var hostKeys: HostKeys?
         do throws(ConfigError) {
-            if shared.settings.pool != nil { hostKey = try shared.settings.hostKey() }
+            if shared.settings.pool != nil { hostKeys = try shared.hostKeys() }
         } catch {
             throw StartFailure(.configuration, error.description)
         }
         do throws(SystemError) {
             try start(found, device, engineSettings, run, mailbox)
-            if let hostKey, let parts = shared.parts {
-                try DaemonChangePort.start(shared, parts, log: log, hostKey: hostKey, own: engineSettings.own)
+            if let hostKeys, let parts = shared.parts {
+                try DaemonChangePort.start(
+                    shared,
+                    parts,
+                    log: log,
+                    hostKeys: hostKeys,
+                    own: engineSettings.own
+                )
             }
         } catch {
             throw StartFailure(.system, "the daemon cannot start: \(error)")

@@ -18,7 +18,7 @@ extension Daemon {
         // Identify the pool by the host's key, which stays the same when the pool gets another statefile.
         var binding = IncarnationBinding(
             host: settings.host.name,
-            pool: settings.pool == nil ? pool : settings.publicKey,
+            pool: settings.pool == nil ? pool : settings.hostIdentity,
             hardware: settings.machineProof
         )
         var expected = binding

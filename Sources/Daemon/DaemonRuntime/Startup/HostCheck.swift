@@ -106,7 +106,7 @@ struct HostCheck {
             return ConfigMistake(key: "pool.host-key-file", value: "\"\(path)\"", problem: problem)
         }
         do throws(ConfigError) {
-            guard HexDigits.text(try settings.hostKey().publicKey) != own.publicKey else { return }
+            guard try !settings.hostKeys().publicKeys.contains(own.publicKey) else { return }
             let problem = "is not the key with which \(own.name) joined the pool; restore that key"
             mistakes.append(mistake(problem + ", or run 'holdfast pool join --replace'"))
         } catch {

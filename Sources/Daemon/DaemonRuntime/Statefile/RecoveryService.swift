@@ -28,6 +28,11 @@ final class RecoveryService: Sendable {
         /// Since when the probe waits for a system call on the former statefile.
         var hangsSince: MonotonicInstant?
         var askedAt = MonotonicInstant.distantPast
+        /// Whether a host of the pool has answered in this run, and whether one was a member last time.
+        var peers = (haveAnswered: false, areWorking: false)
+        /// An unconfirmed recovery that was heard of since the last turn, and whether any was logged.
+        var unconfirmed: RecoveryOrder?
+        var hasLoggedUnconfirmed = false
 
         /// Whether a command has told this host to abandon its statefile.
         var obeysCommand: Bool { order.map { $0.attempt != 0 && $0.step != .survey } ?? false }
@@ -39,13 +44,12 @@ final class RecoveryService: Sendable {
     let mailbox: RecoveryMailbox
     private let shared: DaemonSharedState
     private let log: DaemonLog
-    private let keys: LiveKeys
     private let returns: ReturnStore
     private let boot: BootID
     private let state: Mutex<State>
 
     /// Starts the thread, which lives as long as the process; nil under XAPI.
-    init?(_ shared: DaemonSharedState, log: DaemonLog, keys: LiveKeys, returns: ReturnStore, boot: BootID)
+    init?(_ shared: DaemonSharedState, log: DaemonLog, returns: ReturnStore, boot: BootID)
         throws(SystemError)
     {
         let settings = shared.settings
@@ -53,16 +57,18 @@ final class RecoveryService: Sendable {
         mailbox = try RecoveryMailbox()
         self.shared = shared
         self.log = log
-        self.keys = keys
         self.returns = returns
         self.boot = boot
-        state = Mutex(State(memory: settings.configurations.memory(of: settings.publicKey)))
+        state = Mutex(State(memory: settings.configurations.memory(of: settings.hostIdentity)))
         _ = try PlatformThread.start(name: "hf-recovery", stackByteCount: 2 << 20) { [self] in
             while true { _ = mailbox.waker.wait(until: BootClock().now() + turn()) }
         }
     }
 
     var memory: StatefileMemory { state.withLock { $0.memory } }
+
+    /// Whether a host of the pool has answered this run's questions.
+    var hasHeardPeer: Bool { state.withLock { $0.peers.haveAnswered } }
 
     /// Whether this run may start an engine: it has not abandoned the statefile that it found.
     func permitsEngine() -> Bool {
@@ -76,14 +82,14 @@ final class RecoveryService: Sendable {
     /// Returns how long the thread may sleep.
     private func turn() -> TimeSpan {
         guard let pool = shared.settings.pool else { return .seconds(3600) }
+        // The start of the engine reports a key file that cannot be read.
+        guard let keys = try? shared.hostKeys() else { return .seconds(1) }
         let status = shared.parts?.engine.status.read()
-        var answer = RecoveryAnswer()
+        var answer = RecoveryAnswer(of: pool, statefile: shared.settings.statefile.path)
         answer.isWorking = status?.isMember == true && status?.isStorageLive == true
-        answer.recovery = pool.recovery
-        answer.statefile = shared.settings.statefile.path
-        switch mailbox.take() {
-        case .order(let order) where order.count > pool.recoveryCount: take(order)
-        case .notice(let peer): follow([peer], pool)
+        switch RecoveryDatagram.decode(mailbox.take(), in: pool) {
+        case (.some, .order(let order))? where order.count > pool.recoveryCount: take(order)
+        case (let sender, .answer(let notice))?: respond(to: notice, from: sender, pool)
         default: break
         }
         let notifies =
@@ -93,7 +99,7 @@ final class RecoveryService: Sendable {
                     && status?.view.members.contains(HostIndex(row)) == false
             }
         if status?.isMember != true || status?.view.members.count != pool.hosts.count {
-            askPeers(pool, notice: notifies ? answer : nil)
+            askPeers(pool, keys, notice: notifies ? answer : nil)
         }
         var next = memory
         next.recordBytes = shared.parts?.header.geometry.poolCopyBytes ?? next.recordBytes
@@ -103,7 +109,12 @@ final class RecoveryService: Sendable {
             return (state.order, state.probe ?? (hangs ? RecoveryService.hang : nil))
         }
         if let order, order.step >= .abandon { next.order = order }
+        next.unconfirmed = unconfirmedRecovery(pool)
         let failure = remember(next)
+        // An engine that has started meanwhile must end before it forms the former pool.
+        if memory.unconfirmed != nil, memory.pending(for: pool) == nil, state.withLock({ $0.hasEngine }) {
+            kill(getpid(), SIGTERM)
+        }
         if let pending = memory.pending(for: pool) {
             answer.attempt = pending.attempt
             answer.done = act(on: pending, status)
@@ -115,7 +126,6 @@ final class RecoveryService: Sendable {
             answer.attempt = order.attempt
             answer.done = probe == nil ? nil : .survey
         }
-        answer.configurationEpoch = pool.epoch
         answer.epoch = next.epoch
         answer.numbers = next.numbers
         answer.recordBytes = next.recordBytes
@@ -123,9 +133,23 @@ final class RecoveryService: Sendable {
             answer.heldNumber = heldNumber
             answer.obstacle = failure ?? obstacle(probe, holdsNumber: answer.heldNumber > 0)
         }
-        mailbox.publish(answer)
+        mailbox.publish(answer, from: shared.settings.hostIdentity, keys)
         if notifies || answer.hasAbandoned || order != nil && probe == nil { return .milliseconds(200) }
         return .seconds(answer.isWorking ? 5 : 1)
+    }
+
+    /// The unconfirmed recovery that keeps this host out from now on; nil if there is none ([RECOVER-5]).
+    private func unconfirmedRecovery(_ pool: PoolConfiguration) -> RecoveryOrder? {
+        let (heard, peers) = state.withLock { ($0.unconfirmed.take(), $0.peers) }
+        let isCleared = shared.isUnconfirmedRecoveryCleared.exchange(false, ordering: .acquiringAndReleasing)
+        guard let order = heard ?? (isCleared ? nil : memory.unconfirmed(for: pool)) else { return nil }
+        guard peers.areWorking || heldNumber > 0 else { return memory.unconfirmed(for: pool) ?? order }
+        if heard != nil, !state.withLock({ exchange(&$0.hasLoggedUnconfirmed, with: true) }) {
+            let text =
+                StatefileSearch.unconfirmed(order) + " This pool goes on; find that host, and switch it off"
+            log.note(.weakenedSafety, .error, text, ["REASON": "recovery"])
+        }
+        return nil
     }
 
     private var heldNumber: UInt32 {
@@ -185,7 +209,8 @@ final class RecoveryService: Sendable {
     private func remember(_ next: StatefileMemory) -> String? {
         let (former, settings) = (memory, shared.settings)
         guard next != former else { return nil }
-        do throws(SystemError) { try settings.configurations.remember(next, of: settings.publicKey) } catch {
+        do throws(SystemError) { try settings.configurations.remember(next, of: settings.hostIdentity) } catch
+        {
             if !state.withLock({ exchange(&$0.hasFailedToStore, with: true) }) {
                 let text = "\(error): this host may not notice a restored statefile; repair that file system"
                 log.note(.weakenedSafety, .warning, text)
@@ -222,7 +247,7 @@ final class RecoveryService: Sendable {
     }
 
     /// Asks the peers whether the pool was recovered without this host, or this host without the pool.
-    private func askPeers(_ pool: PoolConfiguration, notice: RecoveryAnswer?) {
+    private func askPeers(_ pool: PoolConfiguration, _ keys: HostKeys, notice: RecoveryAnswer?) {
         let now = BootClock().now()
         let pause = notice == nil ? .seconds(2) : RecoveryService.noticeInterval
         let isDue = state.withLock { state in
@@ -230,20 +255,38 @@ final class RecoveryService: Sendable {
             state.askedAt = now
             return true
         }
-        guard isDue, var call = try? RecoveryCall(shared.settings.endpoints(pool.names), keys: keys) else {
-            return
+        let settings = shared.settings
+        guard isDue,
+            var call = try? RecoveryCall(
+                settings.endpoints(pool.names),
+                in: pool,
+                from: settings.hostIdentity,
+                keys
+            )
+        else { return }
+        call.ask(notice.map { .answer($0) })
+        let answers = pool.hosts.compactMap { host in call.answers[host.row].map { (host: host, answer: $0) }
         }
-        call.ask(notice.map { .notice($0) })
-        let answers = call.answers.sorted { $0.key < $1.key }
-        let working = answers.filter(\.value.isWorking)
-        shared.note(workingHosts: working.map { pool.list([HostIndex($0.key)]) })
+        let working = answers.filter(\.answer.isWorking)
+        shared.note(workingHosts: working.map(\.host.name))
+        state.withLock { $0.peers.areWorking = !working.isEmpty }
         // A host that does not work may itself look at a former address.
-        follow((working + answers).map(\.value), pool)
+        if !(working + answers).contains(where: { respond(to: $0.answer, from: $0.host, pool) }) {
+            if let unsigned = call.unsigned { respond(to: unsigned, from: nil, pool) }
+            // Only a peer without a later recovery ends the wait of a booting host.
+            state.withLock { $0.peers.haveAnswered = !answers.isEmpty && $0.unconfirmed == nil }
+        }
     }
 
-    /// Abandons the statefile if one of these peers has a later recovery.
-    private func follow(_ peers: [RecoveryAnswer], _ pool: PoolConfiguration) {
-        let order = peers.lazy.compactMap { RecoveryRule.order(following: $0, pool, self.memory) }.first
-        if let order { state.withLock { if !$0.obeysCommand { $0.order = order } } }
+    /// Gives way if the answer tells of a later recovery, and returns whether it does.
+    @discardableResult
+    private func respond(to answer: RecoveryAnswer, from sender: PoolHost?, _ pool: PoolConfiguration) -> Bool
+    {
+        switch RecoveryRule.response(to: answer, from: sender, pool, memory) {
+        case nil: return false
+        case .abandon(let order): state.withLock { if !$0.obeysCommand { $0.order = order } }
+        case .stayOut(let order): state.withLock { $0.unconfirmed = order }
+        }
+        return true
     }
 }

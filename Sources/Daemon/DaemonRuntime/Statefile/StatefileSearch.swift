@@ -2,6 +2,7 @@ import ByteFormat
 import Config
 import Control
 import DaemonAPI
+import Health
 import LinuxPlatform
 import MessageAuthentication
 import PoolChange
@@ -27,7 +28,8 @@ struct StatefileSearch {
     private let settings: DaemonSettings
     private var paths: PathSettings { settings.paths }
     private let log: DaemonLog
-    private let memory: @Sendable () -> StatefileMemory
+    private let recovery: RecoveryService?
+    private var memory: StatefileMemory { recovery?.memory ?? StatefileMemory() }
     /// Why the pool configuration could not be fetched, as it was last logged.
     private var reported: String?
     private let begun = BootClock().now()
@@ -36,14 +38,10 @@ struct StatefileSearch {
     ///
     /// If that record is unreadable, the search starts at the configured location. A former statefile
     /// there is refused ([RECOVER-3]).
-    init(
-        _ settings: DaemonSettings,
-        log: DaemonLog,
-        memory: @escaping @Sendable () -> StatefileMemory = { StatefileMemory() }
-    ) {
+    init(_ settings: DaemonSettings, log: DaemonLog, recovery: RecoveryService? = nil) {
         self.settings = settings
         self.log = log
-        self.memory = memory
+        self.recovery = recovery
         do throws(OwnFileError) {
             statefile = try settings.followingMoves().statefile
         } catch {
@@ -54,11 +52,15 @@ struct StatefileSearch {
 
     /// Makes one attempt; call it again until the statefile is found.
     mutating func look(_ authenticator: inout HMACAuthenticator) throws(StatefileError) -> Finding {
-        // A removed host may have recovered the pool. Nobody asks it, so wait for its notice ([RECOVER-4]).
-        if let pool = settings.pool, pool.hosts.count < pool.rowsUsed, !settings.holdsNumber {
-            BootClock().sleep(until: begun + RecoveryService.noticeInterval * 8)
+        waitForNotices()
+        if let pool = settings.pool, let order = memory.pending(for: pool) { return follow(order) }
+        if let pool = settings.pool, let order = memory.unconfirmed(for: pool) {
+            let remedy =
+                " So this host stays out until it hears a host that it knows. If none will come, stop holdfastd and"
+                + " holdfast-manager here, and run 'holdfast pool join --force' at that address. If you are sure"
+                + " that no VM runs there, switch that host off, and run 'holdfast host clear-hold-out' here"
+            return refuse(Self.unconfirmed(order) + remedy, reason: "recovery")
         }
-        if let pool = settings.pool, let order = memory().pending(for: pool) { return follow(order) }
         var device = try statefile.source.device(for: StatefileUse(.read, .tool))
         _ = try device.open(until: ToolTimeouts.deadline)
         let header = settings.naming(
@@ -93,6 +95,26 @@ struct StatefileSearch {
         return refusal(of: snapshot.newest, header) ?? .found(found)
     }
 
+    /// Gives a recovered host time to be heard, before this one can form the former pool ([RECOVER-4]).
+    private func waitForNotices() {
+        guard let pool = settings.pool, let recovery, pool.rowsUsed > 1, !settings.holdsNumber,
+            pool.recovery?.isOpen != true
+        else { return }
+        // A removed host is not asked, so no answer rules its notice out.
+        let (clock, isEveryHostAsked) = (BootClock(), pool.hosts.count == pool.rowsUsed)
+        while clock.now() < begun + RecoveryService.noticeInterval * 8, memory.pending(for: pool) == nil,
+            !(isEveryHostAsked && recovery.hasHeardPeer)
+        {
+            clock.sleep(until: clock.now() + .milliseconds(50))
+        }
+    }
+
+    /// What is known of a recovery that no host of the pool has confirmed.
+    static func unconfirmed(_ order: RecoveryOrder) -> String {
+        "a host that this one has removed, or whose key it does not know, says that the pool was recovered at"
+            + " \(PlainWords.printable(String(order.address.prefix(400)))). It may run the pool's VMs."
+    }
+
     private mutating func refuse(_ text: String, reason: String) -> Finding {
         if text != reported { log.note(.waitingToJoin, .error, text, ["REASON": reason]) }
         reported = text
@@ -116,10 +138,10 @@ struct StatefileSearch {
                 "the pool is being recovered without this host, which joins once the pool is armed"
             )
         }
-        guard memory().isAhead(of: newest) else { return nil }
+        guard memory.isAhead(of: newest) else { return nil }
         return refuse(
             "the statefile \(statefile.path) is older than what this host knows (view \(newest.epoch), not"
-                + " \(memory().epoch)), so it was restored from a snapshot or a replica. It is not used;"
+                + " \(memory.epoch)), so it was restored from a snapshot or a replica. It is not used;"
                 + " run 'holdfast pool"
                 + " recover --statefile \(statefile.path)'",
             reason: "statefile-restored"
@@ -143,8 +165,8 @@ struct StatefileSearch {
                 ? "the pool was recovered twice, each time without the hosts of the other recovery. The later"
                     + " one, at \(order.address), counts, so this host stays out."
                 : "the pool was recovered at \(order.address) without this host, which cannot use that"
-                    + " statefile yet. Check that this host reaches it. If it does, the pool was recovered on"
-                    + " a host that this one has removed or never known, and this host stays out."
+                    + " statefile yet. Check that this host reaches it. If it does, this host was removed, and"
+                    + " stays out."
             return refuse(
                 "\(cause) To return, stop the VMs that still run here. Run 'holdfast pool remove"
                     + " \(settings.host.name)' on a host that works. Then stop holdfastd"

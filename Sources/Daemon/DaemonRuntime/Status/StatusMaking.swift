@@ -63,6 +63,7 @@ extension StatusReport {
             warnings.append(Condition(.statefileDivided, ["hosts": names]))
         }
         if let warning = SafetyWarnings.storageStall(facts) { warnings.append(warning) }
+        if let warning = SafetyWarnings.unprivilegedPort(facts.settings) { warnings.append(warning) }
         warnings += SafetyWarnings.packetLoss(facts)
         guard let obstacle = engine.joinObstacle else { return }
         let about = facts.names(engine.joinObstacleHosts)

@@ -96,6 +96,15 @@ enum SafetyWarnings {
         [virtualHost(VirtualHost.evidence(), watchdog: settings.timing.derived.watchdog)].compactMap { $0 }
     }
 
+    /// A heartbeat port is one that the kernel lets any account bind.
+    static func unprivilegedPort(_ settings: DaemonSettings) -> Condition? {
+        let first = SmallFile.firstLine(of: "/proc/sys/net/ipv4/ip_unprivileged_port_start").flatMap {
+            Int($0)
+        }
+        let port = settings.heartbeat.networks.map(\.bind.port).first { $0 >= min(first ?? 1024, 1024) }
+        return port.map { Condition(.unprivilegedPort, ["port": "\($0)"]) }
+    }
+
     /// This host is a virtual machine, whose clock may miss time.
     static func virtualHost(_ evidence: String?, watchdog: TimeSpan) -> Condition? {
         guard let evidence else { return nil }

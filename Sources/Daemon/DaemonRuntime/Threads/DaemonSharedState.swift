@@ -57,6 +57,7 @@ final class DaemonSharedState: Sendable {
         var settings: DaemonSettings
         var parts: RunningParts?
         var statefileError: String?
+        var hostKeys: HostKeys?
         var workingHosts: [String]?
         var awaitedStatefile: String?
         var carriers: [[String: Bool]]
@@ -82,6 +83,8 @@ final class DaemonSharedState: Sendable {
     let startedAt: MonotonicInstant
     private let state: Mutex<State>
     let endSigns = EndSigns()
+    /// Set by `host clear-hold-out`, until the `RecoveryService` has seen it.
+    let isUnconfirmedRecoveryCleared = Atomic<Bool>(false)
     private let hasRecordedFence = Atomic<Bool>(false)
 
     init(settings: DaemonSettings, startedAt: MonotonicInstant, guests: GuestLedger) {
@@ -109,6 +112,19 @@ final class DaemonSharedState: Sendable {
 
     /// The running parts, nil before the header was read.
     var parts: RunningParts? { state.withLock { $0.parts } }
+
+    /// This host's private keys; the file is read once, and again for a `newKey` that is unknown.
+    func hostKeys(including newKey: String? = nil) throws(ConfigError) -> HostKeys {
+        if let known = state.withLock({ $0.hostKeys }), newKey.map(known.publicKeys.contains) ?? true {
+            return known
+        }
+        let found = try settings.hostKeys()
+        if let newKey, !found.publicKeys.contains(newKey) {
+            throw ConfigError(settings.keyFile, "lacks the new host key")
+        }
+        state.withLock { $0.hostKeys = found }
+        return found
+    }
 
     /// Sets the statefile's location, which changes after a move.
     func use(_ statefile: StatefileSettings) { state.withLock { $0.settings.statefile = statefile } }

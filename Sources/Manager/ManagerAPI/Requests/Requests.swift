@@ -12,6 +12,7 @@ extension AnyRequest {
         "chooseCopy": ChooseCopyRequest.self,
         "confirmOff": ConfirmOffRequest.self,
         "growMirror": GrowMirrorRequest.self,
+        "history": HistoryRequest.self,
         "maintenance": MaintenanceRequest.self,
         "move": MigrateRequest.self,
         "moveDisks": MoveDisksRequest.self,
@@ -41,6 +42,14 @@ extension Registration: Request {}
 extension VMSettingsChange: Request {}
 extension PoolSettingsChange: Request {}
 extension PoolBackup: Request {}
+
+/// Puts a command into the history that a daemon carries out without the master; it changes nothing else.
+package struct HistoryRequest: Request {
+    /// What was asked, such as "fence lab2".
+    package var command: String
+
+    package init(_ command: String) { self.command = command }
+}
 
 package struct StartRequest: Request {
     package var name: String

@@ -120,7 +120,7 @@ package enum ManagerRouter {
         guard kind.addressee != .master || view.liveset?.poolState != .disabled || isShutdown else {
             throw AdminFailure(.wrongPhase, RequestRules.whileDisabled)
         }
-        return try status(of: shared.ask(kind, by: by ?? "user \(peer.userID)"), shared)
+        return try status(of: shared.ask(kind, by: peer.author(for: by), isReader: peer.mayOnlyAsk), shared)
     }
 
     private static func notOpen(_ view: ManagerView) -> AdminFailure {

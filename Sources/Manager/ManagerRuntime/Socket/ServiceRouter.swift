@@ -20,7 +20,7 @@ extension ManagerRouter {
             }
             let plan = RearmingPlan(
                 wallSeconds: WallClock.secondsSince1970 + Int64(seconds),
-                by: command.by ?? "user \(peer.userID)"
+                by: peer.author(for: command.by)
             )
             // Save the plan before answering: the caller disables the pool next, and a reboot may follow.
             do throws(OwnFileError) { try files.write(.rearming(plan)) } catch {

@@ -12,6 +12,8 @@ package enum PoolRequest: Equatable, Sendable {
     case profile(TimingChoice)
     case majorityLease(TimeSpan)
     case rotateKey
+    /// The asked host also gets a new host key.
+    case rotateHostKey
 }
 
 /// The notes and the copies of the configuration on a statefile, as values instead of bytes.

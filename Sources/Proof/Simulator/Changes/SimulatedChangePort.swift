@@ -12,8 +12,10 @@ final class SimulatedChangePort: ChangePort {
     private let pool: CreatedPool
     private var row: Int { host.index.row }
 
-    // The public key that is stored on the machine's disk.
-    let publicKey: String
+    // What is stored on the machine's disk
+    let identity: String
+    /// The public halves of its host keys, newest first.
+    private(set) var hostKeys: [String]
     var memory = StatefileMemory()
     private(set) var inUse: PoolConfiguration
     private var proposals: [UInt32: PoolConfiguration] = [:]
@@ -37,14 +39,23 @@ final class SimulatedChangePort: ChangePort {
     /// Makes the machine the host that `configuration` has in its row.
     init(of host: SimulatedHost, _ configuration: PoolConfiguration, _ pool: CreatedPool, in world: World) {
         (self.host, self.pool, self.world) = (host, pool, world)
-        publicKey = configuration.host(inRow: host.index.row)?.publicKey ?? ""
+        let own = configuration.host(inRow: host.index.row)
+        (identity, hostKeys) = (own?.identity ?? "", [own?.publicKey ?? ""])
         (inUse, running, addressed) = (configuration, configuration, configuration)
+    }
+
+    /// Like `pool key rotate --host-key`, stores a new key; returns its public half.
+    func addHostKey() -> String {
+        let inForce = inUse.host(inRow: row)?.publicKey ?? ""
+        hostKeys = ["\(world.time) of \(identity)"] + PoolHost.keptKeys(hostKeys, inForce: inForce)
+        return hostKeys[0]
     }
 
     /// Prepares a run of the daemon, and returns whether it may start an engine.
     ///
     /// A host that was removed starts all the same, which tests the engine's own guard ([CONF-2]).
     func begin() -> Bool {
+        checkMissedRecovery()
         let holdsNumber = host.file.map { $0.boot == host.boot && $0.mark == .held } ?? false
         let fetched = readNotes(rowCount: .max)?.newest(after: inUse.epoch) {
             fetch(row: $0, isDecided: true)
@@ -152,7 +163,7 @@ final class SimulatedChangePort: ChangePort {
         guard reachesStorage, let found = (isDecided ? area.decided : area.proposed)[other] else {
             return .nothing
         }
-        return found.hosts.contains { $0.publicKey == publicKey }
+        return found.hosts.contains { hostKeys.contains($0.publicKey) }
             ? .found(found) : .excluded(epoch: found.epoch)
     }
 

@@ -88,7 +88,7 @@ extension World {
             if let row { beginJoin(named: hostNames[row], replaces: false, pool) }
         case .replace(let host):
             if let name = present.host(inRow: host.row)?.name { beginJoin(named: name, replaces: true, pool) }
-        case .remove, .moveAddress, .profile, .majorityLease, .rotateKey:
+        case .remove, .moveAddress, .profile, .majorityLease, .rotateKey, .rotateHostKey:
             for host in askers.intersection(all) { submit(wanted, on: hosts[host.row], pool) }
         }
     }
@@ -101,6 +101,11 @@ extension World {
         case .add, .replace: preconditionFailure("a new machine asks by itself")
         case .remove(let other): kind = .remove(host: known.host(inRow: other.row)?.name ?? "nobody")
         case .rotateKey: kind = .rotateKey
+        case .rotateHostKey:
+            guard let own = known.host(inRow: host.index.row), let key = host.changes?.addHostKey() else {
+                return
+            }
+            kind = .rotateHostKey(host: own.name, publicKey: key)
         case .moveAddress(let other):
             settings.networks[0].addresses[known.host(inRow: other.row)?.name ?? "nobody"] =
                 "\(pool.random.next())"
@@ -120,12 +125,13 @@ extension World {
     private func beginJoin(named name: String, replaces: Bool, _ pool: CreatedPool) {
         guard pool.joining == nil else { return }
         let key = "\(pool.random.next())"
+        let token = pool.newest.openTokens(at: 0).first ?? makeToken(key, pool)
         let host = PoolHost(row: 0, name: name, publicKey: key, machine: 0)
         var join = JoinRequest(
             host: host,
             boot: key,
             addresses: ["net1": key],
-            token: "token",
+            token: token.publicKey,
             replaces: replaces
         )
         join.featureLevel = hostNames.firstIndex(of: name).map { hosts[$0].settings.featureLevel }
@@ -134,13 +140,26 @@ extension World {
         pursueJoin()
     }
 
+    /// A rotation has revoked all tokens, so the operator asks a host of the pool for a new one.
+    private func makeToken(_ key: String, _ pool: CreatedPool) -> JoinToken {
+        let token = JoinToken(publicKey: key, expiresAt: .max, limit: nil)
+        guard let host = hosts.first(where: { $0.phase == .member }) ?? hosts.first(where: \.daemonRuns)
+        else {
+            return token
+        }
+        let request = ChangeRequest(.addToken(token), ticket: "token \(key)", by: "operator", text: "a token")
+        host.changes?.loop?.submit(request, basis: nil, now: host.now)
+        wakeChanges(host)
+        return token
+    }
+
     /// A model of `holdfast pool join`, which repeats its request until it has an answer or gives up.
     func pursueJoin() {
         guard let pool, var note = pool.joining, let request = note.join,
             case .join(let join) = request.request
         else { return }
         func row(in configuration: PoolConfiguration) -> Int? {
-            configuration.hosts.first { $0.publicKey == join.host.publicKey }?.row
+            configuration.hosts.first { $0.identity == join.host.identity }?.row
         }
         pool.joining = nil
         let added = disk.changes.decided.values.filter { row(in: $0) != nil }.max { $0.epoch < $1.epoch }
@@ -153,8 +172,10 @@ extension World {
                 TimeSpan.milliseconds(200 * note.beat) < ChangeLoop.queueLimit + ChangeLoop.answerLimit
             guard hasTime, let free = pool.newest.joinRows(for: request).first else { return }
             note.beat += 1
-            disk.changes.notes[free] = (note, pool.newest.keys.current)
-            knock(at: all)
+            if pool.newest.tokens.contains(where: { $0.publicKey == join.token }) {
+                disk.changes.notes[free] = (note, pool.newest.keys.current)
+                knock(at: all)
+            }
         }
         pool.joining = note
         queue.schedule(.joinTurn, at: time + TimeSpan.milliseconds(200).nanoseconds)

@@ -77,6 +77,9 @@ extension World {
             let host = running.max(by: { $0.changes?.inUse.epoch ?? 0 < $1.changes?.inUse.epoch ?? 0 }),
             let port = host.changes
         else { return }
+        // Two recoveries without each other need two addresses. `RecoveryState` and the lab have those.
+        let counts = hosts.compactMap { $0.changes?.inUse.recoveryCount }
+        guard port.inUse.recoveryCount == counts.max() else { return }
         let off = port.inUse.hosts.map(\.row).filter { !hosts[$0].hasPower || hosts[$0].changes == nil }
         pool.run = RecoveryRun(
             host: host,
@@ -171,7 +174,7 @@ extension World {
 extension SimulatedChangePort {
     /// Like the daemon's `RecoveryService`; nil if this machine is not that host, or is silent.
     func answer(_ order: RecoveryOrder, as entry: PoolHost) -> RecoveryAnswer? {
-        guard publicKey == entry.publicKey, host.isUp, host.asleepUntil <= world.time,
+        guard identity == entry.identity, host.isUp, host.asleepUntil <= world.time,
             !host.isFrozen(.engine),
             host.daemonRuns || isWaiting
         else { return nil }
@@ -192,6 +195,30 @@ extension SimulatedChangePort {
         if host.guests != 0, answer.heldNumber == 0 { answer.obstacle = "it runs VMs from before" }
         if memory.order?.attempt == order.attempt { answer.done = pursueOrder() }
         return answer
+    }
+
+    /// [RECOVER-4]: a starting host that has missed a recovery believes a recovered peer that it knows.
+    ///
+    /// All statefiles have one address here. A real host could have another that still works, and would form
+    /// the former pool there.
+    func checkMissedRecovery() {
+        let (mutation, unreachable) = (host.settings.mutation, world.fabric.unreachable(from: host.index))
+        let heard = world.hosts.filter { $0.daemonRuns && !unreachable.contains($0.index) }
+        let peers = heard.compactMap(\.changes).filter { peer in
+            peer.inUse.recoveryCount > inUse.recoveryCount
+                && inUse.hosts.contains { peer.hostKeys.contains($0.publicKey) }
+        }
+        let isBelieved = peers.contains { peer in
+            let keys = peer.hostKeys.prefix(mutation.recoveryLacksFormerKey ? 1 : .max)
+            let answer = RecoveryAnswer(of: peer.inUse, statefile: "")
+            guard peer.inUse.keys.current == inUse.keys.current || !mutation.recoveryNeedsPoolKey,
+                let sender = RecoveryRule.sender(peer.identity, in: inUse, hasSigned: keys.contains)
+            else { return false }
+            return RecoveryRule.response(to: answer, from: sender, inUse, memory) != nil
+        }
+        guard !isBelieved, !peers.isEmpty, memory.pending(for: inUse) == nil else { return }
+        let name = world.hostNames[host.index.row]
+        world.broken("RECOVER-4", "\(name) believes no peer, and could form the former pool")
     }
 
     /// Acts on the order that this host has recorded, and returns the step that is complete.

@@ -9,6 +9,8 @@
         case managers(seed: UInt64)
         /// A swarm of three hosts whose operator works by hand during faults.
         case byHand(seed: UInt64)
+        /// A swarm of three hosts, one of which misses a recovery.
+        case missedRecovery(seed: UInt64)
         /// The complete search, which `holdfast-sim exhaust --mutants` runs.
         case search
         /// No run, because the mutant is equivalent; mutants.md proves this under the mutant's name.
@@ -21,6 +23,7 @@
             case .swarm(let hosts, let seed): "swarm of \(hosts), seed \(seed)"
             case .managers(let seed): "swarm with managers, seed \(seed)"
             case .byHand(let seed): "swarm by hand, seed \(seed)"
+            case .missedRecovery(let seed): "swarm of missed recoveries, seed \(seed)"
             case .search: "the complete search"
             case .equivalent: "equivalent, see below"
             }

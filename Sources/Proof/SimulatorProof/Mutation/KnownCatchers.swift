@@ -161,6 +161,9 @@
             case .copiesNotAwaited: .template("recovery-from-a-peer", seed: 1)
             case .abandonmentForgotten: .template("recovery-interrupted", seed: 1)
             case .recoveryForgetsGuests: .template("recovery", seed: 1)
+            case .recoveryNeedsPoolKey: .missedRecovery(seed: 13)
+            case .recoveryLacksFormerKey: .template("recovery-and-rotation", seed: 1)
+            case .recoveryOfStrangerIgnored: .search
             case .leftOutHostRetires: .template("recovery-with-a-host-off", seed: 1)
             case .restoredStatefileUsed: .template("restored-cold", seed: 1)
             case .silenceUnwitnessed: .template("clone-while-all-lost", seed: 1)

@@ -31,6 +31,8 @@
             case .abandonmentForgotten: "RECOVER-1"
             case .recoveryForgetsGuests, .leftOutHostRetires: "RECOVER-2"
             case .restoredStatefileUsed: "RECOVER-3"
+            case .recoveryNeedsPoolKey, .recoveryLacksFormerKey: "RECOVER-4"
+            case .recoveryOfStrangerIgnored: "RECOVER-5"
             case .unguardedReplaced: "DEAD-3"
             case .silenceUnwitnessed, .hearingForgotten: "INC-2"
             case .voidOrderKept, .resultsIgnored, .failedMigrationIgnored, .withdrawnGuestKept,

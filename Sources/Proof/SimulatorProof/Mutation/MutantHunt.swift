@@ -58,6 +58,7 @@
             case .swarm(let hosts, _): (1...otherSeeds).map { .swarm(hosts: hosts, seed: $0) }
             case .managers: (1...otherSeeds * 5).map { .managers(seed: $0) }
             case .byHand: (1...otherSeeds * 5).map { .byHand(seed: $0) }
+            case .missedRecovery: (1...otherSeeds).map { .missedRecovery(seed: $0) }
             case .equivalent, .search: []
             }
         }
@@ -98,6 +99,8 @@
             case .managers(let seed): SwarmRun(managersWithSeed: seed, mutation: mutation).failure
             case .byHand(let seed):
                 SwarmRun(managersWithSeed: seed, faults: [.byHand], mutation: mutation).failure
+            case .missedRecovery(let seed):
+                SwarmRun(managersWithSeed: seed, faults: [.missedRecovery], mutation: mutation).failure
             case .equivalent, .search: nil
             }
         }

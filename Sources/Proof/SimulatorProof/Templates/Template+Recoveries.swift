@@ -3,7 +3,7 @@ import PoolChange
 import PoolModel
 import Simulator
 
-/// Lost and restored statefiles ([RECOVER-1] to [RECOVER-3]), and restarts for a change ([CONF-6]).
+/// Lost and restored statefiles ([RECOVER-1] to [RECOVER-4]), and restarts for a change ([CONF-6]).
 extension Template {
     static let recoveries: [Template] = [
         Template("recovery", "a running pool gets a new statefile, and no VM stops") { stage in
@@ -72,6 +72,22 @@ extension Template {
             world.healStorage(of: 2)
             world.run(for: .seconds(10))
             world.healAllStorage()
+            recover(world, stage)
+        },
+        Template("recovery-and-rotation", "a host misses a recovery, and then new keys of all others") {
+            stage in
+            guard let world = createdPool(stage) else { return }
+            world.powerOff(2)
+            world.strike(.lose)
+            world.run(for: .seconds(8))
+            world.strike(.recover)
+            world.run(for: world.convergenceBound)
+            for host in 0..<2 {
+                world.change(.rotateHostKey, on: HostSet(HostIndex(host)))
+                world.run(for: .seconds(10))
+            }
+            stage.expect(world.pool?.newest.openTokens(at: 0) == [], "the key was rotated", in: world)
+            world.powerOn(2)
             recover(world, stage)
         },
         Template("restored-cold", "all hosts boot on a snapshot that is one change old") { stage in

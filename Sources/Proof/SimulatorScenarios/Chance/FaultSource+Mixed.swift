@@ -31,7 +31,8 @@ extension FaultSource {
         case 1: .moveAddress(host)
         case 2: .profile([.fast, .fast, .standard, .standard, .conservative][chance.below(5)])
         case 3: .majorityLease(.seconds([0, 30, 120, 300][chance.below(4)]))
-        default: .rotateKey
+        case 4: .rotateKey
+        default: .rotateHostKey
         }
     }
 
@@ -50,6 +51,22 @@ extension FaultSource {
             delay = delay + span(timing.roundInterval, timing.certainlyDead)
             act(.statefile(chance.oneIn(4) ? .recoverHalf : .recover), after: delay)
         }
+    }
+
+    /// The pool is recovered without `absent`, and changes its keys before that host returns.
+    mutating func missedRecovery(_ absent: HostSet) {
+        fault(.powerOff, absent)
+        act(.statefile(.lose))
+        var delay = timing.storageTimeout + span(.zero, timing.certainlyDead)
+        act(.statefile(.recover), after: delay)
+        for _ in 0..<1 + chance.below(2) {
+            delay = delay + span(.seconds(5), .seconds(15))
+            act(
+                .changePool(request: chance.oneIn(2) ? .rotateKey : .rotateHostKey, on: anyHost()),
+                after: delay
+            )
+        }
+        fault(.powerOn, absent, after: delay + span(.zero, .seconds(10)))
     }
 
     mutating func movedStatefile() {
@@ -89,7 +106,8 @@ extension Act {
     static func changePool(request: PoolRequest, on host: HostSet) -> Act {
         switch request {
         case .add, .replace: .changePool(HostSet(), request)
-        case .remove, .moveAddress, .profile, .majorityLease, .rotateKey: .changePool(host, request)
+        case .remove, .moveAddress, .profile, .majorityLease, .rotateKey, .rotateHostKey:
+            .changePool(host, request)
         }
     }
 }

@@ -23,7 +23,7 @@ struct FaultSource {
         // The features of a mixed world are drawn more often than the others, so that they meet.
         // But a lost statefile ends most of them.
         let features = SwarmFault.ofMixedWorlds.filter {
-            ![.recovery, .move, .diskMove, .mirror].contains($0)
+            ![.recovery, .move, .diskMove, .mirror, .missedRecovery].contains($0)
         }
         let gates = Array(repeating: SwarmFault.gate, count: settings.hosts.gated.isEmpty ? 0 : 10)
         kinds = (SwarmFault.allCases.filter { $0 != .gate } + features + features + gates).filter {
@@ -89,7 +89,10 @@ struct FaultSource {
 
     private mutating func strike() {
         let host = anyHost()
-        let kind = kinds[chance.below(kinds.count)]
+        strike(kinds[chance.below(kinds.count)], on: host)
+    }
+
+    private mutating func strike(_ kind: SwarmFault, on host: HostSet) {
         switch kind {
         case .power: strike(host, .powerOff, thenMend: .powerOn)
         case .reboot: fault(.reboot, host)
@@ -155,6 +158,7 @@ struct FaultSource {
         case .portal: portal(host)
         case .recovery: lostStatefile(host)
         case .move: movedStatefile()
+        case .missedRecovery: missedRecovery(host)
         }
     }
 

@@ -104,6 +104,8 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case diskMove
     /// Disks move to mirrors, which then lose a link, a volume or a host.
     case mirror
+    /// A host misses a recovery and a rotation, and then boots where the former statefile works.
+    case missedRecovery
 
     package static let ofManagers: [SwarmFault] = [
         .manager, .hypervisor, .vm, .migration, .maintenance, .recordArea,
@@ -114,6 +116,6 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     /// A run that leaves them all out draws what it always drew, so the seeds that catch mutants stay valid.
     package static let ofMixedWorlds: [SwarmFault] = [
         .wholeArray, .fenceAgent, .nfsLocks, .change, .portal, .recovery, .rules, .hungWrite, .byHand, .move,
-        .diskMove, .mirror,
+        .diskMove, .mirror, .missedRecovery,
     ]
 }

@@ -30,6 +30,7 @@ enum PoolSentences {
             if case .majorityLease(let span) = $0 { [.span(span)] } else { nil }
         },
         change("rotate the key", { _ in .rotateKey }) { $0 == .rotateKey ? [] : nil },
+        change("rotate its host key", { _ in .rotateHostKey }) { $0 == .rotateHostKey ? [] : nil },
     ]
 
     private static let statefileFaults = StatefileFault.allCases.map { fault in

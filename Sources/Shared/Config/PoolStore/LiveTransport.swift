@@ -7,16 +7,13 @@ package import PoolModel
 /// A datagram that asks a host for an answer, or is that answer.
 ///
 ///     offset  size  field
-///     0       4     magic: HFpq for a question, HFpa for an answer; HFrq and HFra for `pool recover`;
+///     0       4     magic: HFpq for a question, HFpa for an answer;
 ///                   HFnw for `AreaNews`, which gets no answer
 ///     4       8     a number that the answer repeats; for news, the sender's row
-///     12      n     only for `pool recover`: a `RecoveryOrder` or nothing, or a `RecoveryAnswer`, in JSON
-///     12 + n  32    message code over the bytes before it
+///     12      32    message code over the bytes before it
 enum Probe: UInt32 {
     case question = 0x7170_4648
     case answer = 0x6170_4648
-    case recoveryQuestion = 0x7172_4648
-    case recoveryAnswer = 0x6172_4648
     case news = 0x776E_4648
 
     static let signedBytes = 12
@@ -25,30 +22,26 @@ enum Probe: UInt32 {
     /// The kind and the number of an authentic probe.
     static func read(_ bytes: Span<UInt8>, _ authenticator: inout HMACAuthenticator) -> (Probe, UInt64)? {
         var reader = ByteReader(0..<bytes.count)
-        guard bytes.count >= byteCount, let kind = Probe(rawValue: reader.readUInt32(from: bytes)) else {
+        guard bytes.count == byteCount, let kind = Probe(rawValue: reader.readUInt32(from: bytes)) else {
             return nil
         }
         let number = reader.readUInt64(from: bytes)
-        let end = bytes.count - MessageCode.byteCount
-        reader = ByteReader(end..<bytes.count)
         let code = reader.readMessageCode(from: bytes)
-        return authenticator.key(making: code, of: bytes.extracting(0..<end)) == nil
+        return authenticator.key(making: code, of: bytes.extracting(0..<signedBytes)) == nil
             ? nil : (kind, number)
     }
 
-    /// Writes the probe to the start of `bytes`, around the payload that is there already.
+    /// Writes the probe to the start of `bytes`.
     func write(
         _ number: UInt64,
-        payloadBytes: Int = 0,
         to bytes: inout MutableSpan<UInt8>,
         _ authenticator: inout HMACAuthenticator
     ) {
         var writer = ByteWriter()
         writer.write(rawValue, to: &bytes)
         writer.write(number, to: &bytes)
-        let end = Probe.signedBytes + payloadBytes
-        let code = authenticator.code(of: bytes.span.extracting(0..<end))
-        for index in 0..<MessageCode.byteCount { bytes[end + index] = code[index] }
+        let code = authenticator.code(of: bytes.span.extracting(0..<Probe.signedBytes))
+        for index in 0..<MessageCode.byteCount { bytes[Probe.signedBytes + index] = code[index] }
     }
 }
 
@@ -104,16 +97,16 @@ package struct LiveTransport: HeartbeatTransport, ~Copyable {
         for _ in 0..<16 {
             guard let received = sockets.receive(into: &bytes) else { return nil }
             let count = min(received.byteCount, bytes.count)
+            if RecoveryDatagram.kind(of: bytes.span.extracting(0..<count)) == .question {
+                guard let size = mailbox?.swap(count, in: &bytes) else { continue }
+                sockets.reply(bytes.span.extracting(0..<size), over: received.network)
+                continue
+            }
             switch Probe.read(bytes.span.extracting(0..<count), &authenticator) {
             case (.question, let number)?:
                 Probe.answer.write(number, to: &bytes, &authenticator)
                 sockets.reply(bytes.span.extracting(0..<Probe.byteCount), over: received.network)
                 knocked()
-            case (.recoveryQuestion, let number)?:
-                guard let size = mailbox?.swap(Probe.signedBytes..<count - MessageCode.byteCount, in: &bytes)
-                else { continue }
-                Probe.recoveryAnswer.write(number, payloadBytes: size, to: &bytes, &authenticator)
-                sockets.reply(bytes.span.extracting(0..<Probe.byteCount + size), over: received.network)
             case (.news, let row)?: areaNews?.note(row: row)
             default: return received
             }

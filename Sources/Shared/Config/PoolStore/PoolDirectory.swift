@@ -21,7 +21,6 @@ package final class PoolDirectory {
     private var device: TransportDevice
     private var authenticator: HMACAuthenticator
     private var buffer: AlignedBuffer
-    private let hasKeys: Bool
 
     private static let timeout = TimeSpan.seconds(5)
     private var deadline: MonotonicInstant { BootClock().now() + PoolDirectory.timeout }
@@ -49,7 +48,6 @@ package final class PoolDirectory {
                     + " made by 'holdfast pool create' can be joined"
             )
         }
-        hasKeys = keys != nil
         guard let keys = keys ?? KeySet(current: HexDigits.randomKey(), previous: nil).map({ LiveValue($0) })
         else {
             preconditionFailure("a random key is valid")
@@ -134,7 +132,7 @@ package final class PoolDirectory {
     }
 
     /// Seals a configuration and writes it as the copy of `row`; tokens can open only a decided one.
-    package func publish(_ configuration: PoolConfiguration, row: Int, isDecided: Bool, signer: SealingKey)
+    package func publish(_ configuration: PoolConfiguration, row: Int, isDecided: Bool, signer: HostKeys)
         throws(ChangeRefusal)
     {
         guard
@@ -151,7 +149,7 @@ package final class PoolDirectory {
     }
 
     /// Refuses larger settings unless every later step fits too; a step holds them up to four times.
-    private func checkRoom(forStepsOf configuration: PoolConfiguration, _ signer: SealingKey)
+    private func checkRoom(forStepsOf configuration: PoolConfiguration, _ signer: HostKeys)
         throws(ChangeRefusal)
     {
         guard case .settings(let goal, let former?) = configuration.work,
@@ -170,36 +168,49 @@ package final class PoolDirectory {
         }
     }
 
-    /// Reads and opens the copy of `row`; a proposed one must be authentic.
+    /// The copy of `row`, unless it is damaged; a proposed one must be authentic.
+    private func copy(of row: Int, _ place: ParcelPlace) throws(ChangeRefusal) -> SealedConfiguration? {
+        let area = header.geometry.parcel(of: HostIndex(row), place)
+        try read(area.lowerBound, area.count)
+        guard let parcel = parcel(in: 0..<area.count, row: row, place),
+            place == .decided || parcel.isAuthentic
+        else { return nil }
+        return SealedConfiguration(bytes: parcel.payload)
+    }
+
+    /// Closes the copy of an absent host to every token but those in `open`; its signature stays valid.
+    package func closeCopy(of row: Int, except open: [JoinToken]) throws(ChangeRefusal) {
+        guard var sealed = try copy(of: row, .decided), sealed.close(except: open) else { return }
+        try write(sealed.bytes, row: row, .decided)
+    }
+
+    /// Reads the copy of `row`, and opens it with one of `keys`.
     ///
     /// It counts only if a host whose public key `isTrusted` accepts has signed it ([CONF-7]).
-    package func fetch(row: Int, isDecided: Bool, with key: SealingKey, signedBy isTrusted: (String) -> Bool)
+    package func fetch(
+        row: Int,
+        isDecided: Bool,
+        with keys: [SealingKey],
+        signedBy isTrusted: (String) -> Bool
+    )
         -> Fetched
     {
-        let place = isDecided ? ParcelPlace.decided : .proposed
-        let area = header.geometry.parcel(of: HostIndex(row), place)
-        guard (try? read(area.lowerBound, area.count)) != nil,
-            let parcel = parcel(in: 0..<area.count, row: row, place),
-            isDecided || parcel.isAuthentic, let sealed = SealedConfiguration(bytes: parcel.payload)
-        else { return .nothing }
-        closedToken = sealed.heading.closed[SealingKey.name(of: key.publicKey)]
-        guard let fetched = sealed.open(with: key, isDecided: isDecided, signedBy: isTrusted) else {
+        guard let sealed = try? copy(of: row, isDecided ? .decided : .proposed) else { return .nothing }
+        guard let fetched = sealed.open(with: keys, isDecided: isDecided, signedBy: isTrusted) else {
             untrustedRows.insert(row)
             return .nothing
         }
         untrustedRows.remove(row)
-        // Believe an exclusion only under the pool key. The copy has no signature for an excluded host, and a
-        // running daemon forgets its keys when it is excluded.
-        if case .excluded = fetched, hasKeys, !parcel.isAuthentic { return .nothing }
+        closedToken = keys.lazy.compactMap { sealed.heading.tokens[SealingKey.name(of: $0.publicKey)] }.first
         if case .found(let found) = fetched, found.room != header.geometry.hostCount { return .nothing }
         return fetched
     }
 
     /// The newest decided configuration after `epoch`.
-    package func newest(after epoch: Int, with key: SealingKey, signedBy isTrusted: (String) -> Bool)
+    package func newest(after epoch: Int, with keys: [SealingKey], signedBy isTrusted: (String) -> Bool)
         throws(ChangeRefusal) -> Fetched
     {
-        try notes().newest(after: epoch) { fetch(row: $0, isDecided: true, with: key, signedBy: isTrusted) }
+        try notes().newest(after: epoch) { fetch(row: $0, isDecided: true, with: keys, signedBy: isTrusted) }
     }
 
     /// The newest view and the slots; it also proves that the keys fit the header.

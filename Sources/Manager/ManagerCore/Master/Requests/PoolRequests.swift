@@ -1,5 +1,11 @@
 import ManagerAPI
 
+extension HistoryRequest: MasterRequest {
+    var words: String { String(command.prefix(200)) }
+    func acceptance(_ transaction: RecordTransaction) -> String { "it is in the history" }
+    func apply(to record: inout PoolRecord, by name: String, wallSeconds: Int64) {}
+}
+
 extension PoolSettingsChange: MasterRequest {
     var words: String { words(were: nil) }
 

@@ -52,7 +52,7 @@
   block:
     - name: Join with the token
       ansible.builtin.command:
-        argv: "{{ ['holdfast', 'pool', 'join', holdfast_statefile, '--token', '-', '--yes'] + holdfast_host_options }}"
+        argv: "{{ ['holdfast', 'pool', 'join', holdfast_statefile, '--yes'] + holdfast_host_options }}"
         stdin: "{{ '' if ansible_check_mode else (hostvars[holdfast_member].holdfast_token.stdout | from_json).token }}"
         creates: /etc/holdfast/holdfast.toml
       register: holdfast_joined
