@@ -145,7 +145,7 @@ struct RecoveryState: Hashable {
         )
     }
 
-    /// The host need not work, since it may have booted without its statefile. No other host may be on then.
+    /// The host need not work, since it may have booted without its statefile; then no other is on.
     private mutating func recover(on row: Int) -> Bool {
         let others = hosts.indices.filter { $0 != row && hosts[$0].isOn }
         guard hosts[row].works ? others.allSatisfy({ hosts[$0].works }) : others.isEmpty else { return false }

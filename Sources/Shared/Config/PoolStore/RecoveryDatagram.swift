@@ -38,7 +38,9 @@ package enum RecoveryDatagram {
     static let (leastQuestionBytes, limitBytes) = (700, 2100)
     private static let context = Array("recovery".utf8)
 
-    /// The kind of a datagram; nil if it is about something else. The call does not allocate.
+    /// The kind of a datagram; nil if it is about something else.
+    ///
+    /// The call does not allocate.
     static func kind(of bytes: Span<UInt8>) -> Kind? {
         var reader = ByteReader(0..<bytes.count)
         return bytes.count < headBytes ? nil : Kind(rawValue: reader.readUInt32(from: bytes))
