@@ -11,6 +11,8 @@ address, seconds, rate = sys.argv[1], float(sys.argv[2]), int(sys.argv[3])
 host, _, port = address.partition(":")
 target = (host, int(port or 694))
 out = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+# The kernel would drop datagrams from an unprivileged port before the daemon sees them.
+out.bind(("", 600))
 garbage = [os.urandom(size) for size in (1, 16, 64, 200, 400, 900, 1400)]
 begin = time.monotonic()
 sent = 0

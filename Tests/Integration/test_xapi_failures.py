@@ -313,7 +313,9 @@ def forge(pool, row, is_signed):
             pass
         body = bytearray(found[0][28:-32])
         body[24:26], body[56:64] = [{row}, 4], (1 << 60).to_bytes(8, "little")
-        socket.socket(type=socket.SOCK_DGRAM).sendto(body + hmac.digest(bytes.fromhex("{key}"), body, "sha256"), ("10.77.0.1", 694))""")
+        # The kernel drops what comes from an unprivileged port.
+        (sender := socket.socket(type=socket.SOCK_DGRAM)).bind(("", 600))
+        sender.sendto(body + hmac.digest(bytes.fromhex("{key}"), body, "sha256"), ("10.77.0.1", 694))""")
     within(10, "the datagram is counted as rejected", lambda: rejections() > before)
 
 
