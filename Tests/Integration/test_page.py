@@ -66,6 +66,9 @@ def visitor(pool, request):
     # The lab keeps this folder to itself. On a real host, the socket's own permissions decide.
     (pool.root / "lab1/run").chmod(0o755)
     with private_machine(pool.programs, pool.root / "lab1/run", f"holdfastd --config {pool.configuration('lab1')}") as work, Page(work, pool) as page:
+        # The page's accounts are those of lab1.
+        (pool.work / "passwd").write_text(open("/etc/passwd").read())
+        run("nsenter", "-m", "-t", pool.pid("lab1", "holdfast-manager"), "mount", "--bind", pool.work / "passwd", "/etc/passwd")
         yield page
         page.driver.save_screenshot(str(page.pictures / f"end-of-{request.node.name}.png"))
         assert not page.complaints()
