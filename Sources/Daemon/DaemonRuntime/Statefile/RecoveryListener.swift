@@ -13,12 +13,14 @@ struct RecoveryListener: ~Copyable {
     private let keys: LiveKeys
     private let mailbox: RecoveryMailbox?
     private var transport: LiveTransport?
-    /// When the sockets open; a daemon that finds its statefile at once does not need them.
-    private let opensAt = BootClock().now() + .milliseconds(500)
+    /// When the sockets open; a member that finds its statefile at once does not need them.
+    private let opensAt: MonotonicInstant
     private var buffer = [UInt8](repeating: 0, count: 4096)
 
     init(_ settings: DaemonSettings, keys: LiveKeys, mailbox: RecoveryMailbox?) {
         endpoints = LiveValue(settings.endpoints(settings.pool?.names ?? []))
+        // Hosts that boot together wait for each other's answers.
+        opensAt = BootClock().now() + .milliseconds(settings.holdsNumber ? 500 : 0)
         self.keys = keys
         self.mailbox = mailbox
     }

@@ -40,6 +40,8 @@ final class RecoveryService: Sendable {
 
     /// How often a recovered host tells the hosts that it was recovered without ([RECOVER-4]).
     static let noticeInterval = TimeSpan.milliseconds(400)
+    /// How long a booting host waits for such a notice.
+    static let noticeWait = noticeInterval * 8
 
     let mailbox: RecoveryMailbox
     private let shared: DaemonSharedState
@@ -69,6 +71,11 @@ final class RecoveryService: Sendable {
 
     /// Whether a host of the pool has answered this run's questions.
     var hasHeardPeer: Bool { state.withLock { $0.peers.haveAnswered } }
+
+    /// Whether the engine may still wait for that answer.
+    private var isBooting: Bool {
+        !hasHeardPeer && BootClock().now() < shared.startedAt + RecoveryService.noticeWait
+    }
 
     /// Whether this run may start an engine: it has not abandoned the statefile that it found.
     func permitsEngine() -> Bool {
@@ -134,7 +141,9 @@ final class RecoveryService: Sendable {
             answer.obstacle = failure ?? obstacle(probe, holdsNumber: answer.heldNumber > 0)
         }
         mailbox.publish(answer, from: shared.settings.hostIdentity, keys)
-        if notifies || answer.hasAbandoned || order != nil && probe == nil { return .milliseconds(200) }
+        if notifies || isBooting || answer.hasAbandoned || order != nil && probe == nil {
+            return .milliseconds(200)
+        }
         return .seconds(answer.isWorking ? 5 : 1)
     }
 
@@ -249,7 +258,7 @@ final class RecoveryService: Sendable {
     /// Asks the peers whether the pool was recovered without this host, or this host without the pool.
     private func askPeers(_ pool: PoolConfiguration, _ keys: HostKeys, notice: RecoveryAnswer?) {
         let now = BootClock().now()
-        let pause = notice == nil ? .seconds(2) : RecoveryService.noticeInterval
+        let pause = notice == nil && !isBooting ? .seconds(2) : RecoveryService.noticeInterval
         let isDue = state.withLock { state in
             guard now - state.askedAt >= pause, !state.obeysCommand else { return false }
             state.askedAt = now

@@ -102,7 +102,7 @@ struct StatefileSearch {
         else { return }
         // A removed host is not asked, so no answer rules its notice out.
         let (clock, isEveryHostAsked) = (BootClock(), pool.hosts.count == pool.rowsUsed)
-        while clock.now() < begun + RecoveryService.noticeInterval * 8, memory.pending(for: pool) == nil,
+        while clock.now() < begun + RecoveryService.noticeWait, memory.pending(for: pool) == nil,
             !(isEveryHostAsked && recovery.hasHeardPeer)
         {
             clock.sleep(until: clock.now() + .milliseconds(50))
