@@ -305,7 +305,10 @@ let package = Package(
                 "DRBDModel", "RecordStorage", "RuntimeFakes", "StatefileLayout",
             ]
         ),
-        library("Proof/SimulatorProof", ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios"]),
+        library(
+            "Proof/SimulatorProof",
+            ["LivesetEngine", "ManagerAPI", "PoolModel", "Simulator", "SimulatorScenarios"]
+        ),
         library(
             "Proof/SimulatorScenarios",
             ["ClusterStack", "LivesetEngine", "PoolChange", "PoolModel", "Simulator"]

@@ -361,6 +361,20 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case anyDiskEndsHolds
         /// [LIVE-1] A protected VM that is down does not change the headline.
         case outageNotShown
+        /// [CHECK-1] A standby check counts however old its result is.
+        case overdueCheckCounts
+        /// [CHECK-1] A standby check that is unknown counts as passed.
+        case unknownCheckPasses
+        /// [CHECK-2] A host that boots forgets the storage counters that it has reported.
+        case counterForgotten
+        /// [CHECK-3] A host passes the network check without hearing the VM's host.
+        case probesIgnored
+        /// [CHECK-4] The master chooses among the hosts without regard to their checks.
+        case checksNotRanked
+        /// [CHECK-4] A failed network or start check forbids a start.
+        case failedCheckForbids
+        /// [CHECK-4] A check that is unknown forbids a start.
+        case unknownCheckForbids
         /// [CONF-6] A daemon restarts for a change before a view carries its certificate.
         case restartForgetsCertificate
         /// [CONF-6] A daemon restarts for a change while a portal is down.

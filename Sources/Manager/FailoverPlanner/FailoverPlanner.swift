@@ -1,3 +1,4 @@
+import ManagerAPI
 package import PoolModel
 
 /// Decides which host takes which VM now.
@@ -21,7 +22,7 @@ package struct FailoverPlanner {
 
     /// Which host takes which VM, and why the others find none.
     ///
-    /// A VM's first choice and a working uplink outrank the failures to tolerate.
+    /// A VM's first choice and better standby checks outrank the failures to tolerate.
     package func plan(_ vms: [PlannerVM]) -> RestartPlan {
         let vms = vms.sorted { $0.name < $1.name }.map { barringSources($0, among: vms) }
         var after = self
@@ -60,12 +61,12 @@ package struct FailoverPlanner {
         return vm
     }
 
-    /// Gives up first choices, and then working uplinks, only if more VMs get a host that way.
+    /// Gives up first choices, and then better standby checks, only if more VMs get a host that way.
     private func place(_ vms: [PlannerVM]) -> [String: HostIndex] {
         var best: [String: HostIndex] = [:]
         for avoids in vms.allSatisfy(\.avoided.isEmpty) ? [true] : [true, false] {
             for honours in vms.allSatisfy({ $0.preferred == nil }) ? [true] : [true, false] {
-                let placed = place(vms, avoidsUplinks: avoids, honoursChoices: honours)
+                let placed = place(vms, prefersChecked: avoids, honoursChoices: honours)
                 if placed.count == vms.count { return placed }
                 if placed.count > best.count { best = placed }
             }
@@ -73,7 +74,8 @@ package struct FailoverPlanner {
         return best
     }
 
-    private func place(_ vms: [PlannerVM], avoidsUplinks: Bool, honoursChoices: Bool) -> [String: HostIndex] {
+    private func place(_ vms: [PlannerVM], prefersChecked: Bool, honoursChoices: Bool) -> [String: HostIndex]
+    {
         var free = [Int](repeating: 0, count: (hosts.map(\.index.row).max() ?? -1) + 1)
         for host in hosts { free[host.index.row] = host.freeMiB }
         let alive = HostSet(rows: hosts.filter(\.isInService).map(\.index.row))
@@ -85,7 +87,7 @@ package struct FailoverPlanner {
                     name: vm.name,
                     size: vm.memoryMiB,
                     home: nil,
-                    allowed: avoidsUplinks && !good.isEmpty ? good : open
+                    allowed: prefersChecked && !good.isEmpty ? good : open
                 )
                 loaded.order = vm.rank.order
                 loaded.penalties = rules.penalties(of: vm.name, avoiding: vm.avoided, rowCount: free.count)
@@ -114,12 +116,12 @@ package struct FailoverPlanner {
         let later = vms.filter { vm.rank < $0.rank }
         let names = rules.group(of: vm.name)
         let mates = vms.filter { $0.name != vm.name && names.contains($0.name) }
-        func obstacle(_ vm: PlannerVM, _ host: HostIndex) -> String? {
+        func obstacle(_ vm: PlannerVM, _ host: HostIndex) -> HostObstacle? {
             vm.barred[host] ?? rules.conflict(of: vm.name, on: host) { places[$0] ?? [] }
         }
-        let refusals = hosts.map { host -> HostRefusal in
+        let refusals = hosts.map { host -> WaitReason.Refusal in
             let ofMate = mates.lazy.compactMap { mate in
-                obstacle(mate, host.index).map { "cannot take \(mate.name), with which it must run: \($0)" }
+                obstacle(mate, host.index).map { HostObstacle.refusesColocatedVM(vm: mate.name, cause: $0) }
             }
             let reason =
                 obstacle(vm, host.index) ?? rules.separation(of: vm.name, on: host.index) { places[$0] ?? [] }
@@ -127,8 +129,7 @@ package struct FailoverPlanner {
             let free = later.filter { placed[$0.name] == host.index }.reduce(host.freeMiB) {
                 $0 + $1.memoryMiB
             }
-            return reason.map { .barred(host: host.name, reason: $0) }
-                ?? .notEnoughMemory(host: host.name, freeMiB: free)
+            return WaitReason.Refusal(host: host.name, reason ?? .memory(freeMiB: free))
         }
         var missing = UnplacedVM(
             name: vm.name,

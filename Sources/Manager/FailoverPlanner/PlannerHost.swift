@@ -1,3 +1,4 @@
+package import ManagerAPI
 package import PoolModel
 
 /// A host on which VMs may be placed, with the memory that is left for them.
@@ -29,10 +30,10 @@ package struct PlannerVM: Hashable, Sendable {
     package var rank: PlannerRank
     /// The first choice: the host that the operator named for this start, or the VM's previous host.
     package var preferred: HostIndex?
-    /// The last choice: hosts on which one of the VM's networks has lost its cable.
+    /// The last choice: hosts whose standby checks are worse than those of another host.
     package var avoided = HostSet()
-    /// Hosts the VM must not go to for now, each with the reason in words.
-    package var barred: [HostIndex: String]
+    /// Hosts the VM must not go to for now, each with the reason.
+    package var barred: [HostIndex: HostObstacle]
 
     /// The VM with these needs.
     package init(
@@ -41,7 +42,7 @@ package struct PlannerVM: Hashable, Sendable {
         rank: PlannerRank,
         preferred: HostIndex? = nil,
 
-        barred: [HostIndex: String] = [:]
+        barred: [HostIndex: HostObstacle] = [:]
     ) {
         self.name = name
         self.memoryMiB = memoryMiB

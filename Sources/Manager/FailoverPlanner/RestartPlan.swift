@@ -1,20 +1,5 @@
+package import ManagerAPI
 package import PoolModel
-
-/// Why one host cannot take one VM.
-package enum HostRefusal: Hashable, Sendable {
-    /// The VM is larger than what is left there.
-    case notEnoughMemory(host: String, freeMiB: Int)
-    /// Another reason rules the host out, such as a recent failed start or missing storage.
-    case barred(host: String, reason: String)
-
-    /// The host and its reason: `lab2 has 300 MiB free`.
-    package var sentence: String {
-        switch self {
-        case .notEnoughMemory(let host, let free): "\(host) has \(max(free, 0)) MiB free"
-        case .barred(let host, let reason): "\(host): \(reason)"
-        }
-    }
-}
 
 /// A VM for which no host was found, with each host's reason.
 package struct UnplacedVM: Hashable, Sendable {
@@ -22,27 +7,29 @@ package struct UnplacedVM: Hashable, Sendable {
     /// What the VM needs, in MiB.
     package var memoryMiB: Int
     /// One reason for each host that was looked at.
-    package var refusals: [HostRefusal]
+    package var refusals: [WaitReason.Refusal]
     /// The VMs that must start on one host with this VM; `memoryMiB` includes them.
     package var mates: [String] = []
 
-    package init(name: String, memoryMiB: Int, refusals: [HostRefusal]) {
+    package init(name: String, memoryMiB: Int, refusals: [WaitReason.Refusal]) {
         self.name = name
         self.memoryMiB = memoryMiB
         self.refusals = refusals
     }
 
-    /// The first word of each `sentence`, by which the simulator recognises it in the pool record.
-    package static let firstWord = "needs"
-
-    /// The whole reason: `needs 512 MiB; lab2 has 300 MiB free, lab3: its start failed there a moment ago`.
-    package var sentence: String {
-        guard !refusals.isEmpty else {
-            return "\(Self.firstWord) \(memoryMiB) MiB; no host can take VMs at the moment"
-        }
-        let group = mates.isEmpty ? "" : " together with \(mates.joined(separator: ", "))"
-        return "\(Self.firstWord) \(memoryMiB) MiB\(group); "
-            + refusals.map(\.sentence).joined(separator: ", ")
+    /// The reason, with the first eight hosts; those that take VMs at all come first.
+    package var reason: WaitReason {
+        let isShort = refusals.count <= 8
+        let shown =
+            isShort
+            ? refusals
+            : refusals.filter { $0.obstacle.check != nil } + refusals.filter { $0.obstacle.check == nil }
+        return .noHost(
+            memoryMiB: memoryMiB,
+            colocated: mates,
+            refusals: Array(shown.prefix(8)),
+            others: max(0, refusals.count - 8)
+        )
     }
 }
 

@@ -110,6 +110,7 @@ final class SimulatedHost {
     /// Guests that run here, as bits.
     var guests: UInt64 = 0
     var hypervisor: SimulatedHypervisor?
+    var standby = StandbyFaults()
     /// The disk below its mirrors fails, or only their link does.
     var hasBadVolumes = false
     var hasCutMirrors = false

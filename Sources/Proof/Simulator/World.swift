@@ -48,6 +48,8 @@ package final class World {
     var requests = OperatorIntents()
     var fencing = FencingDevices()
     var outages = OutageTimes()
+    /// The values of the storage counters on the VMs' share, by their names.
+    var storageCounters: [String: Int64] = [:]
     /// How often each VM has begun to run.
     var vmRuns: [Int]
     var truth = VMTruths()

@@ -146,6 +146,7 @@ extension Condition {
         case vmInLine = "vm-in-line"
         case vmStoppedForWork = "vm-stopped-for-work"
         case vmAtRisk = "vm-at-risk"
+        case vmUnverified = "vm-unverified"
         case vmLocalDisk = "vm-local-disk"
         case mirrorDegraded = "mirror-degraded"
         case mirrorResync = "mirror-resync"

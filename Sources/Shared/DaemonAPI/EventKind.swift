@@ -113,6 +113,8 @@ package enum EventKind: String, Sendable, CaseIterable {
     case vmTwice = "machine-twice"
     /// A protected VM would not be restarted if its host failed.
     case vmAtRisk = "machine-at-risk"
+    /// No other host has passed all checks for a protected VM, but one has failed none.
+    case vmUnverified = "vm-unverified"
     /// The network of a protected VM has lost its cable on the VM's host.
     case vmCutOff = "machine-cut-off"
     /// The running VMs do not follow a placement rule.
@@ -214,6 +216,7 @@ package enum EventKind: String, Sendable, CaseIterable {
         case .managerBack: "0dc44240b48b46b6b96d31d4de75cd78"
         case .managerSilent: "e2ec7a9e1bc342a69f3f1976860c4f8e"
         case .vmAtRisk: "0f5dc263f4d54d7195b13eb4575a375f"
+        case .vmUnverified: "b7a41c59e0d34f0c8e6a2d1f53c98b74"
         case .vmCutOff: "86ebe02b57364d3fbb2512e8c7e99dad"
         case .ruleBroken: "c396249723c246b59224141dc45e1692"
         case .checkpointsLost: "6b1e4c07a9d3482f95c0d27e8a41f3b6"

@@ -44,7 +44,7 @@ extension Condition {
     /// Whether the condition says that one host's failure would keep its VM down.
     package var leavesVMUnprotected: Bool {
         [
-            .vmAtRisk, .vmLocalDisk, .mirrorDegraded, .mirrorResync, .mirrorSplit, .vmSuspect,
+            .vmAtRisk, .vmUnverified, .vmLocalDisk, .mirrorDegraded, .mirrorResync, .mirrorSplit, .vmSuspect,
             .vmAtRiskForWork, .hostServesDisk, .untriedStorage,
         ].contains(
             code

@@ -1161,6 +1161,15 @@ extension Condition.Kind {
             alert: Alert(.vmAtRisk)
         ),
         Self(
+            .vmUnverified,
+            .error,
+            "no other host has passed all checks for {vm}: {reason}",
+            consequence: "The pool would try to restart the VM, but does not know that this works.",
+            remedy: "If this lasts, see the checks with 'holdfast why {vm}'.",
+            headline: Headline("Protection is unverified", .warning),
+            alert: Alert(.vmUnverified, after: .seconds(60))
+        ),
+        Self(
             .vmAtRiskForWork,
             .pending,
             "no other host would restart {vm} while {place} is in maintenance",

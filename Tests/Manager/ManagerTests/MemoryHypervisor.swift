@@ -82,6 +82,8 @@ final class MemoryHypervisor: HypervisorDriver {
     func liveDefinition(of guest: PeerGuest, recorded: String) -> LiveDefinition? { nil }
 
     var inspection: Inspection { Inspection() }
+    var checks: DriverChecks { DriverChecks() }
+    func track(counters: [String: Int64]) {}
     var volumes: [String: VolumePlace] { [:] }
     var hasInspectedAll: Bool { true }
 

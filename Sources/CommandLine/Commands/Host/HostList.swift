@@ -72,6 +72,6 @@ enum HostListText {
         let check = EnableCheck.Host(host, among: hosts)
         let errors = (check.obstacles + check.remarks).map { $0.text() }
         guard errors.isEmpty else { return errors.joined(separator: "; ") }
-        return host.state == .member ? host.obstacle ?? "" : ""
+        return host.state == .member ? host.obstacle?.message ?? "" : ""
     }
 }

@@ -11,7 +11,7 @@ struct WhyVM {
         var report = try connection.ask(.manager, VMWhyCommand(vm: name))
         report.sentences = report.sentences.map(TimeText.localized)
         if let blindness = connection.blindness {
-            report.hosts = [:]
+            report.standbys = []
             report.sentences.append(blindness)
         }
         try output.show(report) { ink in
@@ -38,12 +38,25 @@ struct WhyVM {
             !report.sentences.contains { $0.contains(proof) }
         }
         lines += proofs.map { "  proof: \($0)" }
-        lines += report.hosts.sorted { $0.key < $1.key }.map { "  \($0.key): \($0.value)" }
+        if let protection = vm.protection { lines += ["", verdict(protection, on: vm, ink)] }
+        if !report.standbys.isEmpty {
+            lines += (vm.protection == nil ? [""] : []) + [StandbyText.of(report.standbys, ink)]
+        }
         if !report.ledger.isEmpty {
             lines.append("")
             lines.append(ink.faint("The ledger, oldest first:"))
             lines += report.ledger.flatMap { LedgerText.lines($0, hosts: [], ink) }.map { "  " + $0 }
         }
         return lines.joined(separator: "\n")
+    }
+
+    private static func verdict(_ protection: Protection, on vm: VMReport, _ ink: Ink) -> String {
+        switch protection {
+        case .protected: ink.good("Protected") + ": another host has passed all four checks."
+        case .unverified:
+            ink.warning("Unverified") + ": no other host has passed all four checks, but one has failed none."
+        case .atRisk:
+            ink.bad("At risk") + ": \(vm.risk ?? "every other host has failed a check, or is not eligible")."
+        }
     }
 }

@@ -54,11 +54,16 @@ struct ProtectionOutcome: Codable {
     var refusals: [String] = []
     /// What stands in the way of a failover.
     var obstacles: [String] = []
+    /// By VM: the other hosts' first checks; only for up to five VMs.
+    var standbys: [String: [StandbyRow]]?
     var notes: [String] = []
 
     func conclude(_ output: Output, _ line: (VMReport) -> String) throws(CommandFailure) {
         try output.show(self) { ink in
-            (vms.map(line) + obstacles.map { ink.warning("! ") + $0 } + notes).joined(separator: "\n")
+            let lines = vms.flatMap { vm in
+                [line(vm)] + (standbys?[vm.name].map { [StandbyText.of($0, ink)] } ?? [])
+            }
+            return (lines + obstacles.map { ink.warning("! ") + $0 } + notes).joined(separator: "\n")
         }
         guard refusals.isEmpty else { throw CommandFailure(.refused, refusals.joined(separator: "\n")) }
     }
@@ -117,7 +122,8 @@ struct VMProtect: RequestCommand {
 
             For a VM with UEFI or a TPM, it offers to make a folder for that state beside the VM's disk.
 
-            It prints what stands in the way of a failover. The exit status is 3 if no other host could start a VM.
+            It waits for the other hosts' first checks, and prints them with what stands in the way of a failover. \
+            The exit status is 3 unless another host has passed all checks for each VM that runs.
 
             EXAMPLE: holdfast vm protect web database
             EXAMPLE: holdfast vm protect --all --set on-guest-shutdown=stay-off
@@ -224,6 +230,25 @@ struct VMProtect: RequestCommand {
         }
     }
 
+    /// Waits until each VM that runs has a verdict that no pending check can change.
+    private func awaitChecks(of uuids: Set<String?>) throws {
+        for _ in Polling(
+            for: waiting.wait > 0 ? CheckTimes.startLimit + .seconds(5) : .zero,
+            every: .milliseconds(250)
+        ) {
+            let vms = try connection.ask(.manager, VMListCommand()).vms
+            guard let open = vms.first(where: { uuids.contains($0.uuid) && $0.protection == .unverified })
+            else { return }
+            let checks = try connection.ask(.manager, VMWhyCommand(vm: open.name))
+            guard
+                checks.vm.protection != .unverified
+                    || checks.standbys.flatMap(\.checks).contains(where: {
+                        $0.reason == UnknownCause.pending.reason
+                    })
+            else { return }
+        }
+    }
+
     /// Waits until the list and the check agree on these VMs, and the other hosts have their firmware state.
     private func settledReports(on uuids: Set<String?>) throws -> (VMListReport, PoolCheckReport) {
         var (list, check) = (VMListReport(), PoolCheckReport())
@@ -249,10 +274,16 @@ struct VMProtect: RequestCommand {
     {
         var outcome = outcome
         if let folder = try connection.check(nil).stateFolder { offer(stateFolder: folder, &outcome) }
+        _ = try settledReports(on: uuids)
+        try awaitChecks(of: uuids)
         var (after, check) = try settledReports(on: uuids)
         check.findings += after.conditions
         outcome.vms = after.vms.filter { uuids.contains($0.uuid) }
         let names = Set(outcome.vms.map(\.name))
+        for vm in outcome.vms where vm.protection != nil && names.count <= 5 {
+            let rows = try connection.ask(.manager, VMWhyCommand(vm: vm.name)).standbys
+            if !rows.isEmpty { outcome.standbys = (outcome.standbys ?? [:]).merging([vm.name: rows]) { $1 } }
+        }
         let findings = check.findings.filter {
             names.contains($0.subject.name) && ![.vmUnprotected, .vmDown, .vmNotRunning].contains($0.code)
                 || $0.code == .hostServesStatefile
@@ -271,8 +302,8 @@ struct VMProtect: RequestCommand {
         try outcome.conclude(output) { vm in
             let place = vm.host.map { "runs on \($0)" } ?? "is off, and defined on \(vm.home ?? "no host")"
             let isProtected = vm.haRestartPriority != .unprotected && vm.risk == nil
-            return
-                "\(vm.name) is \(isProtected ? "protected" : "in the pool, but not protected"); it \(place)"
+            let lack = vm.protection == .unverified ? "unverified" : "not protected"
+            return "\(vm.name) is \(isProtected ? "protected" : "in the pool, but \(lack)"); it \(place)"
         }
         if names.intersection(check.unstartable + (check.bound ?? [])).count > 0
             || outcome.vms.contains(where: { $0.risk != nil })

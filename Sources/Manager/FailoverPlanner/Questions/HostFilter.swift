@@ -42,21 +42,21 @@ package struct HostFilter {
     }
 
     /// Why the VM cannot run on the host in this row, ignoring memory; nil if it can.
-    package func obstacle(_ vm: SavedPool.VM, on row: Int) -> String? {
+    package func obstacle(_ vm: SavedPool.VM, on row: Int) -> HostObstacle? {
         let offer = offers[row]
         if let has = offer.storages, let lacks = vm.storages.first(where: { !has.contains($0) }) {
-            return Self.noStorage(lacks)
+            return .missingPath(path: lacks)
         }
         if let has = offer.networks, let lacks = vm.networks.first(where: { !has.contains($0) }) {
-            return Self.noNetwork(lacks)
+            return .missingNetwork(network: lacks)
         }
         if let has = offer.cpuCount, let needs = vm.cpuCount, needs > has {
-            return Self.fewCPUs(has, needs)
+            return .tooFewCPUs(count: has, needed: needs)
         }
         if let has = offer.cpuModels, let needs = vm.cpuModel, !has.contains(needs) {
-            return Self.noModel(needs)
+            return .cpuModel(model: needs)
         }
-        return vm.obstacles?[offer.name] ?? rules.obstacle(to: vm.id, on: row)
+        return vm.obstacles?[offer.name].map { .saved(message: $0) } ?? rules.obstacle(to: vm.id, on: row)
     }
 
     /// Why no second host could take a VM over; nil when one could, if it had the memory.
@@ -73,9 +73,4 @@ package struct HostFilter {
         }
         return obstacles.prefix(8).joined(separator: "; ")
     }
-
-    package static func noStorage(_ storage: String) -> String { "does not reach \(storage)" }
-    package static func noNetwork(_ network: String) -> String { "is not on the network \(network)" }
-    static func fewCPUs(_ has: Int, _ needs: Int) -> String { "has \(has) CPUs, \(needs) are needed" }
-    package static func noModel(_ model: String) -> String { "does not support the CPU model \(model)" }
 }

@@ -18,8 +18,8 @@ package struct PlacementRules: Sendable {
 
     /// What a broken preference adds to `LoadedVM.penalties`; a host's priority adds less.
     static let breachPenalty = 1000
-    /// A dead uplink is worse than all broken preferences.
-    static let uplinkPenalty = 1_000_000_000
+    /// A host with worse standby checks is worse than all broken preferences.
+    static let avoidancePenalty = 1_000_000_000
 
     /// No rules.
     package init() {}
@@ -55,25 +55,25 @@ package struct PlacementRules: Sendable {
     /// The VM and all that must share its host.
     package func group(of vm: String) -> [String] { groups[vm] ?? [vm] }
 
-    /// Why the VM may never run on the host, as a sentence about the host; nil if it may.
-    package func obstacle(to vm: String, on row: Int) -> String? {
+    /// Why the VM may never run on the host; nil if it may.
+    package func obstacle(to vm: String, on row: Int) -> HostObstacle? {
         guard names(vm) else { return nil }
         for mate in group(of: vm) {
             for index in byVM[mate] ?? [] where rules[index].isRequired {
                 if rules[index].kind == .hosts, rules[index].hosts?[hosts[row]] == nil {
-                    return "is not a host of the rule '\(rules[index].name)'"
+                    return .notInRule(rule: rules[index].name)
                 }
                 if rules[index].kind == .racksApart, rackNames[row] == nil {
-                    return "names no rack, which the rule '\(rules[index].name)' needs"
+                    return .noRack(rule: rules[index].name)
                 }
             }
         }
         return nil
     }
 
-    /// Why other VMs keep the VM from the host now, as a sentence about the host; nil if none does.
+    /// Why other VMs keep the VM from the host now; nil if none does.
     package func conflict(of vm: String, on host: HostIndex, onlyClaims: Bool = false, _ places: Places)
-        -> String?
+        -> HostObstacle?
     {
         for rule in rules(of: vm)
         where rule.isRequired && rule.separates && (rule.isClaim == true || !onlyClaims) {
@@ -90,21 +90,20 @@ package struct PlacementRules: Sendable {
                 let other = rule.vms.first(where: { $0 != vm && places($0).contains(where: domain.contains) })
             else { continue }
             if rule.isClaim == true {
-                return "has given \(rule.amounts == nil ? "" : "its ")\(rule.name) to \(other)"
+                return .resourceTaken(resource: rule.name, vm: other, isCounted: rule.amounts != nil)
             }
-            return (places(other).contains(host) ? "has \(other)" : "is in the rack of \(other)")
-                + ", and the rule '\(rule.name)' keeps them apart"
+            return .keptApart(vm: other, rule: rule.name, isRack: !places(other).contains(host))
         }
         return nil
     }
 
-    /// Why the VM's group keeps it from the host, as a sentence about the host; nil if it does not.
-    package func separation(of vm: String, on host: HostIndex, _ places: Places) -> String? {
+    /// Why the VM's group keeps it from the host; nil if it does not.
+    package func separation(of vm: String, on host: HostIndex, _ places: Places) -> HostObstacle? {
         let placed = group(of: vm).filter { $0 != vm && !places($0).isEmpty }
         guard let mate = placed.first, !placed.contains(where: { places($0).contains(host) }) else {
             return nil
         }
-        return "does not have \(mate), with which it must run"
+        return .lacksColocatedVM(vm: mate)
     }
 
     func domain(of host: HostIndex, in rule: PlacementRule) -> HostSet {
@@ -116,7 +115,9 @@ package struct PlacementRules: Sendable {
         let lists = rules(of: vm).compactMap(\.hosts)
         guard !lists.isEmpty || !avoided.isEmpty else { return [] }
         return (0..<rowCount).map { row in
-            lists.reduce(avoided.contains(HostIndex(row)) ? PlacementRules.uplinkPenalty : 0) { sum, list in
+            lists.reduce(avoided.contains(HostIndex(row)) ? PlacementRules.avoidancePenalty : 0) {
+                sum,
+                list in
                 sum
                     + (list[hosts[row]].map { own in list.values.count { $0 > own } }
                         ?? PlacementRules.breachPenalty)

@@ -164,7 +164,7 @@ package struct RBDState: Sendable {
     package var hasLookedAtAll: Bool { vms.values.allSatisfy { $0.disks.allSatisfy { checks[$0] != nil } } }
 
     /// By UUID: why this host cannot start the VM.
-    package var obstacles: [String: String] {
+    package var obstacles: [String: HostObstacle] {
         vms.compactMapValues { vm in
             vm.disks.compactMap { disk in
                 (checks[disk]?.error ?? checks[disk]?.missingRight).map(disk.obstacle)
@@ -192,6 +192,7 @@ extension CephError {
 }
 
 extension RBDDisk {
-    /// The error as a sentence about the host.
-    func obstacle(_ error: CephError) -> String { "cannot use the RBD image \(image): \(error)" }
+    func obstacle(_ error: CephError) -> HostObstacle {
+        .rbdFailed(image: "\(image)", error: "\(error)".singleLine())
+    }
 }

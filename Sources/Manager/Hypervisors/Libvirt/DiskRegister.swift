@@ -52,14 +52,11 @@ struct DiskRegister: Sendable {
         of uuid: String,
         isOff: (String) -> Bool = { _ in false },
         rivals: (String) -> String?
-    ) -> String? {
+    ) -> VMConflict? {
         for (user, own, other) in sharers(of: list, besides: uuid) {
             if own.use == .read && isOff(user) || other.use == .read && isOff(uuid) { continue }
             guard let name = rivals(user) else { continue }
-            let alias = other.path == own.path ? "" : " (as \(other.path))"
-            return
-                "the VM '\(name)' has the disk \(own.path) already\(alias), and two users would destroy it;"
-                + " use another disk, or mark it <shareable/> in both"
+            return .sameDisk(vm: name, disk: own.path, alias: other.path == own.path ? nil : other.path)
         }
         return nil
     }

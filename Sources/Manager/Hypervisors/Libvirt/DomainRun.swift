@@ -131,9 +131,9 @@ final class DomainRun {
     /// Where another host has to send the domain.
     var address: String?
     /// Why no other host can take the domain over.
-    var migrationBlocker: String?
+    var migrationBlocker: MigrationObstacle?
     /// Why libvirt would refuse to migrate the domain now, although another host could restart it.
-    var migrationObstacle: String?
+    var migrationObstacle: MigrationObstacle?
     /// The needs of the newest state in which the domain was seen running.
     var liveNeeds: GuestNeeds?
     /// The domain's definition has been read into this run at least once.

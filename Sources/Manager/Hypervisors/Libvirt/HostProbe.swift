@@ -9,8 +9,7 @@ import StorageAccess
 /// libvirt's own check of a definition sets nothing up, so it finds none of this. Every call may block.
 struct HostProbe: Sendable {
     struct Outcome: Equatable, Sendable {
-        /// What is wrong, as a sentence about the host.
-        var obstacle: String?
+        var obstacle: HostObstacle?
         /// The interfaces that lead from a network or bridge to other hosts.
         var uplinks: [String] = []
         /// The probed network has no other host on it.
@@ -48,15 +47,15 @@ struct HostProbe: Sendable {
     }
 
     func outcome(of need: HostNeed) -> Outcome {
-        func lacking(_ isLacking: Bool, _ sentence: String) -> Outcome {
-            Outcome(obstacle: isLacking ? sentence : nil)
+        func lacking(_ isLacking: Bool, _ obstacle: HostObstacle) -> Outcome {
+            Outcome(obstacle: isLacking ? obstacle : nil)
         }
         switch need {
         case .path(let path):
             let isMissing = DiskImages.isMissing(path) && !StartChecks.isVolume(path)
             // Note the inode, because a mount can put another folder at the path.
             let stamp = (try? FileStatus.of(path)).map { "\(DiskFile.Key($0))" }
-            return Outcome(obstacle: isMissing ? "does not reach \(path)" : nil, stamp: stamp)
+            return Outcome(obstacle: isMissing ? .missingPath(path: path) : nil, stamp: stamp)
         case .disk(let path, let isWritten, let isRelabeled):
             return disk(path, isWritten: isWritten, isRelabeled: isRelabeled)
         case .overlays(let path):
@@ -66,59 +65,58 @@ struct HostProbe: Sendable {
             )
         case .folder(let path):
             let denial = HostProbe.denial(of: path, .write)?.name
-            if denial == "EROFS" { return Outcome(obstacle: "has \(path) on a read-only file system") }
-            return lacking(denial == "ENOENT", "does not reach \(path)")
+            if denial == "EROFS" { return Outcome(obstacle: .readOnlyPath(path: path)) }
+            return lacking(denial == "ENOENT", .missingPath(path: path))
         case .pipe(let path, let isRelabeled): return pipe(path, isRelabeled: isRelabeled)
         case .tapName(let name):
-            return lacking(HostProbe.obstacle(ofLink: name) == nil, "has an interface \(name) already")
+            return lacking(HostProbe.obstacle(ofLink: name) == nil, .interfaceExists(interface: name))
         // libvirt's validation checks the emulator, so only its modification time is noted here.
         case .emulator(let path): return Outcome(stamp: (try? FileStatus.of(path)).map { "\($0.modified)" })
         case .program(let name):
-            return lacking(HostProbe.program(name) == nil, "does not have the program \(name)")
+            return lacking(HostProbe.program(name) == nil, .missingProgram(program: name))
         case .vhostUser(let type):
             let name = type == "fs" ? "virtiofsd" : "vhost-user-\(type)"
-            return lacking(HostProbe.vhostUserProgram(type: type) == nil, "does not have the program \(name)")
+            return lacking(HostProbe.vhostUserProgram(type: type) == nil, .missingProgram(program: name))
         case .storagePool(let name):
-            return lacking(!connection.hasActivePool(name), "has no active storage pool '\(name)'")
+            return lacking(!connection.hasActivePool(name), .inactiveStoragePool(pool: name))
         case .network(let name, let portGroup): return network(name, portGroup: portGroup)
         case .bridge(let name):
             return Outcome(obstacle: HostProbe.obstacle(ofLink: name, isBridge: true), uplinks: [name])
         case .link(let name): return Outcome(obstacle: HostProbe.obstacle(ofLink: name), uplinks: [name])
         case .networkFilter(let name):
-            return lacking(connection.lacksNetworkFilter(name), "has no network filter '\(name)'")
+            return lacking(connection.lacksNetworkFilter(name), .missingFilter(filter: name))
         case .address(let address):
-            let sentence = "does not have the address \(address), on which the VM listens"
-            return lacking(HostPorts.lacks(address: address), sentence)
-        case .port(let port): return lacking(HostPorts.isTaken(port), "has another program on \(port)")
+            return lacking(HostPorts.lacks(address: address), .missingAddress(address: address))
+        case .port(let port): return lacking(HostPorts.isTaken(port), .portInUse(port: "\(port)"))
         case .secret(let name):
             do throws(LibvirtError) {
                 let value = try connection.value(ofSecret: name)
                 let digest = value.flatMap { keyedDigest?(Array("secret \(name) ".utf8) + $0) }
                 return Outcome(stamp: digest ?? "")
-            } catch { return Outcome(obstacle: "cannot read the secret \(name): \(error)") }
+            } catch { return Outcome(obstacle: .unreadableSecret(secret: name, error: error.description)) }
         // Only `NeedMonitor` knows the other domains.
         case .claim: return Outcome()
         case .device(let device): return Outcome(obstacle: HostProbe.obstacle(of: device))
         case .processor(let number):
             let highest = DomainXML.highest(in: [SmallFile.firstLine(of: "/sys/devices/system/cpu/online")])
-            return lacking(number > highest ?? .max, "has no processor \(number), to which the VM is pinned")
+            return lacking(number > highest ?? .max, .missingProcessor(number: number))
         case .memoryNode(let number):
             let highest = DomainXML.highest(in: [SmallFile.firstLine(of: "/sys/devices/system/node/online")])
-            return lacking(number > highest ?? 0, "has no NUMA node \(number), to which the VM is pinned")
+            return lacking(number > highest ?? 0, .missingMemoryNode(number: number))
         case .hugePages(let size, let total):
             let free = HostProbe.hugeMiB(size, "free")
-            return lacking(free < total, "has \(free) MiB in free huge pages, \(total) are needed")
+            return lacking(free < total, .hugePages(freeMiB: free, neededMiB: total))
         case .consoleCertificates(let type): return Outcome(obstacle: expiredCertificate(of: type))
         case .securityModel(let name):
             let isLacking = !securityModels.isEmpty && !securityModels.contains(name)
-            return lacking(isLacking, "does not have the security driver '\(name)' of its <seclabel>")
+            return lacking(isLacking, .missingSecurityDriver(driver: name))
         }
     }
 
     /// Finds an expired console certificate, with which QEMU does not start.
     ///
     /// A trial would find it only on the next day.
-    private func expiredCertificate(of console: String) -> String? {
+    private func expiredCertificate(of console: String) -> HostObstacle? {
         guard settings["\(console)_tls"] == "1" else { return nil }
         let folder =
             settings["\(console)_tls_x509_cert_dir"] ?? ["/etc/pki/libvirt-\(console)"].first(
@@ -127,12 +125,12 @@ struct HostProbe: Sendable {
         let expired = ["server-cert.pem", "ca-cert.pem"].map { folder + "/" + $0 }.first {
             (try? SmallFile.read($0, limit: 1 << 20)).map(X509Certificate.hasExpired) == true
         }
-        return expired.map { "has an expired certificate for consoles, \($0)" }
+        return expired.map { .expiredCertificate(path: $0) }
     }
 
     private func pipe(_ path: String, isRelabeled: Bool) -> Outcome {
         guard ![path, path + ".in"].allSatisfy(DiskImages.isMissing) else {
-            return Outcome(obstacle: "does not reach \(path)")
+            return Outcome(obstacle: .missingPath(path: path))
         }
         // libvirt notes the owner in an attribute (findings/serial-pipe-needs-a-writable-folder.sh).
         let isWritten = isRelabeled && changesOwners && settings["remember_owner"] != "0"
@@ -145,9 +143,9 @@ struct HostProbe: Sendable {
             return Outcome()
         }
         let flag = "/sys/dev/block/\(status.device.major):\(status.device.minor)/ro"
-        let obstacle =
+        let obstacle: HostObstacle? =
             isWritten && status.kind == .block && SmallFile.firstLine(of: flag) == "1"
-            ? "has \(path) as a read-only device"
+            ? .readOnlyDevice(path: path)
             : refusal(of: path, isWritten: isWritten, isRelabeled: isRelabeled)
         // Note the inode, because a mount can put another file at the path.
         return Outcome(obstacle: obstacle, stamp: "\(DiskFile.Key(status))")
@@ -164,7 +162,7 @@ struct HostProbe: Sendable {
     }
 
     /// Why the emulator could not open the file; nil if it could.
-    func refusal(of path: String, isWritten: Bool, isRelabeled: Bool) -> String? {
+    func refusal(of path: String, isWritten: Bool, isRelabeled: Bool) -> HostObstacle? {
         guard let error = HostProbe.denial(of: path, isWritten ? .write : .read, to: account) else {
             return nil
         }
@@ -174,14 +172,18 @@ struct HostProbe: Sendable {
         {
             return nil
         }
-        return "does not let the emulator (user \(account.user)) \(isWritten ? "write" : "read") \(path):"
-            + " \(SystemError.text(of: error.code))"
+        return .accessDenied(
+            path: path,
+            user: account.user,
+            access: isWritten ? "write" : "read",
+            error: SystemError.text(of: error.code)
+        )
     }
 
     private func network(_ name: String, portGroup: String?) -> Outcome {
         guard let state = connection.network(name), state.isActive,
             let tree = try? XMLTree(parsing: state.text)
-        else { return Outcome(obstacle: "has no active network '\(name)'") }
+        else { return Outcome(obstacle: .inactiveNetwork(network: name)) }
         let (groups, bridge) = (tree.all("portgroup"), tree["bridge"]?.attributes["name"])
         let cards = tree["forward"]?.children.compactMap { $0.attributes["dev"] } ?? []
         // libvirt's own bridges have no cable.
@@ -192,19 +194,20 @@ struct HostProbe: Sendable {
         let obstacle =
             bridge.map { HostProbe.obstacle(ofLink: $0, isBridge: isPlain) }
             ?? cards.lazy.compactMap { HostProbe.obstacle(ofLink: $0) }.first
-        outcome.obstacle = obstacle.map { "\($0), which its network '\(name)' needs" }
+        outcome.obstacle = obstacle.map { .incompleteNetwork(network: name, cause: $0) }
         if let portGroup, !groups.contains(where: { $0.attributes["name"] == portGroup }) {
-            outcome.obstacle = "has no port group '\(portGroup)' in its network '\(name)'"
+            outcome.obstacle = .missingPortGroup(network: name, group: portGroup)
         }
         return outcome
     }
 
-    private static func obstacle(ofLink name: String, isBridge: Bool = false) -> String? {
-        guard SmallFile.exists("/sys/class/net/\(name)") else { return "has no interface \(name)" }
-        return isBridge && !SmallFile.exists("/sys/class/net/\(name)/bridge") ? "has no bridge \(name)" : nil
+    private static func obstacle(ofLink name: String, isBridge: Bool = false) -> HostObstacle? {
+        guard SmallFile.exists("/sys/class/net/\(name)") else { return .missingInterface(interface: name) }
+        return isBridge && !SmallFile.exists("/sys/class/net/\(name)/bridge")
+            ? .missingBridge(bridge: name) : nil
     }
 
-    private static func obstacle(of device: HostDevice) -> String? {
+    private static func obstacle(of device: HostDevice) -> HostObstacle? {
         func hasUSB(_ files: [String], _ numbers: [Int], radix: Int) -> Bool {
             ((try? Folder.names(in: "/sys/bus/usb/devices")) ?? []).contains { name in
                 let texts = files.compactMap { SmallFile.firstLine(of: "/sys/bus/usb/devices/\(name)/\($0)") }
@@ -222,11 +225,11 @@ struct HostProbe: Sendable {
             case .link(let name): obstacle(ofLink: name) == nil
             case .other: true
             }
-        guard isThere else { return "does not have the device \(device)" }
+        guard isThere else { return .missingDevice(device: "\(device)") }
         guard case .pci = device, !SmallFile.exists("/sys/bus/pci/devices/\(device)/iommu_group") else {
             return nil
         }
-        return "has no IOMMU for the device \(device); switch it on in the firmware and the kernel"
+        return .noIOMMU(device: "\(device)")
     }
 
     /// The free and total amount of a limited resource; nil if this host does not count it.

@@ -22,10 +22,11 @@ final class Inspector: Sendable {
         var unregistered: Set<String> = []
         var files: [String: [String]] = [:]
         var inspection = Inspection()
-        /// By UUID: why this host cannot start the VM.
-        ///
-        /// After an edit, a reason counts again only if the new inspection is overdue, for it may hang.
-        var obstacles: [String: (reason: String, countsFrom: MonotonicInstant)] = [:]
+        /// By UUID: what the last inspection has found against the VM's start, and when it began.
+        var findings: [String: (definitionHash: String, obstacles: [HostObstacle], at: MonotonicInstant)] =
+            [:]
+        /// By UUID: since when an inspection has been due because of a change.
+        var dueSince: [String: MonotonicInstant] = [:]
 
         var volumes: [String: VolumePlace] = [:]
         /// By UUID: the processors with which other hosts run the VMs.
@@ -100,24 +101,45 @@ final class Inspector: Sendable {
         return nil
     }
 
-    /// `failedTrials` has, by UUID, the obstacles that only a trial start has shown.
-    func inspection(failedTrials: [String: String]) -> Inspection {
+    var inspection: Inspection {
         prober.poll()
-        var (inspection, vms) = shared.withLock { ($0.inspection, $0.vms) }
+        var inspection = shared.withLock { $0.inspection }
         needMonitor.add(to: &inspection)
-        for (uuid, obstacle) in obstacles.merging(failedTrials, uniquingKeysWith: { own, _ in own }) {
-            if let vm = vms[uuid] { inspection.obstacles[vm.definitionHash] = obstacle }
-        }
         inspection.cephIP = rbd.state.withLock { $0.ip }
         return inspection
     }
 
-    /// By UUID: why this host cannot start the VM.
-    var obstacles: [String: String] { obstacles(at: BootClock().now()) }
+    /// The results by UUID; `failedTrials` has libvirt's message for each VM whose trial has failed.
+    ///
+    /// An inspection stays current for as long as `NeedMonitor` finds the same, and none is due.
+    func checks(failedTrials: [String: String]) -> [String: DriverChecks.VM] {
+        let (findings, dueSince) = shared.withLock { ($0.findings, $0.dueSince) }
+        let (compared, ofRBD) = (needMonitor.comparedAt, rbd.state.withLock { $0.obstacles })
+        return findings.reduce(into: [:]) { all, item in
+            let (uuid, found) = item
+            let others = [ofRBD[uuid], failedTrials[uuid].map { .testFailoverFailed(error: $0) }]
+            let obstacles = found.obstacles + others.compactMap(\.self)
+            func result(_ kinds: [CheckKind?], comparedAt: MonotonicInstant) -> DriverChecks.Dated {
+                let obstacle = obstacles.first { kinds.contains($0.check) }
+                let at = max(found.at, min(comparedAt, dueSince[uuid] ?? comparedAt))
+                return DriverChecks.Dated(obstacle.map(CheckResult.failed) ?? .passed, at: at)
+            }
+            all[uuid] = DriverChecks.VM(
+                definitionHash: found.definitionHash,
+                disks: result([.disks], comparedAt: compared.files),
+                network: result([.network], comparedAt: compared.others),
+                start: result([.start, .capacity, nil], comparedAt: compared.others)
+            )
+        }
+    }
 
-    func obstacles(at now: MonotonicInstant) -> [String: String] {
-        shared.withLock { $0.obstacles.compactMapValues { $0.countsFrom <= now ? $0.reason : nil } }
-            .merging(rbd.state.withLock { $0.obstacles }) { own, _ in own }
+    /// By UUID: why this host cannot start the VM's present definition.
+    var obstacles: [String: HostObstacle] {
+        shared.withLock { shared in
+            shared.findings.filter { shared.vms[$0.key]?.definitionHash == $0.value.definitionHash }
+                .compactMapValues(\.obstacles.first)
+        }
+        .merging(rbd.state.withLock { $0.obstacles }) { own, _ in own }
     }
 
     var volumes: [String: VolumePlace] { shared.withLock { $0.volumes } }
@@ -148,7 +170,6 @@ final class Inspector: Sendable {
                 shared.changes.count += 1
                 guard former[vm.uuid]?.definition != vm.definition else { continue }
                 shared.unregistered.insert(vm.uuid)
-                shared.obstacles[vm.uuid]?.countsFrom = BootClock().now() + Inspector.retryInterval
             }
 
             for uuid in former.keys where shared.vms[uuid] == nil {
@@ -157,7 +178,8 @@ final class Inspector: Sendable {
                 shared.inspection.note(uuid, homes: nil, isSaved: false)
                 shared.inspection.note(uuid, Mobility())
                 shared.inspection.note(uuid, conditions: [])
-                shared.obstacles[uuid] = nil
+                shared.findings[uuid] = nil
+                shared.dueSince[uuid] = nil
                 shared.changed.remove(uuid)
                 for path in shared.files.removeValue(forKey: uuid) ?? [] {
                     shared.inspection.firmware[path] = nil
@@ -265,7 +287,11 @@ final class Inspector: Sendable {
         }
     }
 
-    func checkAgain(_ uuid: String) { prober.hurry([.vm(uuid: uuid)]) }
+    func checkAgain(_ uuid: String) {
+        let now = BootClock().now()
+        shared.withLock { if $0.vms[uuid] != nil { $0.dueSince[uuid] = $0.dueSince[uuid] ?? now } }
+        prober.hurry([.vm(uuid: uuid)])
+    }
 
     /// What this host knows about the disks of every tracked VM, inspected or not.
     ///
@@ -328,17 +354,17 @@ final class Inspector: Sendable {
         )
     }
 
-    private func obstacle(
+    private func obstacles(
         to vm: TrackedVM,
         _ recorded: DomainXML,
         runsHere: Bool,
         _ connection: LibvirtConnection
     )
-        -> String?
+        -> [HostObstacle]
     {
         let domain: DomainXML
         do throws(DomainXMLError) { domain = try recorded.replacingDevices(vm.deviceMap) } catch {
-            return "cannot run its definition: \(error)"
+            return [.definitionRefused(error: error.description)]
         }
         let checks = StartChecks(
             domain: vm.hookProvidesDisks ? domain.withoutHostDisks : domain,
@@ -347,14 +373,15 @@ final class Inspector: Sendable {
         var needs = checks.domain.hostNeeds + (runsHere ? [] : checks.fileNeeds)
         if vm.hookProvidesDisks { needs += domain.secrets.map(HostNeed.secret) }
         needs += checks.placed.all.filter(\.disk.isWritable).map { .overlays(of: $0.path) }
-        let unmet = needMonitor.obstacle(among: needs, of: vm, connection)
+        let unmet = needMonitor.obstacles(among: needs, of: vm, connection)
         var knowledge = knowledge(connection)
         knowledge.overlays = needMonitor.probe(connection).overlays
-        return checks.obstacle(runsHere: runsHere, unmet: unmet, knowledge)
+        return checks.obstacles(runsHere: runsHere, unmet: unmet, knowledge)
     }
 
     /// Returns when the VM is due again; a VM that is off and fit is inspected only when it changes.
     func inspect(_ vm: TrackedVM, _ connection: LibvirtConnection) -> TimeSpan? {
+        let begun = BootClock().now()
         let domain = try? DomainXML(vm.definition)
         let runsHere = monitor.snapshot?.domain(vm.uuid) != nil
         let checks = domain.map { StartChecks(domain: $0, connection: connection) }
@@ -362,7 +389,9 @@ final class Inspector: Sendable {
         // Noted first, because the other checks read the disks and may hang.
         note(volumes)
         rbd.track(vm, disks: checks?.rbdDisks ?? [])
-        let obstacle = domain.flatMap { self.obstacle(to: vm, $0, runsHere: runsHere, connection) }
+        let obstacles =
+            domain.map { self.obstacles(to: vm, $0, runsHere: runsHere, connection) }
+            ?? [.definitionRefused(error: "it cannot be read")]
         let files = checks?.placed.files(of: vm) ?? []
         var homes = runsHere ? vm.ownRun : nil
         if homes != nil { homes?.files = checks?.placed.homes ?? [:] }
@@ -370,9 +399,9 @@ final class Inspector: Sendable {
         let serials =
             domain?.firmwareFiles(vm.firmware, ownStore: ownStore).map { ($0.path, $0.bestSerial) } ?? []
 
-        let mobility = checks.flatMap { runsHere || obstacle == nil ? self.mobility(of: vm.uuid, $0) : nil }
+        let mobility = checks.flatMap { runsHere || obstacles.isEmpty ? self.mobility(of: vm.uuid, $0) : nil }
         let isFit =
-            obstacle == nil && !isSaved && (vm.hookProvidesDisks || volumes.values.allSatisfy(\.isListed))
+            obstacles.isEmpty && !isSaved && (vm.hookProvidesDisks || volumes.values.allSatisfy(\.isListed))
             && serials.allSatisfy { $1 >= vm.firmware.serials[$0] ?? 0 }
         let conditions = files.filter { $0.use != .read }.compactMap {
             DiskPlace($0.path)?.condition(named: $0.name, vm: vm.name)
@@ -383,7 +412,8 @@ final class Inspector: Sendable {
             shared.register(vm, paths: domain?.diskPaths(volumes: volumes) ?? [], files: files)
             shared.inspection.note(vm.uuid, homes: homes, isSaved: isSaved)
             shared.inspection.note(vm.uuid, mobility ?? Mobility())
-            shared.obstacles[vm.uuid] = obstacle.map { (String($0.prefix(300)), .distantPast) }
+            shared.findings[vm.uuid] = (vm.definitionHash, obstacles, begun)
+            shared.dueSince[vm.uuid] = nil
             for path in shared.files.updateValue(serials.map(\.0), forKey: vm.uuid) ?? [] {
                 shared.inspection.firmware[path] = nil
             }
@@ -416,18 +446,18 @@ extension DomainXML {
 /// What this host knows about the migration of one VM.
 private struct Mobility {
     /// Why the VM cannot leave this host.
-    var migrationObstacle: String?
+    var migrationObstacle: MigrationObstacle?
     /// The processor that libvirt has chosen for the VM here.
     var processor: String?
     /// Why the VM cannot come to this host.
-    var refusal: String?
+    var refusal: HostObstacle?
 }
 
 extension Inspection {
     fileprivate mutating func note(_ uuid: String, _ mobility: Mobility) {
-        func setting(_ reason: String?, in reasons: [String: String]?) -> [String: String]? {
+        func setting<Value>(_ reason: Value?, in reasons: [String: Value]?) -> [String: Value]? {
             var all = reasons ?? [:]
-            all[uuid] = reason.map { String($0.prefix(300)) }
+            all[uuid] = reason
             return all.isEmpty ? nil : all
         }
         unmovable = setting(mobility.migrationObstacle, in: unmovable)

@@ -95,7 +95,7 @@ extension LibvirtDriver {
             do throws(LibvirtError) {
                 let state = try connection.text(of: uuid, .state)
                 let open = emulator.openDisks(state: try? DomainXML(state), connection)
-                if let reason = open?.migrationObstacle { throw LibvirtError(.refused, reason) }
+                if let reason = open?.migrationObstacle { throw LibvirtError(.refused, reason.description) }
                 // Remove the snapshots' metadata, or libvirt does not migrate. The next home gets it from the
                 // record.
                 let history = try connection.history(of: uuid)

@@ -38,7 +38,7 @@ extension LibvirtDriver {
             } rivals: {
                 knowledge.vms[$0]?.name
             }
-            guard clash == nil else { return clash }
+            guard clash == nil else { return clash?.description }
             do throws(LibvirtError) { try connection.validate(domain.tree) } catch {
                 if error.kind == .definition { return error.description }
             }
@@ -62,9 +62,18 @@ extension LibvirtDriver {
 
     package func track(processors: [String: String]) { inspector.track(processors: processors) }
 
+    package func track(counters: [String: Int64]) {}
+
+    package var checks: DriverChecks {
+        var checks = DriverChecks()
+        checks.vms = inspector.checks(
+            failedTrials: trials.shared.withLock { $0.failures.filter { runs[$0.key] == nil } }
+        )
+        return checks
+    }
+
     package var inspection: Inspection {
-        let failedTrials = trials.shared.withLock { $0.failures.filter { runs[$0.key] == nil } }
-        var inspection = inspector.inspection(failedTrials: failedTrials)
+        var inspection = inspector.inspection
         // Add the carrier's serials here, because storage that hangs it may hang the inspector too.
         inspection.firmware.merge(carrier.outdated, uniquingKeysWith: max)
         let guests = unmanaged.values.map(\.guest).sorted { $0.uuid < $1.uuid }.compactMap { guest in

@@ -24,7 +24,7 @@ extension LibvirtDriver {
     package func refusal(ofTrial uuid: String) -> TrialOutcome? {
         if runs[uuid] != nil { return TrialOutcome(.proved, "runs it") }
         if let reason = hostRefusal { return TrialOutcome(.notTried, reason) }
-        if let obstacle = inspector.obstacles[uuid] { return TrialOutcome(.failed, obstacle) }
+        if let obstacle = inspector.obstacles[uuid] { return TrialOutcome(.failed, obstacle.description) }
         guard let size = trials.shared.withLock({ $0.sizes[uuid] }), size > freeMiB else { return nil }
         return TrialOutcome(.notTried, "has \(max(freeMiB, 0)) MiB free, and the VM needs \(size)")
     }

@@ -72,5 +72,5 @@ extension LibvirtDriver {
 
 extension DomainXML {
     /// What keeps the domain on its host, as a sentence; nil when nothing does.
-    var migrationBlocker: String? { migrationBlockers.first.map { "it has a \($0)" } }
+    var migrationBlocker: MigrationObstacle? { migrationBlockers.first.map { .definition(part: $0) } }
 }

@@ -108,9 +108,9 @@ final class LiveDomain {
         return definition
     }
 
-    var migrationObstacle: String? {
+    var migrationObstacle: MigrationObstacle? {
         state?.disks.contains { $0.tree["mirror"] != nil } == true
-            ? "it has a block job; see 'virsh blockjob'" : texts?.open?.migrationObstacle
+            ? .blockJob : texts?.open?.migrationObstacle
     }
 }
 
@@ -127,8 +127,8 @@ extension DomainXML {
         func list(_ items: [String]) -> [String]? { items.isEmpty ? nil : items }
         needs.devices = list(ties.map(\.description))
         needs.migrationBlocker =
-            needs.devices?.first.map { "it has a passed-through device, \($0)" }
-            ?? unknownState.map { "it may keep state in \($0), which this version of Holdfast cannot carry" }
+            needs.devices?.first.map { .passedThrough(device: $0) }
+            ?? unknownState.map { .unknownState(place: $0) }
         needs.counted = countedNeeds
         needs.sharedData = list(sharedData)
         needs.claims = list(claims)

@@ -51,6 +51,8 @@ final class NeedMonitor: Sendable {
         var secrets: [String: String] = [:]
         var sentences: [String] = []
         var fileRounds = 0
+        /// When the last complete round of each duty began.
+        var comparedAt: [Duty: MonotonicInstant] = [:]
     }
 
     private let shared = Mutex(SharedState())
@@ -95,6 +97,7 @@ final class NeedMonitor: Sendable {
                     $0.jobs = jobs
                 }
             }
+            if monitor.connection != nil { shared.withLock { $0.comparedAt[duty] = begun } }
             // No duty takes more than a thirtieth of the time.
             let pause = max(.seconds(duty == .uplinks ? 1 : 2), (BootClock().now() - begun) * 30)
             report(duty, nil, min(pause, .seconds(8)))
@@ -116,7 +119,9 @@ final class NeedMonitor: Sendable {
     }
 
     /// Says what this host lacks of a VM's needs now, and keeps watching them.
-    func obstacle(among needs: [HostNeed], of vm: TrackedVM, _ connection: LibvirtConnection) -> String? {
+    func obstacles(among needs: [HostNeed], of vm: TrackedVM, _ connection: LibvirtConnection)
+        -> [HostObstacle]
+    {
         let outcomes = needs.map(look(connection))
         let entry = Entry(outcomes: Dictionary(zip(needs, outcomes)) { $1 }, isWantedOn: vm.isWantedOn)
         shared.withLock { shared in
@@ -132,7 +137,12 @@ final class NeedMonitor: Sendable {
                 shared.secrets[name] = outcome.stamp
             }
         }
-        return outcomes.lazy.compactMap(\.obstacle).first
+        return outcomes.compactMap(\.obstacle)
+    }
+
+    /// Since when the outcomes of all needs that are files, and of all others, are known to be current.
+    var comparedAt: (files: MonotonicInstant, others: MonotonicInstant) {
+        shared.withLock { ($0.comparedAt[.files] ?? .distantPast, $0.comparedAt[.needs] ?? .distantPast) }
     }
 
     func add(to inspection: inout Inspection) {
@@ -172,7 +182,7 @@ final class NeedMonitor: Sendable {
             guard let claim = need.claim,
                 let (uuid, holder) = running.first(where: { $0.value.claims.contains(claim) })
             else { return probe.outcome(of: need) }
-            let rivalry = HostProbe.Outcome(obstacle: "runs '\(holder.name)', which has \(claim)")
+            let rivalry = HostProbe.Outcome(obstacle: .claimedByDomain(resource: claim, domain: holder.name))
             if case .device = need { return rivalry }
             // A VM of the pool is no obstacle here, because the planner handles its claims.
             return pool.contains(uuid) ? HostProbe.Outcome() : rivalry

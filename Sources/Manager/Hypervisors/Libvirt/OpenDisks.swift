@@ -82,14 +82,12 @@ struct OpenDisks: Equatable, Sendable {
     }
 
     /// Why a migration would, or could, put the guest on an old disk; nil if it would not.
-    var migrationObstacle: String? {
+    var migrationObstacle: MigrationObstacle? {
         if let (disk, images) = replaced.min(by: { $0.key < $1.key }) {
-            return
-                "its emulator writes to \(images.joined(separator: ", ")), but libvirt names \(disk); shut it"
-                + " down, and correct its disk with 'virsh edit'"
+            return .unlistedDisk(disk: disk, images: images)
         }
         return overlays.min(by: <).map {
-            "its emulator has opened \($1), an overlay of \($0) that libvirt does not name"
+            .unlistedOverlay(disk: $0, overlay: $1)
         }
     }
 }

@@ -66,46 +66,38 @@ struct PlacedDisks {
         }
     }
 
-    /// Says, as a sentence about the host, which path does not lead to the disk of the VM's last run.
+    /// Says which path does not lead to the disk of the VM's last run.
     ///
     /// `--force` confirms a file, but no device: the operator may only mean to end a hold, and the device may
     /// belong to anybody.
-    func mismatch(_ knowledge: DiskKnowledge, isForced: Bool = false) -> String? {
+    func mismatch(_ knowledge: DiskKnowledge, isForced: Bool = false) -> HostObstacle? {
         guard let vm = knowledge.vms[uuid], let homes = vm.homes else { return nil }
         for (disk, name, path) in all where disk.use != .read && !vm.isHome && !isForced {
             guard let type = DiskImages.untriedType(of: path) else { continue }
-            return
-                "does not open \(name), because Holdfast has never been tried with the file system \(type);"
-                + " 'holdfast vm start --force' overrules that"
+            return .untriedFileSystem(disk: name, type: type)
         }
         for (name, found) in found.sorted(by: { $0.key < $1.key }) {
             guard let recorded = homes.files[name], !recorded.admits(found, isHome: vm.isHome) else {
                 continue
             }
             guard recorded.device == nil, found.device == nil else {
-                return
-                    "has another disk at \(name) (\(found.words)) than the VM's (\(recorded.words)); use a path in"
-                    + " /dev/disk/by-id, or release and protect the VM if you have replaced its disk"
+                return .otherDevice(disk: name, found: found.words, recorded: recorded.words)
             }
             if isForced { continue }
             let kind =
                 name.hasPrefix("/") && (try? FileStatus.of(name))?.kind == .directory ? "folder" : "file"
-            return "has another \(kind) at \(name) than the one that the VM wrote last; mount the shared"
-                + " storage there, or confirm this \(kind) with 'holdfast vm start --force'"
+            return .otherFile(disk: name, kind: kind)
         }
         return nil
     }
 
-    /// Says, as a sentence about the host, which file lies behind a link that others could have made.
+    /// Says which file lies behind a link that others could have made.
     ///
     /// libvirt would follow that link as root, and this host cannot read the image's header.
-    func untrustedPath(or others: [String]) -> String? {
+    func untrustedPath(or others: [String]) -> HostObstacle? {
         (all.flatMap { $0.disk.images(at: $0.path) }.map(\.path) + others).first(
             where: Descriptor.isUntrusted
-        ).map {
-            "does not open \($0), because somebody else than root could have made a link in that path; name"
-                + " the real path with 'virsh edit'"
-        }
+        ).map { .untrustedPath(path: $0) }
     }
 
     /// Whether the file at `path` is one of the disks with these names, whatever leads to it.
@@ -121,7 +113,7 @@ struct PlacedDisks {
 
     /// Whether the paths are proved to lead to the VM's disks.
     func trial(_ knowledge: DiskKnowledge) -> TrialOutcome {
-        if let mismatch = mismatch(knowledge) { return TrialOutcome(.failed, mismatch) }
+        if let mismatch = mismatch(knowledge) { return TrialOutcome(.failed, mismatch.description) }
         var outcome = TrialOutcome(.proved, "has its disks")
         let vm = knowledge.vms[uuid]
         for name in found.filter({ $0.value.device != nil }).keys.sorted() {

@@ -31,8 +31,8 @@ struct DiskKnowledge: Sendable {
 extension StartChecks {
     var placed: PlacedDisks { PlacedDisks(domain) { try? path(of: $0) } }
 
-    /// Why this host must not open the disks, as a sentence about the host; nil if it may.
-    func wrongDisk(_ knowledge: DiskKnowledge) -> String? {
+    /// Why this host must not open the disks; nil if it may.
+    func wrongDisk(_ knowledge: DiskKnowledge) -> HostObstacle? {
         let placed = placed
         if knowledge.vms[domain.uuid]?.ownRun == nil, let mismatch = placed.mismatch(knowledge) {
             return mismatch
@@ -40,7 +40,7 @@ extension StartChecks {
         let clash = knowledge.register.clash(placed.files, of: domain.uuid) {
             knowledge.pool.ordered.contains($0) ? knowledge.vms[$0]?.name : nil
         }
-        return clash.map { "finds that \($0)" }
+        return clash.map { .diskConflict(cause: $0) }
             ?? placed.untrustedPath(or: domain.storages + domain.firmware + domain.sharedData)
     }
 

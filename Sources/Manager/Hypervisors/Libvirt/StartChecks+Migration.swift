@@ -8,19 +8,18 @@ extension StartChecks {
     /// Why libvirt refuses to migrate the running domain with its TPM; nil if it does not.
     ///
     /// `statusFile` is libvirt's own file for the domain. No call of libvirt shows what it has noted there.
-    func tpmObstacle(statusFile: String) -> String? {
+    func tpmObstacle(statusFile: String) -> MigrationObstacle? {
         let isShared = domain.tpmStates.contains { path in
             DiskFile.home(of: path).map { $0.localDevice == nil } == true
         }
         guard isShared, let status = try? SmallFile.read(statusFile, limit: 1 << 20),
             !String(decoding: status, as: UTF8.self).contains("can_migrate_shared_storage='yes'")
         else { return nil }
-        return "its TPM state is on shared storage, where its swtpm cannot migrate; install swtpm 0.8 or"
-            + " later and restart the VM, or use guest-state-directory instead"
+        return .sharedTPMState
     }
 
     /// Why this host cannot migrate the domain's shared folders; nil if it can, or if there is none.
-    var virtiofsObstacle: String? {
+    var virtiofsObstacle: MigrationObstacle? {
         let folders = domain.allDevices.filter { $0["driver"]?.attributes["type"] == "virtiofs" }
         // Skip a virtiofsd that somebody else has started; libvirt judges it only during the migration.
         guard let folder = folders.first(where: { $0["source"]?.attributes["socket"] == nil }) else {
@@ -34,7 +33,7 @@ extension StartChecks {
         )
         let isNew = connection.versions()?.libvirt.lexicographicallyPrecedes([10, 5]) == false
         return isNew && run?.output.contains("migrate-precopy") == true
-            ? nil : "its shared folder migrates only with libvirt 10.5 and virtiofsd 1.11, or later ones"
+            ? nil : .sharedFolder
     }
 
     /// The processor with which the domain runs, if that depends on its host; nil for any other.
@@ -64,12 +63,12 @@ extension StartChecks {
     }
 
     /// Why this host cannot receive the domain while it runs with that processor; nil if it can.
-    func refusal(ofProcessor text: String) -> String? {
+    func refusal(ofProcessor text: String) -> HostObstacle? {
         guard var cpu = try? XMLTree(parsing: text) else { return nil }
         var tree = domain.tree
         cpu.children += ["topology", "numa"].flatMap { tree["cpu"]?.all($0) ?? [] }
         cpu.attributes["check"] = "partial"
         tree["cpu"] = cpu
-        return emulatorRefusal(of: tree).map { "does not have the processor that the VM runs with: \($0)" }
+        return emulatorRefusal(of: tree).map { .otherProcessor(error: $0.singleLine(limit: 300)) }
     }
 }

@@ -9,10 +9,19 @@ struct StartChecks {
     let domain: DomainXML
     let connection: LibvirtConnection
 
-    /// Why a start would fail on this host, as a sentence about the host; nil if nothing is known against it.
+    /// All that would make a start fail on this host.
     ///
     /// `unmet` is what the host lacks of the domain's `HostNeed`s.
-    func obstacle(runsHere: Bool, unmet: String?, _ knowledge: DiskKnowledge) -> String? {
+    func obstacles(runsHere: Bool, unmet: [HostObstacle], _ knowledge: DiskKnowledge) -> [HostObstacle] {
+        let disks = [diskObstacle(runsHere: runsHere, knowledge)].compactMap(\.self)
+        guard !runsHere else { return disks }
+        let found = disks + [firmwareRival].compactMap(\.self) + unmet
+        // libvirt also refuses a definition for what is missing, which is named already.
+        return found.isEmpty
+            ? emulatorRefusal(of: domain.tree).map { [.definitionRefused(error: $0)] } ?? [] : found
+    }
+
+    private func diskObstacle(runsHere: Bool, _ knowledge: DiskKnowledge) -> HostObstacle? {
         var paths = domain.storages.filter { !listedBases.contains($0) }
         for disk in domain.disks where !disk.isOptional {
             do throws(LibvirtError) {
@@ -21,20 +30,17 @@ struct StartChecks {
                     runsHere || !StartChecks.isVolume(path)
                 {
                     guard !DiskImages.isSurelyNotQCOW2(path) else {
-                        return "finds no qcow2 image in \(path), although the definition says so"
+                        return .notQCOW2(path: path)
                     }
                     paths += disk.images(at: path).map(\.path)
                 }
-            } catch { return "does not have \(disk.identity ?? ""): \(error)" }
+            } catch { return .missingVolume(volume: disk.identity ?? "", error: error.description) }
         }
         if let path = paths.first(where: { DiskImages.isMissing($0) && !StartChecks.isVolume($0) }) {
-            return "does not reach \(path)"
+            return .missingPath(path: path)
         }
         if let wrong = wrongDisk(knowledge) { return wrong }
-        if let hold = placed.leftDisk(knowledge) ?? hold(knowledge) { return "would hold its start: \(hold)" }
-        guard !runsHere else { return nil }
-        if let firmwareRival { return firmwareRival }
-        return unmet ?? emulatorRefusal(of: domain.tree).map { "cannot run its definition: \($0)" }
+        return (placed.leftDisk(knowledge) ?? hold(knowledge)).map { .wouldHold(hold: $0) }
     }
 
     /// Where this host has the domain's volumes, by their identities.
@@ -103,13 +109,13 @@ struct StartChecks {
     }
 
     /// Finds another domain with the same firmware file, which happens as libvirt names it after the domain.
-    private var firmwareRival: String? {
+    private var firmwareRival: HostObstacle? {
         guard !domain.firmware.isEmpty else { return nil }
         for uuid in (try? connection.allUUIDs()) ?? [] where uuid != domain.uuid {
             guard let other = try? DomainXML(connection.text(of: uuid, .state)),
                 let path = other.firmware.first(where: domain.firmware.contains)
             else { continue }
-            return "has another domain, '\(other.name)', that uses \(path)"
+            return .sharedFirmware(path: path, domain: other.name)
         }
         return nil
     }

@@ -166,7 +166,7 @@ final class TrialRunner: Sendable {
             TrialSchedule.Entry(
                 fingerprint: $0,
                 wallSeconds: WallClock.secondsSince1970,
-                error: outcome.result == .failed ? outcome.text : nil
+                error: outcome.error
             )
         }
         let now = clock.now()
@@ -240,7 +240,7 @@ final class TrialRunner: Sendable {
         let begun = clock.now()
         do throws(LibvirtError) { try connection.createStandIn(tree.document) } catch {
             guard connection.isAlive, !shared.withLock({ $0.isAborted }) else { return gaveWay }
-            let reason = error.description.split(separator: "\n").joined(separator: " ").prefix(260)
+            let reason = error.description.singleLine(limit: 260)
             if let part = standIn.untried.first(where: { $0 == "<seclabel>" || $0.hasPrefix("<qemu:") }) {
                 return TrialOutcome(.notTried, "cannot start a stand-in, which lacks \(part): \(reason)")
             }
@@ -253,7 +253,7 @@ final class TrialRunner: Sendable {
             let isOwn = own.contains { $0.map { error.description.contains($0) } == true }
             return isOwn || error.kind == .busy
                 ? TrialOutcome(.notTried, "cannot make a stand-in: \(reason)")
-                : TrialOutcome(.failed, "has failed to start a stand-in: \(reason)")
+                : TrialOutcome(failure: reason)
         }
         var outcome = TrialOutcome(
             .proved,

@@ -1,4 +1,5 @@
 import CLibvirt
+import ManagerAPI
 
 /// Why libvirt did not do what it was asked.
 package struct LibvirtError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -20,7 +21,7 @@ package struct LibvirtError: Error, Hashable, Sendable, CustomStringConvertible 
     }
 
     package let kind: Kind
-    /// libvirt's own words.
+    /// libvirt's own words, as one line.
     package let description: String
 
     /// An error that did not come from libvirt.
@@ -37,7 +38,7 @@ package struct LibvirtError: Error, Hashable, Sendable, CustomStringConvertible 
         // libvirt keeps the error, a thread's own, until the thread's next call; its text is copied here.
         let code = unsafe virErrorNumber(rawValue: UInt32(bitPattern: error.pointee.code))
         let text = unsafe error.pointee.message.map { unsafe String(cString: $0) } ?? "no text"
-        return LibvirtError(kind(of: code), text)
+        return LibvirtError(kind(of: code), text.singleLine(limit: 1000))
     }
 
     private static func kind(of code: virErrorNumber) -> Kind {

@@ -54,7 +54,7 @@ package struct HostSummary: Codable, Sendable, Equatable {
     /// What `host set` has set; nil if nothing.
     package var settings: [String: String]?
     /// Why the host takes no VMs; nil when it does.
-    package var obstacle: String?
+    package var obstacle: Reason?
 
     package init() {}
 }

@@ -34,9 +34,13 @@ package struct VMReport: Codable, Sendable, Equatable {
     /// Failed starts and early exits in a row.
     package var failures = 0
     /// Why the VM is where it is, or why it does not run.
+    package var reason = VMStatus.off.reason
+    /// What else there is to say about the VM; nil if there is nothing.
+    package var remarks: [Reason]?
+    /// The messages of `reason` and `remarks` in one line, for people.
     package var note = ""
-    /// What kind of thing `note` says.
-    package var situation = VMSituation.plain
+    /// Whether another host would restart the VM; nil unless it runs and has a restart priority.
+    package var protection: Protection?
     /// A disk that only the VM's host has, so that the VM cannot be protected.
     package var localDisk: String?
     /// How much of the VM's disks is copied, from 0 to 100; nil unless they are being moved.
@@ -62,6 +66,13 @@ package struct VMReport: Codable, Sendable, Equatable {
     package var provedOn: [String: Int64]?
 
     package init() {}
+
+    /// Sets `reason`, `remarks` and `note`.
+    package mutating func describe(_ status: VMStatus, _ remarks: [VMRemark] = []) {
+        reason = status.reason
+        self.remarks = remarks.isEmpty ? nil : remarks.map(\.reason)
+        note = ([reason] + (self.remarks ?? [])).map(\.message).joined(separator: "; ")
+    }
 }
 
 /// Every VM of the pool.
@@ -119,8 +130,8 @@ package struct VMWhyReport: Codable, Sendable, Equatable {
     package var sentences: [String] = []
     /// The proofs behind the VM's last start, or behind the release of its last host.
     package var proofs: [CertificateReport] = []
-    /// For each host, why it does or does not run the VM.
-    package var hosts: [String: String] = [:]
+    /// The checks of each host that does not have the VM.
+    package var standbys: [StandbyRow] = []
     /// The VM's disks, by path or network address; nil if they are not known.
     package var disks: [String]?
     /// The VM's bridges and libvirt networks; nil if they are not known.
@@ -202,14 +213,4 @@ package struct ManagerStatusReport: Codable, Sendable, Equatable {
     package var warnings: [String] = []
 
     package init() {}
-}
-
-/// The kind of the master's note about a VM, so that views need not parse the note's text.
-package enum VMSituation: String, Codable, CaseIterable, Sendable {
-    /// The VM runs or is off, and there is no more to say.
-    case plain
-    /// The VM waits for the start, the readiness or the start delay of another VM.
-    case inLine = "in-line"
-    /// Anything else that the operator may want to read.
-    case remark
 }

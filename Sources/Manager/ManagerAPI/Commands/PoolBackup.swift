@@ -34,7 +34,7 @@ package struct PoolBackup: Codable, Hashable, Sendable {
         }
         for (index, vm) in vms.enumerated() {
             matched.vms[index].host = vm.host.flatMap(newRow)
-            if vm.host != nil, matched.vms[index].host == nil, vm.spec.migrationBlocker != nil {
+            if vm.host != nil, matched.vms[index].host == nil, vm.spec.isBound == true {
                 matched.vms[index].holds.add(.boundHostRemoved)
             }
         }

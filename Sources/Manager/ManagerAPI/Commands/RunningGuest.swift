@@ -11,7 +11,7 @@ package struct RunningGuest: Codable, Hashable, Sendable {
     /// The address to which the source sends an incoming guest; nil until it is ready.
     package var address: String?
     /// Why the guest cannot migrate to another host; nil when it can.
-    package var migrationBlocker: String?
+    package var migrationBlocker: MigrationObstacle?
     /// Nil while libvirt does not answer, if its files give only the guest's name.
     package var uuid: String?
     package var pause: Guest.Pause?

@@ -28,6 +28,8 @@ package struct DiskHomes: Codable, Hashable, Sendable {
         package var localDevice: String?
         /// Nil for a regular file.
         package var device: Device?
+        /// The storage counter in the file's directory, which tells the storage from a copy of it.
+        package var counter: String?
 
         /// The WWID or UUID of a block device, if it has one.
         package var deviceID: String? { if case .named(let id) = device { id } else { nil } }

@@ -30,7 +30,7 @@ package struct Guest: Hashable, Sendable {
     /// The driver-specific address to which the source sends an incoming guest; nil until it is ready.
     package var address: String?
     /// Why the guest cannot migrate to another host (a local disk, a device passed through); nil when it can.
-    package var migrationBlocker: String?
+    package var migrationBlocker: MigrationObstacle?
     /// What the guest uses now, with the devices that were plugged in; nil if the driver has not read that.
     package var liveNeeds: GuestNeeds?
     /// Nil while libvirt does not answer, if its files give only the guest's name.

@@ -13,7 +13,7 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     /// Why the VM cannot run on another host, such as a passed-through device.
     ///
     /// It is nil if it can.
-    package var migrationBlocker: String?
+    package var migrationBlocker: MigrationObstacle?
     /// The VM's identity; nil if its definition cannot be read.
     package var uuid: String?
     /// The name that the definition gives the VM.
@@ -49,6 +49,9 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     }
 
     package init(uuid: String? = nil) { self.uuid = uuid }
+
+    /// The network segments on which the hosts must hear each other.
+    package var probedSegments: [String] { networks }
 
     /// The name of huge pages in `counted`, where their amount is in MiB; a size of 0 stands for 2 MiB.
     package static func hugePages(sizeMiB: Int) -> String {

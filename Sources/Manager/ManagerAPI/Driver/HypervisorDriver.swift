@@ -181,6 +181,12 @@ package protocol HypervisorDriver: AnyObject {
     /// The results so far of the checks that `track` has begun.
     var inspection: Inspection { get }
 
+    /// The standby checks of the tracked VMs, with the times of their results. Does not block.
+    var checks: DriverChecks { get }
+
+    /// Names, by `DiskHomes.File.counter`, the highest value that any host has reported as written.
+    func track(counters: [String: Int64])
+
     /// Where this host has the tracked VMs' volumes, by their names in `GuestNeeds.storages`.
     var volumes: [String: VolumePlace] { get }
     /// Whether every tracked VM has been checked.

@@ -124,10 +124,6 @@ package enum GuestJob: String, Codable, Sendable, CustomStringConvertible {
 
 /// What a host's driver has found out about the pool's VMs.
 package struct Inspection: Codable, Hashable, Sendable {
-    /// By the `ContentHash` of a VM's definition: why this host cannot start it.
-    ///
-    /// A report can be older than the record, and says nothing about a newer definition.
-    package var obstacles: [String: String] = [:]
     /// By firmware file: the serial of the newest copy that this host reaches.
     package var firmware: [String: Int] = [:]
     /// By UUID: the files that the VMs on this host write.
@@ -149,11 +145,11 @@ package struct Inspection: Codable, Hashable, Sendable {
     /// By UUID: the media without which a guest of this host runs.
     package var missingMedia: [String: String]?
     /// By UUID: why a guest of this host cannot migrate for the time being.
-    package var unmovable: [String: String]?
+    package var unmovable: [String: MigrationObstacle]?
     /// The processors that the hypervisor has chosen for this host's guests, each with their UUIDs.
     package var processors: [String: [String]]?
     /// By UUID: why a guest of another host cannot migrate here, although it could start here.
-    package var unreceivable: [String: String]?
+    package var unreceivable: [String: HostObstacle]?
     /// By UUID: the job that must end before a guest of this host can migrate.
     package var jobs: [String: GuestJob]?
     /// The `GuestNeeds.networks` that had a cable on this host and have lost it, sorted.

@@ -10,6 +10,14 @@ package struct TrialOutcome: Codable, Hashable, Sendable {
     /// The parts of the definition that the stand-in did not have.
     package var untried: [String] = []
 
+    /// libvirt's message, if the stand-in did not start.
+    package var error: String?
+
+    package init(failure error: String) {
+        self.init(.failed, HostObstacle.testFailoverFailed(error: error).description)
+        self.error = error
+    }
+
     package init(_ result: Result, _ text: String) {
         self.result = result
         self.text = text

@@ -10,6 +10,9 @@ package struct PoolFigures: Sendable {
         /// reports.
         package var memoryMiB: (total: Int, used: Int)?
 
+        /// How often each standby check of this host has each result; empty if it is no standby.
+        package var checks: [(check: CheckKind, result: StandbyRow.Outcome, count: Int)] = []
+
         package init(name: String) { self.name = name }
     }
     package var hosts: [Host] = []
@@ -86,6 +89,19 @@ extension MetricsText {
             "How many VMs would not be restarted, in the pool or outside.",
             pool.unprotectedCount
         )
+        gauge("pool_vms_by_protection", "How many running VMs are protected, unverified or at risk.")
+        for protection in Protection.allCases {
+            add(["protection": protection.rawValue], pool.vms.count { $0.protection == protection })
+        }
+        gauge(
+            "host_checks",
+            "For how many running VMs of other hosts a standby check of a host has each result."
+        )
+        for host in pool.hosts {
+            for (check, result, count) in host.checks {
+                add(["host": host.name, "check": check.rawValue, "result": result.rawValue], count)
+            }
+        }
         addTotals(pool.totals)
         if withEachVM { addVMs(pool.vms) }
     }
@@ -99,6 +115,10 @@ extension MetricsText {
         gauge("vm_down", "Whether a VM should run and is not known to.")
         for vm in vms {
             add(["vm": vm.name], vm.isWantedOn && !vm.state.runs)
+        }
+        gauge("vm_protection", "Whether a running VM is protected, unverified or at risk.")
+        for vm in vms {
+            if let protection = vm.protection { add(["vm": vm.name, "protection": protection.rawValue], 1) }
         }
         gauge("vm_failures", "A VM's failed starts and early exits in a row.")
         for vm in vms { add(["vm": vm.name], vm.failures) }

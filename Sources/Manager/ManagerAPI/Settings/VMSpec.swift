@@ -15,8 +15,8 @@ package struct VMSpec: Codable, Hashable, Sendable {
     package var onGuestShutdown: GuestShutdownRule?
     /// The names of the VM's passed-through devices, with commas between them; see `HostSpec.devices`.
     package var devices: String?
-    /// The operator's reason why the VM cannot run on another host.
-    package var migrationBlocker: String?
+    /// The operator says that the VM cannot run on another host; nil for false.
+    package var isBound: Bool?
     package var policy: VMPolicy?
 
     package init() {}
@@ -24,8 +24,8 @@ package struct VMSpec: Codable, Hashable, Sendable {
     package var deviceNames: [String] { devices?.split(separator: ",").map(String.init) ?? [] }
 
     private var isAgile: Bool {
-        get { migrationBlocker == nil }
-        set { migrationBlocker = newValue ? nil : "the operator says that it is bound to its host" }
+        get { isBound != true }
+        set { isBound = newValue ? nil : true }
     }
 
     private var watching: VMPolicy {

@@ -96,6 +96,8 @@ package struct ManagerReport: Codable, Hashable, Sendable {
     package var facts: HostFacts?
     /// Nil until the host's manager has asked the hypervisor.
     package var hypervisor: HypervisorReport?
+    /// Nil until the host's manager has looked at its checks.
+    package var progress: CheckProgress?
 
     /// A manager counts as silent when its area has not changed for this long.
     package static let silence = TimeSpan.seconds(20)
@@ -155,6 +157,7 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     /// The host is going to reset itself, so its healthy VMs migrate now ([WRITE-2]).
     package var awaitsReset = false
     package var inspection = Inspection()
+    package var standby = StandbyReport()
     package var drifts: [Drift] = []
     /// The stalls that no master has taken yet; nil if there are none.
     package var stalls: [GuestStall]?

@@ -16,22 +16,25 @@ struct MirrorStatus {
         }
     }
 
-    /// Why the VM may not start on `host`, as a sentence about the host; nil if it may.
-    func obstacle(on host: String) -> String? {
-        let (disk, peer) = (mirror.device, mirror.peer(of: host))
-        guard mirror.hosts.contains(host) else { return "has no copy of \(disk)" }
-        guard let own = sides[host] else { return "has not reported on its copy of \(disk)" }
-        guard mirror.choice?.host != peer else { return "has the copy of \(disk) that was not chosen" }
+    /// Why the VM may not start on `host`; nil if it may.
+    func obstacle(on host: String) -> HostObstacle? {
+        guard let fault = fault(on: host) else { return nil }
+        let error = fault == .unusable ? sides[host]?.failure : nil
+        return .mirror(disk: mirror.device, peer: mirror.peer(of: host), fault: fault, error: error)
+    }
+
+    private func fault(on host: String) -> HostObstacle.MirrorFault? {
+        let peer = mirror.peer(of: host)
+        guard mirror.hosts.contains(host) else { return .noCopy }
+        guard let own = sides[host] else { return .notReported }
+        guard mirror.choice?.host != peer else { return .notChosen }
         let rule = MirrorRule(mirror, on: host, own: own, peer: sides[peer])
         guard !rule.mayStart else { return nil }
         switch own.device.disk {
-        case .diskless, .unknown:
-            return "cannot use its copy of \(disk)" + (own.failure.map { " (\($0))" } ?? "")
-        case .inconsistent: return "has an incomplete copy of \(disk)"
+        case .diskless, .unknown: return .unusable
+        case .inconsistent: return .incomplete
         case .outdated, .consistent, .upToDate:
-            return rule.peerClaim == .sole || own.device.disk == .outdated
-                ? "has an older copy of \(disk) than \(peer)"
-                : "cannot tell without \(peer) whether its copy of \(disk) is current"
+            return rule.peerClaim == .sole || own.device.disk == .outdated ? .older : .undecided
         }
     }
 

@@ -19,9 +19,9 @@ package struct Arrival: Codable, Hashable, Sendable {
     /// Why the source must abort the migration.
     ///
     /// The destination waits on, because the transfer may complete first.
-    package var cancellation: String?
+    package var cancellation: MigrationFailure?
     /// Why the arrival was withdrawn.
-    package var failure: String?
+    package var failure: MigrationFailure?
 
     /// A migration that begins.
     package init(of: StartOrderID, epoch: UInt64) {
@@ -89,8 +89,8 @@ package struct Maintenance: Codable, Hashable, Sendable {
 /// The failed migrations of a running VM.
 package struct FailedMoves: Codable, Hashable, Sendable {
     package var count: Int
-    /// The hypervisor's reason for the last failure.
-    package var text: String
+    /// The last failure.
+    package var cause: MigrationFailure
 
     /// The pool does not try again by itself after this many failures.
     static let limit = 3
@@ -105,9 +105,9 @@ package enum MoveChange: Hashable, Sendable {
     /// The source has completed the migration, which ends this start order.
     case freed(StartOrderID)
     /// The migration to this order's host is cancelled for the given reason.
-    case withdrawn(StartOrderID, String)
+    case withdrawn(StartOrderID, MigrationFailure)
     /// The destination has cleaned up; the VM is where it was.
-    case cleared(StartOrderID, String)
+    case cleared(StartOrderID, MigrationFailure)
     /// The migration request is fulfilled or abandoned.
     case forgotten(String)
 }

@@ -6,6 +6,7 @@ struct PoolNeeds: Hashable {
     /// The `storages` that are volumes, which each host may have in another place.
     private var volumes: Set<String> = []
     private(set) var networks: Set<String> = []
+    private(set) var segments: Set<String> = []
     private(set) var cpuModels: Set<String> = []
 
     init() {}
@@ -18,6 +19,7 @@ struct PoolNeeds: Hashable {
                 storages.formUnion(needs.storages.filter { !vm.hookProvidesDisks || needs.disks?[$0] == nil })
             }
             networks.formUnion(needs.networks)
+            segments.formUnion(needs.probedSegments)
             if let model = needs.cpuModel { cpuModels.insert(model) }
         }
         volumes = storages.filter { $0.hasPrefix(VolumePlace.prefix) }

@@ -10,10 +10,16 @@ package struct RecordPayload: Hashable, Sendable {
 
     /// Whether only the sign of life differs from `other`.
     package func saysTheSame(as other: RecordPayload) -> Bool {
+        report.progress == other.report.progress && !hasNews(since: other)
+    }
+
+    /// Whether anything differs from `other` that a decision depends on.
+    package func hasNews(since other: RecordPayload) -> Bool {
         var report = report
+        report.progress = other.report.progress
         report.beat = other.report.beat
         report.beatWallSeconds = other.report.beatWallSeconds
-        return master?.version == other.master?.version && report == other.report
+        return master?.version != other.master?.version || report != other.report
     }
 
     /// Leaves out something that can wait for a later write; false if there is nothing.
@@ -33,8 +39,9 @@ package struct RecordPayload: Hashable, Sendable {
         } else if report.hypervisor?.edits.popLast() != nil {
             // Withdraw the check too, so that no start goes ahead without the dropped edit.
             report.hypervisor?.checked = .zero
-        } else if report.hypervisor?.inspection.obstacles.isEmpty == false {
-            report.hypervisor?.inspection.obstacles = [:]
+        } else if report.hypervisor?.standby.exceptions.isEmpty == false {
+            report.hypervisor?.standby.exceptions = [:]
+            report.hypervisor?.standby.coversThrough = nil
             // Drop the address too: with it and no obstacles, the host would seem to reach every disk.
             report.hypervisor?.inspection.clientIP = nil
         } else if report.hypervisor?.homes?.others != nil {

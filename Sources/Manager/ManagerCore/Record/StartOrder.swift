@@ -87,13 +87,14 @@ package struct OrderRelease: Codable, Hashable, Sendable {
     package var host: Int?
     /// The proof that the host's life is over, where that is the reason.
     package var proofs: [CertificateReport]
-    package var text: String
+    /// What has happened.
+    package var end: RunEnd
 
-    package init(cause: StartCause, host: Int?, proofs: [CertificateReport] = [], text: String) {
+    package init(cause: StartCause, host: Int?, proofs: [CertificateReport] = [], end: RunEnd) {
         self.cause = cause
         self.host = host
         self.proofs = proofs
-        self.text = text
+        self.end = end
     }
 }
 

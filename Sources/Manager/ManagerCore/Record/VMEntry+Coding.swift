@@ -4,10 +4,10 @@ import ManagerAPI
 extension VMEntry: Codable {
     enum CodingKeys: String, CodingKey, CaseIterable {
         case name, definitionHash, isWantedOn, wantedSince, isStopForced, homeHost
-        case startOrders, release, failures, note, needs, moveTo
+        case startOrders, release, failures, wait, needs, moveTo
         case movedFrom, holds, diskTrail, overrides, search, checkedFrom, firmwareSerials
         case heartbeatRestarts, diskHistory, diskHomes, unreportedOrder, home, autostarts, failedMoves
-        case handovers, missingMedia, recordedSince, diskClients, situation, suspicion, diskMove
+        case handovers, missingMedia, recordedSince, diskClients, suspicion, diskMove
     }
 
     package init(from decoder: any Decoder) throws {
@@ -22,9 +22,9 @@ extension VMEntry: Codable {
         startOrders = try fields.decode([StartOrder].self, forKey: .startOrders)
         release = try fields.decodeIfPresent(OrderRelease.self, forKey: .release)
         failures = try fields.decode(Int.self, forKey: .failures)
-        note = try fields.decode(String.self, forKey: .note)
+        // A reason that only a later version knows is replaced by the next master's own.
+        wait = try? fields.decodeIfPresent(WaitReason.self, forKey: .wait)
         diskMove = try fields.decodeIfPresent(DiskMove.self, forKey: .diskMove)
-        situation = try fields.decodeIfPresent(VMSituation.self, forKey: .situation) ?? .plain
         suspicion = try fields.decodeIfPresent(Suspicion.self, forKey: .suspicion)
         needs = try fields.decodeIfPresent(GuestNeeds.self, forKey: .needs)
         moveTo = try fields.decodeIfPresent(MoveRequest.self, forKey: .moveTo)
@@ -60,9 +60,8 @@ extension VMEntry: Codable {
         try fields.encode(startOrders, forKey: .startOrders)
         try fields.encodeIfPresent(release, forKey: .release)
         try fields.encode(failures, forKey: .failures)
-        try fields.encode(note, forKey: .note)
+        try fields.encodeIfPresent(wait, forKey: .wait)
         try fields.encodeIfPresent(diskMove, forKey: .diskMove)
-        if situation != .plain { try fields.encode(situation, forKey: .situation) }
         try fields.encodeIfPresent(suspicion, forKey: .suspicion)
         try fields.encodeIfPresent(needs, forKey: .needs)
         try fields.encodeIfPresent(moveTo, forKey: .moveTo)

@@ -33,11 +33,7 @@ extension VMEntry {
 
     var isPausedForDiskMove: Bool { diskMove.map { $0.resumesGuest && $0.stage != .ended } == true }
 
-    /// Continues a sentence about a VM that `isMovingDisks`.
-    var diskMoveObstacle: String? {
-        isMovingDisks
-            ? "its disks are being moved; wait, or run 'holdfast vm move-disk \(name) --cancel'" : nil
-    }
+    var diskMoveObstacle: MigrationObstacle? { isMovingDisks ? .disksMoving(vm: name) : nil }
 
     /// The copies of the VM's last move that its recorded definition has.
     var movedDisks: [DiskMove.Copy] { diskMove?.copies.filter { needs?.disks?[$0.to] != nil } ?? [] }

@@ -25,11 +25,8 @@ package struct VMEntry: Hashable, Sendable {
     package var release: OrderRelease?
     /// Failed starts and early exits in a row.
     package var failures = 0
-    /// Why the VM is where it is, or why it does not run: a sentence of the master.
-    package var note = ""
-    /// What `note` says while a start is put off after failures; the simulator accepts no other delay.
-    package static let backOffWords = "the next try waits"
-    package var situation = VMSituation.plain
+    /// Why the master has not ordered the start or the migration that the VM needs; nil if it needs none.
+    package var wait: WaitReason?
     /// Nil unless the VM's last run has ended with a death of its host that nothing explains.
     package var suspicion: Suspicion?
     // What later versions added is optional, so that a record without it can be read.
@@ -97,7 +94,9 @@ package struct VMEntry: Hashable, Sendable {
     }
 
     /// Why the VM cannot run on another host, according to the operator or its definition; nil if it can.
-    package var agileObstacle: String? { spec.migrationBlocker ?? needs?.migrationBlocker }
+    package var agileObstacle: MigrationObstacle? {
+        spec.isBound == true ? .boundByOperator : needs?.migrationBlocker
+    }
 
     /// The VM should run and may be started: no host may be running it.
     package var needsStart: Bool { isWantedOn && startOrders.isEmpty }

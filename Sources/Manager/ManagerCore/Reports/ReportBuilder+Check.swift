@@ -44,7 +44,7 @@ extension ReportBuilder {
             addHosts(hosts, for: vm, transaction, to: &report)
             if let doubt = vm.holds.reason { add(.vmInDoubt, ["reason": doubt]) }
             if let text = transaction.comingBinding(of: vm) { add(.vmObstacle, ["reason": text]) }
-            if let rival = users.rival(of: vm) { add(.vmObstacle, ["reason": rival]) }
+            if let rival = users.rival(of: vm) { add(.vmObstacle, ["reason": rival.description]) }
             if let reason = transaction.migrationBlocker(of: vm) ?? transaction.migrationRefusal(of: vm) {
                 add(.vmCannotMigrate, ["reason": ": \(reason)"])
             }
@@ -142,7 +142,7 @@ extension RecordTransaction {
             let reason =
                 fitness.obstacle(vm, on: row)
                 ?? fitness.rules.conflict(of: vm.name, on: HostIndex(row), onlyClaims: true, places)
-            return reason.map { (name(row), $0) }
+            return reason.map { (name(row), $0.description) }
         }
     }
 

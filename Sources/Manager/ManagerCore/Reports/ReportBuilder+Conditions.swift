@@ -18,9 +18,9 @@ extension ReportBuilder {
         }
         guard liveset.isMember else { return departures }
         let transaction = transaction(record)
-        let users = DiskUsers(transaction, vms: record.vms)
+        let judge = ProtectionJudge(transaction)
         var found =
-            departures + record.vms.flatMap { $0.hasLeft ? [] : conditions(of: $0, transaction, users) }
+            departures + record.vms.flatMap { $0.hasLeft ? [] : conditions(of: $0, judge) }
         found += transaction.brokenRules.map { Condition(.ruleBroken, .rule($0.name), ["reason": $0.text]) }
         if record.vms.allSatisfy({ $0.spec.priority == .unprotected }) {
             found.append(Condition(.noVMProtected))
@@ -96,12 +96,11 @@ extension ReportBuilder {
     private func departure(of vm: VMEntry) -> Condition {
         guard !vm.mayRunTwice else { return vm.condition(.vmMayRunTwice, ["reason": vm.holds.reason ?? ""]) }
         let protection = vm.spec.priority == .restart ? "is protected and " : ""
-        return vm.condition(.vmMissing, ["state": protection + vm.holdSentence(name)])
+        return vm.condition(.vmMissing, ["state": "\(protection)\(vm.held(name))"])
     }
 
-    private func conditions(of vm: VMEntry, _ transaction: RecordTransaction, _ users: DiskUsers)
-        -> [Condition]
-    {
+    func conditions(of vm: VMEntry, _ judge: ProtectionJudge) -> [Condition] {
+        let transaction = judge.transaction
         var found: [Condition] = []
         // Do not count the source of a migration, which is paused and writes nothing.
         let hosts = Set(vm.startOrders.filter(\.isRunning).map(\.host)).sorted().filter { host in
@@ -135,22 +134,7 @@ extension ReportBuilder {
         found += transaction.fitness.diskServers(of: vm).map {
             vm.condition(.hostServesDisk, ["place": name($0)])
         }
-        if let order = vm.startOrders.first, order.isRunning, mirror == nil,
-            let reason = users.rival(of: vm) ?? transaction.risk(of: vm, on: order.host)
-        {
-            let refuge = transaction.record.maintenance?.map(\.host).first {
-                liveset.hasHost($0) && liveset.members[$0] == nil && vm.holds.isEmpty
-                    && users.rival(of: vm) == nil && transaction.obstacle(to: vm, on: $0) == nil
-            }
-            found.append(
-                refuge.map { vm.condition(.vmAtRiskForWork, ["place": name($0)]) }
-                    ?? transaction.fitness.localDisk(
-                        of: vm,
-                        unknownTo: liveset.members.keys.filter { $0 != order.host }
-                    ).map { vm.condition(.vmLocalDisk, ["place": name(order.host), "disk": $0]) }
-                    ?? vm.condition(.vmAtRisk, ["place": name(order.host), "reason": reason])
-            )
-        }
+        if mirror == nil, let condition = judge.condition(of: vm) { found.append(condition) }
         if let host = transaction.places(of: vm.name).first?.row,
             let network = transaction.fitness.deadUplink(of: vm, on: host)
         {
@@ -162,11 +146,12 @@ extension ReportBuilder {
     /// Nil if a current report shows that the VM runs.
     private func outage(of vm: VMEntry, _ transaction: RecordTransaction) -> Condition? {
         if view.core?.orders.mutation.outageNotShown == true { return nil }
-        if vm.situation == .inLine { return vm.condition(.vmInLine, ["state": vm.note]) }
+        var message: String { transaction.message(about: vm) }
+        if case .earlierGroup = vm.wait { return vm.condition(.vmInLine, ["state": message]) }
         if vm.needsStart, vm.holds.isEmpty, vm.release?.cause == .moved, let host = vm.release?.host,
             transaction.isShuttingDown(host)
         {
-            return vm.condition(.vmStoppedForWork, ["place": name(host), "state": vm.note])
+            return vm.condition(.vmStoppedForWork, ["place": name(host), "state": message])
         }
         if vm.spec.priority == .restart {
             if let error = transaction.evidence.guest(of: vm)?.error {
@@ -175,21 +160,20 @@ extension ReportBuilder {
             }
             if !vm.startOrders.contains(where: \.isRunning) {
                 guard vm.holds.isEmpty else {
-                    return vm.condition(.vmHalted, ["state": vm.holdSentence(name)])
+                    return vm.condition(.vmHalted, ["state": vm.held(name).description])
                 }
-                return vm.condition(.vmDown, ["state": vm.note])
+                return vm.condition(.vmDown, ["state": message])
             }
         }
-        var state = vm.note
         switch vm.startOrders.first.map({ transaction.evidence.standing(of: $0, on: vm) }) {
         case .running(let guest) where guest.state == .running || guest.state == .leaving: return nil
         case .running(let guest)
         where guest.state == .stopping && guest.error == nil && vm.startOrders[0].restart != nil:
             return vm.condition(.vmInLine, ["state": "shuts down for a restart"])
-        case .unknown(let reason): state = reason
+        case .unknown(let status): return vm.condition(.vmNotRunning, ["state": status.description])
         default: break
         }
-        return vm.condition(.vmNotRunning, ["state": state])
+        return vm.condition(.vmNotRunning, ["state": message])
     }
 
     /// Reports only the autostarts that can start a second copy; `pool check` names the others.

@@ -17,9 +17,8 @@ extension ReportBuilder {
                 vm.home = name(row)
                 vm.host = domain.isRunning ? name(row) : nil
                 vm.isWantedOn = domain.isRunning
-                vm.situation = .remark
                 vm.state = silent.contains(row) ? .unknown : domain.isRunning ? .running : .off
-                vm.note = "\(domain.isRunning ? "runs" : "is defined") on \(name(row)), outside the pool"
+                vm.describe(.outside(host: name(row), isRunning: domain.isRunning))
                 return vm
             }
         }.sorted { ($0.name, $0.home ?? "") < ($1.name, $1.home ?? "") }
@@ -41,6 +40,7 @@ extension ReportBuilder {
             var record = followedRecord
         else { return self }
         var armed = self
+        armed.assumesArming = true
         let rows = liveset.rows.filter { reports[$0] != nil && view.core?.silentHosts.contains($0) == false }
         armed.liveset.epoch = max(liveset.epoch, 1)
         armed.liveset.members = Dictionary(uniqueKeysWithValues: rows.map { ($0, reports[$0]?.number ?? 0) })
@@ -81,11 +81,7 @@ extension ReportBuilder {
                 entry.startOrders = order.map { [$0] } ?? []
                 entry.search = nil
                 entry.isWantedOn = host != nil || vm.isWantedOn
-                entry.note =
-                    host.map { "runs on \(name($0))" }
-                    ?? (entry.isWantedOn ? "is started when high availability is on" : "is off")
-                entry.situation = host != nil || !entry.isWantedOn && vm.holds.isEmpty ? .plain : .remark
-                if let doubt = vm.holds.reason, host == nil { entry.note = "needs the operator: \(doubt)" }
+                entry.wait = nil
             }
         }
         armed.record = record

@@ -19,7 +19,7 @@ extension ReportBuilder {
         for (row, host) in transaction.plannerHosts().enumerated() {
             hosts[row].isInMaintenance = record.isInMaintenance(row)
             hosts[row].settings = record.settings.hosts?[name(row)]?.texts
-            hosts[row].obstacle = transaction.targetObstacle(row)
+            hosts[row].obstacle = transaction.targetObstacle(row)?.reason
             hosts[row].freeMiB = max(0, host.freeMiB)
         }
         for vm in record.vms {

@@ -64,7 +64,7 @@ extension ReportBuilder {
         }
         var open = Set(lost.map(\.name))
         var (decider, seconds, wave) = (RestartDecider(), 0, 0)
-        var reasons: [String: String] = [:]
+        var reasons: [String: WaitReason] = [:]
         var delayEnds: Set<Int> = []
         // Each turn starts a VM or waits for a start delay, so this bound is never reached.
         for _ in 0...3 * record.vms.count where !open.isEmpty {
@@ -108,7 +108,7 @@ extension ReportBuilder {
             return HostLossReport.Loss(
                 vm: vm.name,
                 isProtected: vm.spec.priority == .restart,
-                reason: reasons[vm.name] ?? reason
+                reason: reasons[vm.name]?.description ?? reason
             )
         }
         return (restarts, losses)

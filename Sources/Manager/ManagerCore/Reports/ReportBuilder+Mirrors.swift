@@ -18,7 +18,9 @@ extension ReportBuilder {
         report.copies = mirror.hosts.map { host in
             var copy = MirrorReport.Copy(host: host)
             let side = status.sides[host]
-            (copy.obstacle, copy.isInUse) = (status.obstacle(on: host), side?.device.isPrimary == true)
+            (copy.obstacle, copy.isInUse) = (
+                status.obstacle(on: host)?.description, side?.device.isPrimary == true
+            )
             (copy.equalAt, copy.usedAt) = (side?.equalAt, side?.usedAt)
             return copy
         }

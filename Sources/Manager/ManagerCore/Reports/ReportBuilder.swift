@@ -12,7 +12,8 @@ package struct ReportBuilder {
     var reports: [Int: ManagerReport]
     /// The other members that have stopped reporting; what they said last is not current.
     let muteHosts: Set<Int>
-    private var evidence: Evidence { Evidence(liveset: liveset, reports: reports) }
+    /// High availability is off, and the liveset is the one that its first master would have.
+    var assumesArming = false
 
     package init(_ view: ManagerView) {
         self.view = view
@@ -29,12 +30,10 @@ package struct ReportBuilder {
 
     // MARK: VMs
 
-    func vm(_ entry: VMEntry) -> VMReport {
+    func vm(_ entry: VMEntry, _ transaction: RecordTransaction) -> VMReport {
         var report = VMReport()
         report.name = entry.name
         report.memoryMiB = entry.spec.memoryMiB
-        report.note = entry.note
-        report.situation = entry.missingMedia == nil ? entry.situation : .remark
         report.haRestartPriority = entry.spec.priority
         report.order = entry.spec.order
         report.startDelaySeconds = entry.spec.startDelaySeconds
@@ -43,7 +42,6 @@ package struct ReportBuilder {
         report.uuid = entry.uuid
         report.policy = entry.spec.policy
         report.doubt = entry.holds.reason
-        if let media = entry.missingMedia { report.note += "; its drive lacks \(media)" }
         report.home = entry.home.map { name($0.host) }
         if let own = entry.home.flatMap({ reports[$0.host] }), let record,
             entry.awaitsHome(own, record.version)
@@ -52,58 +50,84 @@ package struct ReportBuilder {
         }
         report.settings = entry.spec.changedTexts
         if entry.isMoving { report.isMoving = true }
+        report.host = entry.startOrders.first.map { name($0.host) }
+        report.orderID = entry.startOrders.first.map { "\($0.orderID)" }
+        let status = addState(of: entry, to: &report, transaction)
+        var remarks = transaction.remarks(on: entry, status)
+        if let media = entry.missingMedia { remarks.append(.mediumMissing(media: media)) }
         if let move = entry.diskMove, move.isOpen, move.step(reports)?.stage != .finishing {
             report.diskMovePercent = move.percent(reports)
-            report.note += "; its disks move to \(move.request.target): \(move.words(reports))"
-            report.situation = .remark
+            remarks.append(.disksMoving(target: "\(move.request.target)", progress: move.words(reports)))
         }
+        report.describe(status, remarks)
+        return report
+    }
 
+    /// Sets the VM's state, and returns its status as far as this host can know it.
+    private func addState(of entry: VMEntry, to report: inout VMReport, _ transaction: RecordTransaction)
+        -> VMStatus
+    {
+        let status = transaction.status(of: entry)
         guard let startOrder = entry.startOrders.first else {
             report.state = !view.hasReadAreas ? .unknown : entry.isWantedOn ? .waiting : .off
-            return report
+            return assumesArming && entry.isWantedOn && entry.holds.isEmpty ? .awaitsHighAvailability : status
         }
-        report.host = name(startOrder.host)
-        report.orderID = "\(startOrder.orderID)"
+        let host = name(startOrder.host)
         // Without a view, a host that is not in the liveset is not known to be dead.
         guard view.hasReadAreas, liveset.epoch > 0 else {
             let own = view.guests.first { $0.isRun(of: entry) }
             report.state = own.map { VMReport.State($0.state) } ?? .unknown
             report.detail = own?.detail
-            if own == nil {
-                (report.note, report.situation) = ("was last known on \(name(startOrder.host))", .remark)
-            }
-            return report
+            return own == nil ? .lastKnown(host: host) : .running(host: host)
         }
-        switch evidence.standing(of: startOrder, on: entry) {
+        switch transaction.evidence.standing(of: startOrder, on: entry) {
         case .running where muteHosts.contains(startOrder.host):
-            (report.state, report.situation) = (.unknown, .remark)
-            report.note = "\(name(startOrder.host)) does not report; when it last did: \(entry.note)"
+            report.state = .unknown
+            return .hostSilent(host: host, last: status)
         case .running(let guest):
             report.state = entry.isWantedOn ? VMReport.State(guest.state) : .stopping
             report.detail = guest.detail
             report.awaitsReadiness = guest.awaitsReadiness
         case .pending: report.state = .starting
-        case .unknown(let reason):
+        case .unknown(let cause):
             report.state = .unknown
-            report.situation = .remark
-            if !entry.note.hasPrefix(reason) { report.note = reason }
+            return cause
         case .hostDead, .done, .lapsed, .withdrawn: report.state = entry.isWantedOn ? .waiting : .off
         }
-        return report
+        return status
+    }
+
+    /// Sets the protection of a VM; `conditions` are those that leave it unprotected.
+    private func addProtection(
+        of entry: VMEntry,
+        to report: inout VMReport,
+        _ judge: ProtectionJudge,
+        _ conditions: [Condition]
+    ) {
+        report.risk = conditions.first?.message()
+        report.localDisk = conditions.first { $0.code == .vmLocalDisk }?.details["disk"]
+        guard entry.spec.priority != .unprotected, liveset.isMember || assumesArming,
+            let verdict = judge.verdict(on: entry)
+        else { return }
+        report.protection = conditions.contains { $0.code != .vmUnverified } ? .atRisk : verdict.protection
+        if entry.spec.priority == .restart, report.risk == nil {
+            report.risk = judge.finding(about: entry, verdict)?.message()
+        }
     }
 
     package func list() -> VMListReport {
         var report = VMListReport()
-        report.vms = record?.vms.map(vm) ?? []
-        addProofs(to: &report.vms)
         report.conditions = vmConditions.filter(\.severity.reducesProtection).ranked
         let risks = Dictionary(grouping: report.conditions.filter(\.leavesVMUnprotected), by: \.subject.name)
-        let general = report.conditions.first { $0.code == .hostServesStatefile }
-        for index in report.vms.indices {
-            report.vms[index].risk = (risks[report.vms[index].name]?.first ?? general)?.message()
-            report.vms[index].localDisk =
-                risks[report.vms[index].name]?.first { $0.code == .vmLocalDisk }?.details["disk"]
+        let general = report.conditions.filter { $0.code == .hostServesStatefile }
+        if let judge = record.map({ ProtectionJudge(transaction($0)) }) {
+            report.vms = judge.transaction.record.vms.map { entry in
+                var vm = vm(entry, judge.transaction)
+                addProtection(of: entry, to: &vm, judge, (risks[entry.name] ?? []) + general)
+                return vm
+            }
         }
+        addProofs(to: &report.vms)
         report.outside = outside
         report.mirrors = record?.mirrors?.map { self.report(of: $0, usedBy: record?.user(of: $0)) }
         report.unlistedHosts = unlistedHosts
@@ -163,18 +187,21 @@ package struct ReportBuilder {
     package func why(_ name: String, time: (Int64) -> String) -> VMWhyReport? {
         guard let record, let entry = record.vm(name) else { return nil }
         var report = VMWhyReport()
-        report.vm = vm(entry)
+        let judge = ProtectionJudge(transaction(record))
+        report.vm = vm(entry, judge.transaction)
+        let risks = conditions(of: entry, judge).filter(\.leavesVMUnprotected).ranked
+        addProtection(of: entry, to: &report.vm, judge, risks)
+        report.standbys = judge.rows(for: entry)
         report.disks = entry.needs.map { $0.disks?.keys.sorted() ?? $0.storages }
         report.networks = entry.needs?.networks
-        report.sentences = sentences(entry, time) + warnings()
+        report.sentences = ["\(entry.name) \(report.vm.note)"] + sentences(entry, time) + warnings()
         report.proofs = entry.startOrders.first?.proofs ?? entry.release?.proofs ?? []
-        for row in liveset.rows { report.hosts[self.name(row)] = place(entry, row, record) }
         report.ledger = record.ledger.entries.filter { $0.vm == name }
         return report
     }
 
     private func sentences(_ entry: VMEntry, _ time: (Int64) -> String) -> [String] {
-        var sentences = ["\(entry.name) \(vm(entry).note)"]
+        var sentences: [String] = []
         if let home = entry.home {
             sentences.append("its home is \(name(home.host)): libvirt has its definition there")
         }
@@ -185,13 +212,13 @@ package struct ReportBuilder {
                 case .found: "it was found running there"
                 case .moved: "it was moved there"
                 case .hostLost, .crashed, .failedStart, .orderVoid:
-                    entry.release?.text ?? startOrder.cause.rawValue
+                    entry.release?.end.description ?? startOrder.cause.rawValue
                 }
             sentences.append(
                 "\(name(startOrder.host)) was chosen at \(time(startOrder.wallSeconds)): \(cause)"
             )
         } else if let release = entry.release {
-            sentences.append("before that: \(release.text)")
+            sentences.append("before that: \(release.end)")
         }
         for rule in record?.settings.rules ?? [] where rule.vms.contains(entry.name) {
             sentences.append(
@@ -207,25 +234,14 @@ package struct ReportBuilder {
         return sentences
     }
 
-    /// Why a host has the VM, or could or could not take it.
-    private func place(_ entry: VMEntry, _ row: Int, _ record: PoolRecord) -> String {
-        if let startOrder = entry.startOrders.first(where: { $0.host == row }) {
-            return startOrder.isRunning ? "runs it" : "is to start it"
-        }
-        let transaction = transaction(record)
-        if let obstacle = transaction.targetObstacle(row)
-            ?? transaction.obstacle(to: entry, on: row)
-        {
-            return obstacle
-        }
-        let free = transaction.plannerHosts().first { $0.index.row == row }?.freeMiB ?? 0
-        return free >= entry.spec.memoryMiB
-            ? "could take it: \(free) MiB free"
-            : "cannot take it: it needs \(entry.spec.memoryMiB) MiB, \(max(free, 0)) are free"
-    }
-
     func transaction(_ record: PoolRecord) -> RecordTransaction {
-        RecordTransaction(asking: record, liveset: liveset, reports: reports, silent: view.core?.silentHosts)
+        RecordTransaction(
+            asking: record,
+            liveset: liveset,
+            reports: reports,
+            silent: view.core?.silentHosts,
+            mutation: view.core?.orders.mutation
+        )
     }
 
     // MARK: Hosts, ledger, status
@@ -233,7 +249,9 @@ package struct ReportBuilder {
     package func host(_ row: Int) -> HostWhyReport {
         var report = HostWhyReport()
         report.host = name(row)
-        report.vms = record?.vms.filter { $0.startOrders.contains { $0.host == row } }.map(vm) ?? []
+        if let transaction = record.map(transaction) {
+            report.vms = transaction.record.vms(on: row).map { vm($0, transaction) }
+        }
         report.sentences = sentences(host: row)
         report.failures = record?.ledger.failures.filter { $0.host == name(row) } ?? []
         report.ledger =

@@ -27,6 +27,9 @@ extension PoolFigures {
             return host
         }
         let list = ReportBuilder(view).list()
+        if hosts.indices.contains(liveset.own) {
+            hosts[liveset.own].checks = ReportBuilder(view).ownCheckCounts
+        }
         vms = list.vms
         unprotectedCount = list.unprotectedCount
         failuresTolerated = outlook?.answer.maxFailures

@@ -31,6 +31,13 @@ package enum ManagerFault: String, CaseIterable, Sendable {
     case cutMirrors = "cut mirror links of"
     case failVolumes = "fail mirror volumes of"
     case repairMirrors = "repair mirrors of"
+    /// The host mounts an old copy of the VMs' share, unless it runs a VM.
+    case copyShare = "mount an old copy on"
+    case breakBridge = "break bridge of"
+    case breakStarts = "break vm starts on"
+    case hangChecks = "hang checks of"
+    /// Undoes the four faults above.
+    case repairStandby = "repair standby"
     case cancelDiskMoves = "cancel disk moves on"
     /// Racks, a promise, and random rules and sizes for the host's VMs and some others.
     case addRules = "add rules for vms of"
@@ -51,8 +58,10 @@ package enum ManagerFault: String, CaseIterable, Sendable {
 
     package static let repairs: [ManagerFault] = [
         .continueManager, .startHypervisor, .endMaintenance, .repairAgent, .removeRules, .completeWrites,
-        .freeDisk, .resumeDisks, .repairMirrors,
+        .freeDisk, .resumeDisks, .repairMirrors, .repairStandby,
     ]
+
+    package static let ofStandbys: [ManagerFault] = [.copyShare, .breakBridge, .breakStarts, .hangChecks]
 }
 
 extension World {
@@ -95,6 +104,8 @@ extension World {
         case .cutMirrors: host.hasCutMirrors = true
         case .failVolumes: host.hasBadVolumes = true
         case .repairMirrors: (host.hasCutMirrors, host.hasBadVolumes) = (false, false)
+        case .copyShare, .breakBridge, .breakStarts, .hangChecks, .repairStandby:
+            breakStandby(fault, on: host)
         case .cancelDiskMoves: requests.requests += names.map(CancelDiskMoveRequest.init)
         case .addRules: addRules(for: names)
         case .removeRules: requests.hasRules = false

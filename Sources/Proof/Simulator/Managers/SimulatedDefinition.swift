@@ -29,6 +29,7 @@ struct SimulatedDefinition: Hashable {
         var needs = GuestNeeds()
         (needs.uuid, needs.storages, needs.disks) = (name, [diskName(disk)], [diskName(disk): .write])
         needs.gateBypass = ""
+        needs.networks = [SimulatedHypervisor.bridge]
         for spare in 0..<spareCount { needs.disks?["\(name)/spare\(spare)"] = .write }
         return needs
     }

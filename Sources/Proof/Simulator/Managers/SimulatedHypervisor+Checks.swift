@@ -3,14 +3,12 @@ import PoolModel
 
 /// What the simulator does not model.
 ///
-/// No check finds anything, so safety must follow from the record and the claims alone.
+/// None of these checks finds anything, so safety must follow from the record and the claims alone.
 extension SimulatedHypervisor {
-    var inspection: Inspection { Inspection() }
     var volumes: [String: VolumePlace] { [:] }
     var hasInspectedAll: Bool { true }
 
     func obstacle(to definition: String) -> String? { nil }
-    func track(_ vms: [TrackedVM], disks: PoolDisks) {}
     func track(processors: [String: String]) {}
     func checkDisks(of definition: String, request: String, isIncoming: Bool) -> DiskVerdict {
         .checked(shared: [:], local: [:])

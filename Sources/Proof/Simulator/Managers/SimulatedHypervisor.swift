@@ -55,6 +55,7 @@ final class SimulatedHypervisor: HypervisorDriver {
     var isDown = false
     var failsNextStart = false
     var hung = HungGuestWrites()
+    var standby = SimulatedChecks()
     /// The VMs whose disk servers do not answer this host.
     var hungServers: Set<String> = []
 
@@ -115,6 +116,7 @@ final class SimulatedHypervisor: HypervisorDriver {
             throw .failed(name: order.name, reason: "the simulated start failed")
         }
         guard index(of: order.name) == nil else { throw .stillRuns(name: order.name, detail: "simulated") }
+        try checkStandby(for: order)
         try world.checkWatchers(for: order, on: host)
         try LeaseCheck.require(for: order.name, permit) { host.now }
         guard !world.isLocked(order) else {
@@ -149,6 +151,7 @@ final class SimulatedHypervisor: HypervisorDriver {
     func prepareIncoming(_ order: GuestSpec) throws(HypervisorError) {
         try requireService(order.name)
         guard index(of: order.name) == nil else { throw .stillRuns(name: order.name, detail: "simulated") }
+        try checkStandby(for: order)
         _ = create(order, .incoming)
         running[running.count - 1].guest.address = "\(host.place)/\(order.orderID)"
     }

@@ -22,6 +22,8 @@ struct TrueAccount {
     struct Forecast {
         let restarts: [HostLossReport.Restart]
 
+        /// The VMs that were called protected.
+        let protected: Set<String>
         let victim: SimulatedHost
         let members: [Int: UInt32]
         let dueAt: Double
@@ -162,14 +164,12 @@ extension World {
 
     /// Asks a healthy pool what it promises for the death that follows.
     func forecastDeath(of victim: SimulatedHost) {
-        // The swarm's pools have a spare row and rules; a forecast has to allow for both.
-        let foreseen: Set = ["host-absent", "vm-at-risk", "rule-broken"]
         guard account.forecast.take() == nil, hasManagers, account.isPlayed,
-            seconds - account.disturbedAt > 5, clones.isEmpty, isWhole, areGuestsPlaced,
+            seconds - account.disturbedAt > 5, clones.isEmpty, isWhole, areGuestsPlaced, areChecksCurrent,
             hosts.filter({ $0.phase == .member }).allSatisfy({
                 $0.manager?.isStopped == false && $0.hypervisor?.failsNextStart == false
                     && $0.triggers.isEmpty
-                    && codesAgainstProtection(on: $0.index.row)?.allSatisfy(foreseen.contains) == true
+                    && isCalm(on: $0)
             }),
             let view = victim.manager?.loop.publishedView, view.record?.version == newestRecord?.version,
             view.record?.vms.allSatisfy({ $0.moveTo == nil }) == true,
@@ -182,6 +182,7 @@ extension World {
             + Double(report.restarts.last?.afterSeconds ?? 0)
         account.forecast = TrueAccount.Forecast(
             restarts: report.restarts,
+            protected: judgeStandbys(atDeathOf: victim, report),
             victim: victim,
             members: view.liveset?.members ?? [:],
             dueAt: seconds + wait + 10
@@ -203,6 +204,9 @@ extension World {
     func checkForecast(of vm: String, on host: SimulatedHost) {
         guard let target = standingForecast?.restarts.first(where: { $0.vm == vm })?.target else { return }
         account.judged.restarts += 1
+        if account.forecast?.protected.contains(vm) == true, host.standby.brokenSince != nil {
+            broken("STANDBY", "\(vm) was called protected, and restarts on the broken standby \(host.index)")
+        }
         if target != hostNames[host.index.row] {
             broken("WHAT-IF", "\(vm) was promised on \(target), and starts on \(hostNames[host.index.row])")
         }
@@ -216,7 +220,7 @@ extension World {
         if seconds > forecast.dueAt {
             broken(
                 "WHAT-IF",
-                "\(late.vm) was promised on \(late.target) 10 s ago: \(newestRecord?.vm(late.vm)?.note ?? "")"
+                "\(late.vm) was promised on \(late.target) 10 s ago: \(newestRecord?.vm(late.vm)?.wait?.description ?? "it has an order")"
             )
         }
     }

@@ -14,6 +14,9 @@ struct OutageTimes {
     var checkedAt: Int64 = 0
     /// When each machine's headline was last judged.
     var judgedAt: [Int: Int64] = [:]
+    /// When a standby was last broken or repaired, and when the VMs' protection was last judged.
+    var standbyChangedAt: Int64?
+    var protectionJudgedAt: Int64 = 0
 }
 
 /// The oracle for `holdfast status`: no host says "Protected" during an outage that it could notice.
@@ -47,6 +50,12 @@ extension World {
         conditions(on: hosts[row])?.filter(\.severity.reducesProtection).map(\.code.rawValue)
     }
 
+    /// Whether this host finds nothing wrong but what a forecast allows for: a spare row, rules and standbys.
+    func isCalm(on host: SimulatedHost) -> Bool {
+        let foreseen: Set = ["host-absent", "vm-at-risk", "vm-unverified", "rule-broken"]
+        return codesAgainstProtection(on: host.index.row)?.allSatisfy(foreseen.contains) == true
+    }
+
     /// What `holdfast status` finds there, without the planner: every host has room for all VMs.
     private func conditions(on host: SimulatedHost) -> [Condition]? {
         guard let view = host.manager?.loop.publishedView, view.record != nil,
@@ -61,7 +70,9 @@ extension World {
 
     private func noteOutages() {
         // Without a manager's turn nothing was watched, so nothing is known to have lasted.
-        if time - outages.checkedAt > 10_000_000_000 { outages = OutageTimes() }
+        if time - outages.checkedAt > 10_000_000_000 {
+            outages = OutageTimes(standbyChangedAt: outages.standbyChangedAt)
+        }
         outages.checkedAt = time
         let (record, machines) = (newestRecord, hosts + clones)
         for (index, name) in vmNames.enumerated() {

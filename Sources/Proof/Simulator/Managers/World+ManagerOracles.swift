@@ -136,9 +136,9 @@ extension World {
         let record = newestRecord
         for (index, name) in vmNames.enumerated() {
             guard let vm = record?.vm(name) else { return "\(name) is not in the pool record" }
-            if vm.needsStart, vm.failures > 1, vm.note.contains(VMEntry.backOffWords) { continue }
+            if vm.needsStart, vm.failures > 1, vm.wait?.isBackOff == true { continue }
             guard let host = (hosts + clones).first(where: { $0.guests & (1 << UInt64(index)) != 0 }) else {
-                return "\(name) runs nowhere; the record says: \(vm.note)"
+                return "\(name) runs nowhere; the record says: \(vm.summary)"
             }
             if vm.diskMove?.isOpen == true
                 || host.hypervisor?.guests().contains(where: { $0.state == .paused }) == true
@@ -146,11 +146,28 @@ extension World {
                 return "\(name) or another VM of its host is stuck in a move of its disks"
             }
             guard vm.startOrders.map(\.host) == [host.index.row] else {
-                return "\(name) runs on \(hostNames[host.index.row]); the record says: \(vm.note)"
+                return "\(name) runs on \(hostNames[host.index.row]); the record says: \(vm.summary)"
             }
         }
         return usedMirrors.filter { !$1 }.keys.min().map { "the mirror \($0) has only one current copy" }
     }
 
     package var areGuestsPlaced: Bool { vmObjection == nil }
+}
+
+extension WaitReason {
+    /// Whether the VM, or a host for it, waits because of earlier failures.
+    fileprivate var isBackOff: Bool {
+        switch self {
+        case .backOff: true
+        case .noHost(_, _, let refusals, _): refusals.contains { $0.obstacle == .recentStartFailure }
+        default: false
+        }
+    }
+}
+
+extension VMEntry {
+    fileprivate var summary: String {
+        wait?.description ?? "it has orders for the rows \(startOrders.map(\.host))"
+    }
 }

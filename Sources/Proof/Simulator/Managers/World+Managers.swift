@@ -45,6 +45,7 @@ final class ManagerRun {
         )
         settings.mutation = host.settings.mutation
         hypervisor.diskMoves = []
+        hypervisor.standby = SimulatedChecks()
         store = SimulatedRecordStore(of: host, in: world)
         let log = LoopLog { [unowned world, unowned host] _, text, _ in world.noteManager(of: host, text) }
         services = world.hasServices ? ManagerRun.makeServices(of: host, in: world, log) : nil
@@ -138,6 +139,7 @@ extension World {
         advanceMirrors()
         let next = host.clock.worldTime(of: manager.loop.turn())
         checkHeadline(on: host)
+        checkProtection(on: host)
         checkForecast()
         noteReportableStalls(on: host)
         if manager.loop.ownsRecordArea { manager.store.start() }

@@ -40,7 +40,7 @@ extension World {
             return
         }
         let former = exchange(&disk.areas[row], with: .payload(sequence: sequence, write.payload))
-        if case .payload(_, let old) = former, write.payload.saysTheSame(as: old) { return }
+        if case .payload(_, let old) = former, !write.payload.hasNews(since: old) { return }
         checkWritten(write.payload, by: host)
         wakeManagers()
     }

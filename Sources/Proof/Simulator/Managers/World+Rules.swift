@@ -118,7 +118,7 @@ extension World {
                 let objection = unfit.first { $0.name == liveset.name(row) }?.obstacle
                 let isSilent = view.core?.silentHosts.contains(row) == true
                 if liveset.members[row] != number || isSilent
-                    || objection?.contains("has not reported") == false
+                    || objection != nil && objection != HostObstacle.notReportedInView.reason
                 {
                     promise.lost.insert(row)
                 }
@@ -127,20 +127,18 @@ extension World {
                 requests.promise = promise
 
                 for vm in record.vms
-                where vm.needsStart && !promise.bound.contains(vm.name)
-                    && vm.note.hasPrefix(UnplacedVM.firstWord)
-                    && vm.holds.isEmpty
-                {
+                where vm.needsStart && !promise.bound.contains(vm.name) && vm.holds.isEmpty {
+                    guard let reason = vm.wait, case .noHost = reason else { continue }
                     broken(
                         "PROMISE",
                         "\(promise.failures) failures were promised,"
-                            + " and after \(promise.lost.count) \(vm.name) \(vm.note)"
+                            + " and after \(promise.lost.count) \(vm.name) \(reason)"
                     )
                 }
             }
         }
         guard let wanted = record.failuresToTolerateNow,
-            record.maintenance == nil,
+            record.maintenance == nil, areChecksCurrent,
             unfit.allSatisfy({ host in !liveset.members.keys.contains { liveset.name($0) == host.name } }),
             record.vms.allSatisfy({
                 $0.moveTo == nil

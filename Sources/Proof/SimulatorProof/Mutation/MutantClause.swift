@@ -38,6 +38,10 @@
             case .voidOrderKept, .resultsIgnored, .failedMigrationIgnored, .withdrawnGuestKept,
                 .migrationNotRenewed, .protectedLeftOff, .outageNotShown:
                 "LIVE-1"
+            case .overdueCheckCounts, .unknownCheckPasses: "CHECK-1"
+            case .counterForgotten: "CHECK-2"
+            case .probesIgnored: "CHECK-3"
+            case .checksNotRanked, .failedCheckForbids, .unknownCheckForbids: "CHECK-4"
             case .takeoverFromOwnCopy, .failedWriteNotRepeated, .areaOfAnotherLife: "REC-1"
             case .restartWithoutCertificate, .certificateOfEarlierLife: "SAFE-1"
             case .deadAfterGraceAndHalfW, .deadAfterGraceAndW, .feedUnchecked, .longOverUnnoticed: "TIME-1"

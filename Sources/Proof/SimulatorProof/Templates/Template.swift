@@ -47,7 +47,7 @@ package struct Template: Sendable {
     package static let all: [Template] =
         certificates + promises + leases + ballots + views + lives + faults + operators + disabled + versions
         + guests + managers + times + copies + twins + agents + notices + majorities
-        + recoveries + blocklists + ends + uptime + gates + mirrors
+        + recoveries + blocklists + ends + uptime + gates + mirrors + standbys
 
     /// The template of this name.
     package static func named(_ name: String) -> Template? { all.first { $0.name == name } }

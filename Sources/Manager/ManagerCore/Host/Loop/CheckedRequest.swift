@@ -9,7 +9,7 @@ protocol CheckedRequest: Request {
 extension Registration: CheckedRequest {
     /// Fills in what only the driver can read from the definition.
     mutating func check(at intake: RequestIntake) throws(HypervisorError) {
-        try intake.checkLength(name, spec.devices, spec.migrationBlocker, spec.policy?.ready)
+        try intake.checkLength(name, spec.devices, spec.policy?.ready)
         definition = try intake.accept(definition, of: name)
         needs = intake.driver.needs(of: definition)
         guard spec.memoryMiB == 0 else { return }

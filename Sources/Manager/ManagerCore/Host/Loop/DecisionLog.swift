@@ -21,7 +21,7 @@ extension LoopPart {
             log.notice("'\(vm)' is seen running (\(orderID), \(detail))", metadata: ["vm": vm])
         case .release(let vm, let orderID, let release, let kind, _):
             let fields: LoopLog.Fields = ["vm": vm, "reason": kind.rawValue]
-            log.notice("'\(vm)' is released from order \(orderID): \(release.text)", metadata: fields)
+            log.notice("'\(vm)' is released from order \(orderID): \(release.end)", metadata: fields)
         case .found(let vm, let startOrder):
             let text =
                 "'\(vm)' runs on \(name(startOrder.host)) without a start order; the pool record is updated"
@@ -48,8 +48,10 @@ extension LoopPart {
         case .mirror(let path, let mirror):
             log.info("the mirror \(path) is \(mirror.map { "\($0.stage)" } ?? "deleted")")
         case .restored: log.notice("every host has said what it runs: VMs of the backup are started now")
-        case .note(let vm, let text, _):
-            log.info("'\(vm)' \(text)", metadata: ["vm": vm])
+        case .wait(let vm, let reason):
+            if let reason {
+                log.info("'\(vm)': \(reason)", metadata: ["vm": vm, "reason": reason.entry.code])
+            }
         case .answer(let request, let answer):
             let verdict = answer.isAccepted ? "accepted" : "refused"
             log.notice(

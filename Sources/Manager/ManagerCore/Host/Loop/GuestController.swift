@@ -75,7 +75,7 @@ final class GuestController: LoopPart {
                 metadata: ["vm": label(failure.uuid), "reason": "move-failed"]
             )
             let arrival = digest.own.first { $0.vm.uuid == failure.uuid }?.vm.startOrders.last?.arrival
-            core?.notMigrated(failure.uuid, arrival?.cancellation ?? failure.text)
+            core?.notMigrated(failure.uuid, arrival?.cancellation?.description ?? failure.text)
         }
     }
 
@@ -436,13 +436,13 @@ final class GuestController: LoopPart {
                 reports[row]?.facts?.gaps?.storages.removeAll { !lasting.contains($0, on: row) }
             }
         }
-        var barred = [liveset.own: "has lost the disk"]
+        var barred = [liveset.own: HostObstacle.missingPath(path: disk)]
         for (row, report) in reports where report.facts?.gaps?.storages.contains(disk) != false {
-            barred[row] = "may have lost the disk too"
+            barred[row] = .diskMayBeLost
         }
         // Bar hosts that do not check Ceph disks; the others report a lost disk as an obstacle.
         for (row, report) in reports where needsLogin && report.hypervisor?.inspection.clientIP == nil {
-            barred[row] = "does not check such disks"
+            barred[row] = .diskNotChecked
         }
         var input = DecisionInput(
             liveset: liveset,
@@ -464,7 +464,7 @@ final class GuestController: LoopPart {
             // Also cancel if the destination has no order any more, which means that it has failed.
             guard arrival?.cancellation != nil || arrival?.stage ?? .withdrawn == .withdrawn else { return }
             driver.cancelMigration(vm.uuid, to: nil)
-        } else if let reason = arrival?.cancellation {
+        } else if let reason = arrival?.cancellation?.description {
             core?.notMigrated(vm.uuid, reason)
         }
     }

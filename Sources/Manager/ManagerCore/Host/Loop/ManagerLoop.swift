@@ -33,6 +33,7 @@ package final class ManagerLoop: LoopPart {
     private let mirrors: MirrorController
     private let startGuard: StartGuard
     private let follower: DefinitionFollower
+    private let standby: StandbyReporter
     private let stalls: StallMonitor
     private let controller: GuestController
     private let trials: TrialDirector
@@ -85,6 +86,7 @@ package final class ManagerLoop: LoopPart {
         mirrors = MirrorController(shared, drbd: drbd, homes: homes, reporter: reporter)
         startGuard = StartGuard(shared, homes: homes, mirrors: mirrors, reporter: reporter)
         follower = DefinitionFollower(shared, homes: homes, copies: copies)
+        standby = StandbyReporter(shared)
         stalls = StallMonitor(shared, inherited: copies?.inherited)
         servers = ServerFinder(shared)
         controller = GuestController(
@@ -130,6 +132,7 @@ package final class ManagerLoop: LoopPart {
         homes.keepHomes(now)
         protector.work(now)
         follower.followHypervisor(now)
+        standby.report(now)
         controller.forgetEndedOrders()
         startGuard.answerHandStarts(now)
         trials.runTrials(now)
@@ -295,6 +298,7 @@ package final class ManagerLoop: LoopPart {
         if core == nil, case .payload(_, let payload) = opened.areas[opened.own] {
             former = payload.report
             follower.recall(payload.report)
+            standby.recall(payload.report)
         }
         mirrors.open(generation: opened.generation.uuid, former: former)
         generation = opened.generation

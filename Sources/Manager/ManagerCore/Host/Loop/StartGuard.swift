@@ -265,7 +265,7 @@ final class StartGuard: LoopPart {
         let transaction = view.transaction(followed.record, budget: core.budget)
         // Check who uses the disks, because a disk that is plugged into a running domain has no claim.
         let users = DiskUsers(transaction, vms: [], besides: isAllowed ? core.silentHosts : [])
-        if !start.attempt.isIncoming, let rival = users.rival(of: vm) { return .wait(rival) }
+        if !start.attempt.isIncoming, let rival = users.rival(of: vm) { return .wait(rival.description) }
         guard !isAllowed else { return nil }
         if !start.attempt.isIncoming {
             guard homes.isSettled(vm) else {

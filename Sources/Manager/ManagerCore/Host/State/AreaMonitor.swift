@@ -62,7 +62,7 @@ struct AreaMonitor: Sendable {
                     changedAt[row] = now
                     watchedSince[row] = now
                 }
-                if former?.saysTheSame(as: payload) != true { newsCount += 1 }
+                if former?.hasNews(since: payload) != false { newsCount += 1 }
                 sequences[row] = sequence
                 payloads[row] = payload
             }

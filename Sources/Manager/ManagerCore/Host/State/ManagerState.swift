@@ -55,6 +55,11 @@ package struct ManagerState: Sendable {
     /// This host's answers to tasks, for the next report.
     var answers: [HostAnswer] = []
     @Boxed package var hypervisor: HypervisorReport?
+    /// This goes into the report at once, also while the manager is idle.
+    var progress: CheckProgress? {
+        get { report.progress }
+        set { if newValue != report.progress { report.progress = newValue } }
+    }
     /// The last turn has left nothing to decide.
     private(set) var hasDecided = false
     var budget: RecordBudget
@@ -129,6 +134,7 @@ package struct ManagerState: Sendable {
             return .init(number: former.number, endedAt: endedAt)
         }
         part = previous?.master
+        if !mutation.counterForgotten { progress = previous?.report.progress }
     }
 
     // MARK: What comes in
@@ -265,7 +271,9 @@ package struct ManagerState: Sendable {
     ) {
         keepBeating(now: now, wallSeconds: wallSeconds)
         hasDecided = role == .none
+        let progress = progress
         report = orders.report(running, totalMiB: totalMiB, requests: changes, beat: beat)
+        report.progress = progress
         report.beatWallSeconds = beatWallSeconds
         report.formerLife = formerLife.map {
             .init(number: $0.number, endedAt: $0.endedAt ?? formerBeatWallSeconds)

@@ -49,10 +49,10 @@ enum DefinitionRules {
         isOn: Bool = true,
         with others: [VMEntry],
         _ keys: DiskKeys
-    ) -> String? {
-        guard let needs, let uuid = needs.uuid else { return "its definition has no UUID" }
+    ) -> VMConflict? {
+        guard let needs, let uuid = needs.uuid else { return .noUUID }
         if let other = others.first(where: { $0.uuid == uuid }) {
-            return "the VM '\(other.name)' has the uuid \(uuid) already; give a copy a uuid of its own"
+            return .sameUUID(vm: other.name, uuid: uuid)
         }
         for (disk, use) in (needs.disks ?? [:]).sorted(by: { $0.key < $1.key }) {
             let other = others.first { other in
@@ -64,16 +64,13 @@ enum DefinitionRules {
                 return use == .read ? other.isWantedOn || !other.startOrders.isEmpty : isOn || theirs != .read
             }
             guard let other else { continue }
-            return
-                "the VM '\(other.name)' has the disk \(disk) already, and two users would destroy it; use another"
-                + " disk, or mark it <shareable/> in both"
+            return .sameDisk(vm: other.name, disk: disk, alias: nil)
         }
         for path in needs.firmware ?? [] {
             guard let other = others.first(where: { $0.needs?.firmware?.contains(path) == true }) else {
                 continue
             }
-            return
-                "the VM '\(other.name)' keeps its UEFI variables in \(path) already; name another file in <nvram>"
+            return .sameFirmware(vm: other.name, path: path)
         }
         return nil
     }

@@ -27,23 +27,23 @@ package struct Evacuation: Codable, Hashable, Sendable {
         let vms = transaction.record.vms(toLeave: host).sorted(by: Evacuation.isEarlier)
         var reasons: [String: String] = [:]
         for vm in vms {
-            reasons[vm.name] = transaction.migrationObstacle(of: vm)
-            if restarts, reasons[vm.name] == nil { reasons[vm.name] = vm.failedMoves?.text }
+            reasons[vm.name] = transaction.migrationObstacle(of: vm)?.description
+            if restarts, reasons[vm.name] == nil { reasons[vm.name] = vm.failedMoves?.cause.description }
         }
         var plan = transaction.plan(
             vms.filter { reasons[$0.name] == nil }.map { transaction.migrationNeed(of: $0) }
         )
-        for missing in plan.unplaced { reasons[missing.name] = missing.sentence }
+        for missing in plan.unplaced { reasons[missing.name] = missing.reason.description }
         let stuck = restarts ? Set(reasons.keys.flatMap(transaction.fitness.rules.group)) : []
         if !stuck.isEmpty {
             plan = transaction.plan(
                 vms.map {
                     stuck.contains($0.name)
-                        ? transaction.need(of: $0, barred: [host: "is the host that it leaves"])
+                        ? transaction.need(of: $0, barred: [host: .source])
                         : transaction.migrationNeed(of: $0)
                 }
             )
-            reasons = Dictionary(uniqueKeysWithValues: plan.unplaced.map { ($0.name, $0.sentence) })
+            reasons = Dictionary(uniqueKeysWithValues: plan.unplaced.map { ($0.name, $0.reason.description) })
             // A hold rules out the restart: the VM would be stopped, and not started again.
             for vm in vms where stuck.contains(vm.name) {
                 reasons[vm.name] = vm.holds.reason ?? reasons[vm.name]
@@ -90,18 +90,17 @@ extension RecordTransaction {
         return vm.startOrders.first.flatMap { input.reports[$0.host]?.hypervisor?.inspection.jobs?[vm.uuid] }
     }
 
-    /// The VM's job in words, with its progress if that is known.
-    func jobWords(of vm: VMEntry) -> String? {
-        let percent = fitness.mirrors(of: vm).filter { $0.state == .resyncing }.map(\.resyncPercent).min()
-        return job(of: vm).map { $0.description + (percent.map { " (\($0 / 5 * 5) % done)" } ?? "") }
+    /// How far the slowest resync of the VM's mirrors has come, in steps of 5 %; nil if there is none.
+    func resyncPercent(of vm: VMEntry) -> Int? {
+        fitness.mirrors(of: vm).filter { $0.state == .resyncing }.map { $0.resyncPercent / 5 * 5 }.min()
     }
 
     /// Why a running VM cannot leave its host as things are; nil when it can.
-    func migrationObstacle(of vm: VMEntry) -> String? {
+    func migrationObstacle(of vm: VMEntry) -> MigrationObstacle? {
         if let blocker = migrationBlocker(of: vm) ?? migrationRefusal(of: vm) { return blocker }
         guard evidence.guest(of: vm)?.state == .paused else { return nil }
         return evidence.guest(of: vm)?.pause == .diskError
-            ? "a disk error has paused it" : "somebody paused it: resume it, or stop it"
+            ? .pausedByDiskError : .pausedByOperator
     }
 }
 
@@ -130,9 +129,9 @@ extension RecordTransaction {
             )
             if let vm = record.vm(step.vm), vm.startOrders.first?.host == row {
                 line.isRestart = step.isRestart
-                line.failure = vm.failedMoves?.text
+                line.failure = vm.failedMoves?.cause.description
                 if next == nil, !step.isRestart {
-                    line.waitsFor = jobWords(of: vm)
+                    line.waitsFor = job(of: vm)?.message(percent: resyncPercent(of: vm))
                     line.isGivenUp = hasGivenUp(vm)
                 }
             }

@@ -2,16 +2,14 @@ import ManagerAPI
 
 extension HostFitness {
     /// Says that `host` has another value for one of the VM's secrets than the VM's home.
-    func secretWarning(_ vm: VMEntry, on host: Int) -> String? {
+    func secretWarning(_ vm: VMEntry, on host: Int) -> HostObstacle? {
         guard let secrets = vm.needs?.secrets, let home = vm.home?.host else { return nil }
         let other = secrets.first { name in
             let digests = [host, home].compactMap { digest(of: name, on: $0)?.split(separator: " ") }
             // Digests under different keys say nothing. That happens while the pool's key is rotated.
             return digests.count == 2 && digests[0].first == digests[1].first && digests[0] != digests[1]
         }
-        return other.map {
-            "has another value for the secret \($0) than the VM's home; see 'virsh secret-set-value'"
-        }
+        return other.map { .otherSecret(secret: $0) }
     }
 
     /// The VM's secrets that are private on one of `hosts`, so that their values cannot be compared.

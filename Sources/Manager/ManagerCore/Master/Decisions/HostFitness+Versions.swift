@@ -5,7 +5,7 @@ extension HostFitness {
     ///
     /// QEMU 10 reports the flag `ht` that QEMU 7 hides, and libvirt takes that for another CPU. The failure
     /// was seen in both directions between libvirt 9.0 and 11.3.
-    func versionWarning(_ vm: VMEntry, on host: Int) -> String? {
+    func versionWarning(_ vm: VMEntry, on host: Int) -> HostObstacle? {
         guard let source = vm.startOrders.first?.host, source != host,
             let hasFlag = inspections[source]?.htFlags?[vm.uuid],
             let versions = inspections[host]?.versions, let major = versions.qemu.first
@@ -15,7 +15,6 @@ extension HostFitness {
             ? major <= 7 && inspections[source]?.versions?.qemu.first ?? 0 >= 10
             : major >= 10 && versions.libvirt.lexicographicallyPrecedes([11, 4])
         guard isRefused else { return nil }
-        return "has \(versions), and these refuse a guest with several cores that"
-            + " \(hasFlag ? "a newer" : "an older") QEMU has started; restart the VM there"
+        return .otherVersions(versions: versions.description, isSourceNewer: hasFlag)
     }
 }

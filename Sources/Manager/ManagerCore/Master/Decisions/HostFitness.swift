@@ -2,6 +2,7 @@ import DaemonAPI
 import FailoverPlanner
 import Health
 import ManagerAPI
+import PoolModel
 
 /// The one verdict on whether a VM can run on a host, whatever memory the host has.
 ///
@@ -14,6 +15,10 @@ struct HostFitness {
     /// If every reporting host lacks something, the probe is assumed to be wrong and the gap is ignored.
     private let gaps: [HostGaps]
     let inspections: [Inspection?]
+    let standbys: [StandbyReport?]
+    /// The rows of the view's members.
+    let members: Set<Int>
+    let mutation: Mutation
     /// The row of the host that alone serves the statefile or an entry of `GuestNeeds.storages`.
     private var servers: [String: Int] = [:]
     /// By path.
@@ -29,11 +34,21 @@ struct HostFitness {
     /// missing.
     ///
     /// Only what `living` hosts say of servers counts.
-    init(_ reports: [Int: ManagerReport], hosts: [String], record: PoolRecord, living: Set<Int> = []) {
+    init(
+        _ reports: [Int: ManagerReport],
+        hosts: [String],
+        record: PoolRecord,
+        living: Set<Int> = [],
+        members: Set<Int> = [],
+        mutation: Mutation = Mutation()
+    ) {
+        self.members = members
+        self.mutation = mutation
         let hostCount = hosts.count
         self.hosts = hosts
         facts = (0..<hostCount).map { reports[$0]?.facts }
         inspections = (0..<hostCount).map { reports[$0]?.hypervisor?.inspection }
+        standbys = (0..<hostCount).map { reports[$0]?.hypervisor?.standby }
         var nowhere: HostGaps?
         for gaps in facts.compactMap({ $0?.gaps }) {
             guard let common = nowhere else {
@@ -116,63 +131,78 @@ struct HostFitness {
     }
 
     /// Why a VM with these needs cannot run on `host`, ignoring memory; nil if it can.
-    func gap(_ needs: GuestNeeds?, on host: Int) -> String? {
+    func gap(_ needs: GuestNeeds?, on host: Int) -> HostObstacle? {
         guard let needs, facts[host] != nil else { return nil }
         if let capacities = inspections[host]?.capacities,
             let (name, amount) = needs.amounts.filter({ $0.value > capacities[$0.key] ?? .max }).min(by: <)
         {
-            return "has too few \(name): \(capacities[name] ?? 0), and \(amount) are needed"
+            return .resource(resource: name, count: capacities[name] ?? 0, needed: amount)
         }
         let gaps = gaps[host]
         if let missing = needs.storages.first(where: gaps.storages.contains) {
-            return HostFilter.noStorage(missing)
+            return .missingPath(path: missing)
         }
         if let missing = needs.networks.first(where: gaps.networks.contains) {
-            return HostFilter.noNetwork(missing)
+            return .missingNetwork(network: missing)
         }
-        if let model = needs.cpuModel, gaps.cpuModels.contains(model) { return HostFilter.noModel(model) }
+        if let model = needs.cpuModel, gaps.cpuModels.contains(model) { return .cpuModel(model: model) }
         return nil
     }
 
     /// Why `host` must not start the VM, ignoring memory; nil if it may.
-    func refusal(of vm: VMEntry, on host: Int) -> String? {
-        restriction(of: vm, on: host) ?? firmwareObstacle(vm, on: host)
-            ?? mirrors(of: vm).lazy.compactMap { $0.obstacle(on: hosts[host]) }.first
+    func refusal(of vm: VMEntry, on host: Int) -> HostObstacle? {
+        if let obstacle = restriction(of: vm, on: host) ?? firmwareObstacle(vm, on: host)
+            ?? mirrorObstacle(vm, on: host)
+        {
+            return obstacle
+        }
+        guard standbys[host]?.exceptions.isEmpty == false, vm.overrides?.trustsRecord != true else {
+            return nil
+        }
+        return reported(vm, on: host).disks.obstacle.flatMap { $0.isWrongDisk ? $0 : nil }
     }
 
-    /// Why the checks of `host` expect a start to fail.
-    func warning(_ vm: VMEntry, on host: Int) -> String? {
-        if facts[host]?.conditions?.contains(where: { $0.code == .systemDiskFailed }) == true {
-            return "cannot write to its system disk"
+    /// Why `host` expects a start of this very VM to fail.
+    func warning(_ vm: VMEntry, on host: Int) -> HostObstacle? {
+        if let obstacle = systemDiskObstacle(on: host) ?? gap(vm.needs, on: host) { return obstacle }
+        if standbys[host]?.exceptions.isEmpty == false, case let results = reported(vm, on: host),
+            let obstacle = results.disks.and(results.network).and(results.start).obstacle
+        {
+            return obstacle
         }
-        return gap(vm.needs, on: host) ?? inspections[host]?.obstacles[vm.definitionHash]
-            ?? secretWarning(vm, on: host)
+        return commonObstacle(of: vm) ?? secretWarning(vm, on: host)
     }
 
     /// Why the driver of `host` expects a migration of the running VM to fail.
-    func arrivalWarning(_ vm: VMEntry, on host: Int) -> String? {
+    func arrivalWarning(_ vm: VMEntry, on host: Int) -> HostObstacle? {
         guard vm.startOrders.first?.isRunning == true else { return nil }
         return inspections[host]?.unreceivable?[vm.uuid] ?? versionWarning(vm, on: host)
     }
 
-    /// The refusal, or else the warning.
-    func obstacle(_ vm: VMEntry, on host: Int) -> String? {
-        refusal(of: vm, on: host) ?? warning(vm, on: host)
+    /// The refusal, or else any failed check but that of the capacity.
+    func obstacle(_ vm: VMEntry, on host: Int) -> HostObstacle? {
+        refusal(of: vm, on: host) ?? warning(vm, on: host) ?? probeObstacle(of: vm, on: host)
     }
 
-    func firmwareObstacle(_ vm: VMEntry, on host: Int) -> String? {
+    /// Why other VMs keep the VM from `host`.
+    func conflict(of vm: VMEntry, on host: Int, _ places: PlacementRules.Places) -> HostObstacle? {
+        rules.conflict(of: vm.name, on: HostIndex(host), places)
+    }
+
+    func systemDiskObstacle(on host: Int) -> HostObstacle? {
+        facts[host]?.conditions?.contains { $0.code == .systemDiskFailed } == true ? .systemDiskFailed : nil
+    }
+
+    func mirrorObstacle(_ vm: VMEntry, on host: Int) -> HostObstacle? {
+        mirrors(of: vm).lazy.compactMap { $0.obstacle(on: hosts[host]) }.first
+    }
+
+    func firmwareObstacle(_ vm: VMEntry, on host: Int) -> HostObstacle? {
         guard vm.overrides?.acceptsStaleFirmware != true else { return nil }
         let stale = vm.needs?.firmware?.first {
             (inspections[host]?.firmware[$0] ?? 0) < (vm.firmwareSerials?[$0] ?? 0)
         }
-        return stale.map { path in
-            let advice =
-                settings.guestStateDirectory.map {
-                    "if that lasts, check that every host mounts \($0), the guest-state-directory"
-                }
-                ?? "share that place, or set the pool's guest-state-directory"
-            return "does not have the current UEFI variables or TPM state (\(path)); \(advice)"
-        }
+        return stale.map { .staleFirmware(path: $0, directory: settings.guestStateDirectory) }
     }
 
     /// The newest serial of a firmware file that any host has reported.

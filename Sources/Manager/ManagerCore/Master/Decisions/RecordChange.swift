@@ -25,8 +25,8 @@ package indirect enum RecordChange: Hashable, Sendable {
     case maintenance(Maintenance)
     /// Every host has said what it runs since VMs came from a backup.
     case restored
-    /// Why the VM is where it is, or why it does not run.
-    case note(vm: String, String, VMSituation)
+    /// Why the VM has got no order; nil if it needs none.
+    case wait(vm: String, WaitReason?)
     /// An operator's request was carried out or refused.
     case answer(HostRequest, HostAnswer)
     /// Answers that nobody waits for any more.
@@ -99,8 +99,7 @@ extension PoolRecord {
         case .failure(let failure, let limit): ledger.note(failure, limit: limit)
         case .stallsTaken(let host, let number):
             ledger.takenStalls = (ledger.takenStalls ?? [:]).merging([host: number]) { $1 }
-        case .note(let vm, let text, let situation):
-            update(vm) { ($0.note, $0.situation) = (text, situation) }
+        case .wait(let vm, let reason): update(vm) { $0.wait = reason }
         case .answer(let request, let answer):
             if answer.isAccepted { carryOut(request, wallSeconds) }
             answers.append(answer)
@@ -134,7 +133,7 @@ extension PoolRecord {
             host: release.host,
             orderID: orderID,
             proofs: release.proofs,
-            text: release.text,
+            text: release.end.description,
             wallSeconds: wallSeconds
         )
     }
@@ -222,7 +221,7 @@ extension PoolRecord {
         switch startOrder.cause {
         case .requested: "the operator wants it on"
         case .hostLost, .crashed, .failedStart, .orderVoid, .found, .moved:
-            self.vm(vm)?.release?.text ?? startOrder.cause.rawValue
+            self.vm(vm)?.release?.end.description ?? startOrder.cause.rawValue
         }
     }
 

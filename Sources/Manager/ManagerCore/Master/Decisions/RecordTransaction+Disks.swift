@@ -76,14 +76,14 @@ extension RecordTransaction {
     }
 
     /// Why libvirt would refuse to migrate the VM, although another host may be able to restart it.
-    func migrationRefusal(of vm: VMEntry) -> String? {
+    func migrationRefusal(of vm: VMEntry) -> MigrationObstacle? {
         guard let order = vm.startOrders.first else { return nil }
         let local = vm.diskHomes?.files.filter {
             $0.value.localDevice != nil && vm.needs?.disks?[$0.key] != nil
         }
-        return local?.keys.min().map { "its disk \($0) is not on a shared file system" }
+        return local?.keys.min().map { .localDisk(disk: $0) }
             ?? input.reports[order.host]?.hypervisor?.inspection.unmovable?[vm.uuid]
-            ?? vm.outdatedDisk?.description
+            ?? vm.outdatedDisk.map { .held(hold: $0) }
     }
 
     /// The host that keeps the memory of a stopped VM, which a boot from its disks would make stale.
@@ -97,35 +97,61 @@ extension RecordTransaction {
 
 /// Who uses each disk now.
 struct DiskUsers {
-    private var users: [String: [(id: String, words: String, key: DiskKey, use: GuestNeeds.DiskUse)]] = [:]
+    private struct User {
+        let uuid: String
+        let name: String
+        /// Nil for a VM with a start order.
+        let host: String?
+        let isInPool: Bool
+        let key: DiskKey
+        let use: GuestNeeds.DiskUse
+    }
+
+    private var users: [String: [User]] = [:]
     private let keys: DiskKeys
 
     /// The unmanaged guests of all hosts but `ignored`, and `vms`.
     init(_ transaction: RecordTransaction, vms: [VMEntry], besides ignored: Set<Int> = []) {
         keys = transaction.keys
         for (host, guest) in transaction.unmanagedGuests where !ignored.contains(host) {
-            let kind = transaction.record.vm(uuid: guest.uuid) == nil ? "unmanaged guest" : "VM"
-            let words = "the \(kind) '\(guest.name)' on \(transaction.name(host))"
+            let isInPool = transaction.record.vm(uuid: guest.uuid) != nil
             for (disk, use) in guest.disks {
-                users[disk, default: []].append((guest.uuid, words, keys.key(disk, on: host), use))
+                users[disk, default: []].append(
+                    User(
+                        uuid: guest.uuid,
+                        name: guest.name,
+                        host: transaction.name(host),
+                        isInPool: isInPool,
+                        key: keys.key(disk, on: host),
+                        use: use
+                    )
+                )
             }
         }
         for vm in vms where !vm.startOrders.isEmpty {
             for (disk, use) in vm.needs?.disks ?? [:] {
-                users[disk, default: []].append((vm.uuid, "the VM '\(vm.name)'", keys.key(disk, of: vm), use))
+                users[disk, default: []].append(
+                    User(
+                        uuid: vm.uuid,
+                        name: vm.name,
+                        host: nil,
+                        isInPool: true,
+                        key: keys.key(disk, of: vm),
+                        use: use
+                    )
+                )
             }
         }
     }
 
     /// Says who else uses a disk of `vm`, if either of them writes it.
-    func rival(of vm: VMEntry) -> String? {
+    func rival(of vm: VMEntry) -> VMConflict? {
         for (disk, use) in (vm.needs?.disks ?? [:]).sorted(by: { $0.key < $1.key }) {
             let other = users[disk]?.first {
-                $0.id != vm.uuid && $0.use.conflicts(with: use) && $0.key.mayBe(keys.key(disk, of: vm))
+                $0.uuid != vm.uuid && $0.use.conflicts(with: use) && $0.key.mayBe(keys.key(disk, of: vm))
             }
             guard let other else { continue }
-            return "\(other.words) uses its disk \(disk), and two users would destroy it; stop one of them,"
-                + " or detach the disk"
+            return .diskInUse(disk: disk, guest: other.name, host: other.host, isInPool: other.isInPool)
         }
         return nil
     }

@@ -92,31 +92,29 @@ extension RecordTransaction {
     }
 
     /// Why a VM gets no start order now, whatever host has room; nil if it may get one.
-    func startObstacle(_ vm: VMEntry, among index: ClashIndex? = nil) -> String? {
-        if !vm.holds.isEmpty { return vm.holdSentence(name) }
+    func startObstacle(_ vm: VMEntry, among index: ClashIndex? = nil) -> WaitReason? {
+        if !vm.holds.isEmpty { return vm.held(name) }
         if vm.spec.policy?.onHostShutdown == .wait || fitness.tie(of: vm) != nil, vm.release?.cause == .moved,
             let host = vm.release?.host, isShuttingDown(host)
         {
-            return "waits until \(name(host)) has booted"
+            return .hostRebooting(host: name(host))
         }
         if let mate = placedMates(of: vm).first(where: { $0.startOrders.contains { $0.arrival != nil } }) {
-            return "waits until \(mate.name), with which it must run, has migrated"
+            return .groupMigrating(vm: mate.name)
         }
         // Look for other users of the disks, because a disk can be attached by hand after the registration. A
         // forced start ignores only the silent hosts.
         let users = DiskUsers(self, vms: [], besides: vm.overrides?.trustsRecord == true ? input.silent : [])
-        if let rival = users.rival(of: vm) { return "is not started: \(rival)" }
+        if let rival = users.rival(of: vm) { return .conflict(cause: rival) }
         if vm.overrides?.trustsRecord != true {
             let others = (index?.sharers(of: vm.needs).compactMap { record.vm($0) } ?? record.vms).filter {
                 $0.name != vm.name && (!$0.startOrders.isEmpty || $0.isWantedOn && $0.name < vm.name)
             }
             if let clash = DefinitionRules.clash(vm.needs, on: vm.place, with: others, keys) {
-                return "is not started: \(clash)"
+                return .conflict(cause: clash)
             }
             if vm.search != nil, let host = hostWithSavedMemory(of: vm) {
-                return
-                    "has a managed save image on \(name(host)), which a boot would make stale; resume it there"
-                    + " with 'virsh start', or discard it with 'virsh managedsave-remove'"
+                return .savedImage(host: name(host))
             }
         }
         if vm.startOrders.isEmpty,
@@ -126,7 +124,7 @@ extension RecordTransaction {
                 isRecorded: true
             )
         {
-            return "\(use.words(name)); no second copy is started"
+            return .inUse(host: name(use.host), use: use.waitKind)
         }
         // Wait for reports: whoever starts the VM again or repairs a failed start may have edited it.
         if vm.search != nil || vm.release?.cause == .failedStart,
@@ -138,7 +136,7 @@ extension RecordTransaction {
     }
 
     /// Why it is not known yet that no host runs the VM; nil once that is known.
-    func searchObstacle(_ vm: VMEntry) -> String? {
+    func searchObstacle(_ vm: VMEntry) -> WaitReason? {
         guard let search = vm.search, let since = vm.checkedFrom else { return nil }
         var awaited: [String] = []
         let informed = awaitedHosts(of: vm)
@@ -152,13 +150,12 @@ extension RecordTransaction {
                 continue
             }
             if let report, report.guest(of: vm) != nil, !vm.outdates(report) {
-                return "runs on \(name(host)), outside the pool; no second copy is started"
+                return .runsOutsidePool(host: name(host))
             }
             if (report?.checked ?? .zero) < since { awaited.append(name(host)) }
         }
         guard !awaited.isEmpty else { return nil }
-        return "waits for \(awaited.joined(separator: ", ")) to report that it does not run there"
-            + " ('holdfast host confirm-off' if a host is switched off)"
+        return .searching(hosts: awaited)
     }
 
     /// Whether a host may be on; even outside the liveset it can run guests that somebody starts by hand.

@@ -21,7 +21,9 @@ struct RecordTransaction {
             input.reports,
             hosts: input.liveset.hosts,
             record: input.record,
-            living: input.liveset.liveset
+            living: input.liveset.liveset,
+            members: Set(input.liveset.members.keys),
+            mutation: input.mutation
         )
         record = input.record
         record.version = input.record.version.next
@@ -81,7 +83,7 @@ struct RecordTransaction {
     /// A lost area may have held a newer record with a start order. Once a host has adopted a record of this
     /// master, it ignores lost orders and reports what it runs. Every host that may be alive must do so
     /// first.
-    func doubtAboutRecord() -> String? {
+    func doubtAboutRecord() -> WaitReason? {
         guard let since = [input.doubtedBefore, record.restoredIn].compactMap({ $0 }).max() else {
             return nil
         }
@@ -90,42 +92,36 @@ struct RecordTransaction {
             return report.seen < since
         }
         guard !mute.isEmpty else { return nil }
-        let why =
-            input.doubtedBefore == nil ? "VMs came from a backup" : "a record area could not be read"
-        return
-            "\(why), so nothing is started until every host of the pool has said what it runs; waiting for"
-            + " \(mute.sorted().map(name).joined(separator: ", "))"
+        return .recordInDoubt(hosts: mute.sorted().map(name), isRestored: input.doubtedBefore == nil)
     }
 
     /// Why imported VMs must wait: the backup's hosts may run them without being members of this pool.
-    func doubtAboutImport() -> String? {
+    func doubtAboutImport() -> WaitReason? {
         guard let since = record.restoredIn else { return nil }
         let missing = (record.awaitedHosts ?? []).filter { name in
             let report = input.liveset.hosts.firstIndex(of: name).flatMap { input.reports[$0] }
             return report?.seen ?? .zero < since
         }
         guard !missing.isEmpty else { return nil }
-        return
-            "waits for \(missing.joined(separator: ", ")), where the imported VMs may still run; let each join"
-            + " the pool, or switch it off and run 'holdfast host confirm-off HOST'"
+        return .importAwaitsHosts(hosts: missing)
     }
 
     /// Why no VM can go to a host at the moment; nil for a target.
-    func targetObstacle(_ host: Int) -> String? {
+    func targetObstacle(_ host: Int) -> HostObstacle? {
         let liveset = input.liveset
         guard liveset.members[host] != nil else {
             return liveset.liveset.contains(host)
-                ? "has failed, and is not fenced yet" : "is out of the pool"
+                ? .notFenced : .notMember
         }
-        guard !record.isInMaintenance(host) else { return "is in maintenance" }
-        guard liveset.storageLive.contains(host) else { return "has lost its storage" }
+        guard !record.isInMaintenance(host) else { return .maintenance }
+        guard liveset.storageLive.contains(host) else { return .storageLost }
         guard let report = evidence.hasShownEpoch(host) else {
-            return "its manager has not reported since the pool last changed"
+            return .notReportedInView
         }
-        guard !input.silent.contains(host) else { return "its manager is silent" }
-        guard report.hypervisor?.isDown != true else { return "its hypervisor does not answer" }
-        guard !awaitsReset(host) else { return "is about to reset, because a write of a VM hangs there" }
-        return report.totalMiB > 0 ? nil : "takes no VMs"
+        guard !input.silent.contains(host) else { return .managerSilent }
+        guard report.hypervisor?.isDown != true else { return .hypervisorDown }
+        guard !awaitsReset(host) else { return .resetPending }
+        return report.totalMiB > 0 ? nil : .takesNoVMs
     }
 
     /// The hosts with the memory that no start order and no guest takes.
@@ -163,7 +159,8 @@ extension RecordTransaction {
         liveset: LivesetSnapshot,
         reports: [Int: ManagerReport],
         silent: Set<Int>? = nil,
-        budget: RecordBudget? = nil
+        budget: RecordBudget? = nil,
+        mutation: Mutation? = nil
     ) {
         var input = DecisionInput(
             liveset: liveset,
@@ -174,6 +171,7 @@ extension RecordTransaction {
         )
         input.silent = silent ?? []
         input.budget = budget ?? input.budget
+        input.mutation = mutation ?? input.mutation
         self.init(input)
     }
 }

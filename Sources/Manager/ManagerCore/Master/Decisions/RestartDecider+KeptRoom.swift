@@ -12,7 +12,7 @@ struct KeptRoom: Sendable {
     /// What the result was worked out for; nil before the first time.
     var state: State?
     /// The reason for each VM that waits.
-    var reasons: [String: String] = [:]
+    var reasons: [String: WaitReason] = [:]
 }
 
 extension RestartDecider {
@@ -20,7 +20,7 @@ extension RestartDecider {
     ///
     /// A pool configured for two failures must still tolerate the second after the first. No VM is held back
     /// if the plan is broken even without these VMs.
-    mutating func keepRoom(_ ready: [VMEntry], _ transaction: RecordTransaction) -> [String: String] {
+    mutating func keepRoom(_ ready: [VMEntry], _ transaction: RecordTransaction) -> [String: WaitReason] {
         let optional = ready.filter { $0.spec.priority == .bestEffort && $0.release?.cause == .hostLost }
         guard let failures = failuresToCome(transaction), failures > 0, !optional.isEmpty,
             transaction.record.settings.allowsOvercommit != true
@@ -45,7 +45,7 @@ extension RestartDecider {
     }
 
     private func held(_ optional: [VMEntry], _ failures: Int, _ transaction: RecordTransaction) -> [String:
-        String]
+        WaitReason]
     {
         func holds(_ record: PoolRecord) -> Bool {
             Admission.breach(record, failures: failures, transaction) == nil
@@ -54,7 +54,7 @@ extension RestartDecider {
         var record = transaction.record
         for vm in optional { record.update(vm.name) { $0.isWantedOn = false } }
         guard holds(record) else { return [:] }
-        var held: [String: String] = [:]
+        var held: [String: WaitReason] = [:]
         var least = Int.max
         for vm in optional.sorted(by: { $0.spec.memoryMiB < $1.spec.memoryMiB }) {
             var next = record
@@ -65,8 +65,7 @@ extension RestartDecider {
                 continue
             }
             least = min(least, vm.spec.memoryMiB)
-            held[vm.name] =
-                "it is best-effort, and its memory is kept for the next host failure that the pool must tolerate"
+            held[vm.name] = .capacityReserved
         }
         return held
     }

@@ -13,7 +13,7 @@ extension RestartDecider {
         let requests = transaction.record.vms.filter { isToMove($0, transaction) }
         guard transaction.isActive, !requests.isEmpty else { return }
         if let reason = transaction.doubtAboutRecord()
-            ?? ordering.next.first.map({ "\($0) is restarted first" })
+            ?? ordering.next.first.map({ .restartFirst(vm: $0) })
         {
             for vm in requests { ordering.delays[vm.name] = reason }
             return
@@ -22,14 +22,17 @@ extension RestartDecider {
         var ready: [VMEntry] = []
         for vm in requests {
             if let migrationObstacle = transaction.migrationObstacle(of: vm) {
-                ordering.reasons[vm.name] = migrationObstacle
+                ordering.reasons[vm.name] = .cannotMigrate(cause: migrationObstacle)
             } else if let failed = vm.failedMoves, transaction.hasGivenUp(vm) {
-                ordering.reasons[vm.name] = "\(failed.count) migrations have failed: \(failed.text)"
-            } else if let job = transaction.jobWords(of: vm) {
-                ordering.delays[vm.name] = "\(job) has to end first"
+                ordering.reasons[vm.name] = .migrationsFailed(count: failed.count, cause: failed.cause)
+            } else if let job = transaction.job(of: vm) {
+                ordering.delays[vm.name] = .job(job: job, percent: transaction.resyncPercent(of: vm))
+            } else if vm.moveTo?.isReturn == true, let host = vm.moveTo?.host,
+                transaction.targetObstacle(host) == nil, transaction.isMakingFirstChecks(host)
+            {
+                ordering.delays[vm.name] = .firstChecks(host: transaction.name(host))
             } else if pacing.mustStay(vm.name, now: now) {
-                ordering.delays[vm.name] =
-                    "its last move failed: \(vm.failedMoves?.text ?? "see 'holdfast history --steps'")"
+                ordering.delays[vm.name] = .migrationBackOff(cause: vm.failedMoves?.cause)
             } else if isSteady(vm, transaction) {
                 ready.append(vm)
             }
@@ -40,12 +43,12 @@ extension RestartDecider {
                 requests.contains { $0.name == mate.name } && ordering.reasons[mate.name] == nil
                     && !ready.contains { $0.name == mate.name }
             }
-            if let late { ordering.delays[vm.name] = "it moves together with \(late.name)" }
+            if let late { ordering.delays[vm.name] = .migratesWith(vm: late.name) }
         }
         // A VM that is to restart elsewhere keeps its planned place there, as in the dry run.
         let restarting = transaction.restarts(after: ordering)
         for vm in ready where restarting.contains(where: { $0.name == vm.name }) {
-            ordering.reasons[vm.name] = "it is restarted elsewhere"
+            ordering.reasons[vm.name] = .restartsElsewhere
         }
         ready.removeAll { ordering.delays[$0.name] != nil || ordering.reasons[$0.name] != nil }
         let plan = transaction.plan(
@@ -53,7 +56,7 @@ extension RestartDecider {
         )
         let names = Set(ready.map(\.name))
         for missing in plan.unplaced where names.contains(missing.name) {
-            ordering.reasons[missing.name] = missing.sentence
+            ordering.reasons[missing.name] = missing.reason
         }
         let most = transaction.record.settings.parallelMoves ?? RecordSettings.defaultParallelMoves
         var underWay = transaction.record.vms.flatMap(\.startOrders).filter { $0.arrival != nil }.count
@@ -88,10 +91,9 @@ extension RestartDecider {
     }
 
     private func need(toMove vm: VMEntry, _ transaction: RecordTransaction) -> PlannerVM {
-        var barred: [Int: String] = [:]
+        var barred: [Int: HostObstacle] = [:]
         for host in pacing.barredHosts(vm.name, now: transaction.input.now) {
-            barred[host] =
-                "the last move to it failed (\(vm.failedMoves?.text ?? "no reason is known")), the next one waits"
+            barred[host] = .recentMigrationFailure(cause: vm.failedMoves?.cause)
         }
         // A VM that has to leave does not wait for the host to which it was to return.
         let mustLeave = vm.startOrders.contains {
@@ -124,7 +126,7 @@ extension RestartDecider {
         // Keep a failed return to the rebooting host, so that `pool reboot` sees the failure.
         guard !request.isReturn || transaction.record.rebootingHost != request.host else { return }
         guard transaction.hasGivenUp(vm) || !request.isReturn && !transaction.follows(vm) else { return }
-        transaction.add(.move(vm: vm.name, .forgotten(reason)))
+        transaction.add(.move(vm: vm.name, .forgotten(reason.description)))
     }
 
     func comeBack(_ transaction: inout RecordTransaction) {
@@ -164,7 +166,7 @@ extension RestartDecider {
             }
             let limit = transaction.record.settings.migrationLimit
             if pacing.age(of: orderID, now: transaction.input.now) > .milliseconds(limit * 1000) {
-                transaction.amend(name) { $0.cancelMove("it took longer than migration-limit = \(limit) s") }
+                transaction.amend(name) { $0.cancelMove(.tooSlow(limitSeconds: limit)) }
             }
             return withdrawInVain(vm, startOrder, arrival, source, isSilent: false, &transaction)
         }
@@ -175,7 +177,7 @@ extension RestartDecider {
             // The VM was resumed after the source's confirmation, which this reading may not show yet.
             if source == nil { settle(vm, startOrder, standing, &transaction) }
         case .hostDead(let proof):
-            if transaction.isActive { clear(vm, startOrder, "\(proof.host) has failed", &transaction) }
+            if transaction.isActive { clear(vm, startOrder, .hostFailed(host: proof.host), &transaction) }
         case .done(let result):
             // Wait for the source's report, because only the source knows why a transfer broke off.
             let refusal = source.flatMap { transaction.evidence.refusal(of: startOrder, by: $0) }
@@ -185,12 +187,13 @@ extension RestartDecider {
             {
                 return
             }
-            clear(vm, startOrder, arrival.failure == nil ? refusal ?? result.text : result.text, &transaction)
+            let reported = MigrationFailure.reported(error: result.text)
+            clear(vm, startOrder, arrival.failure == nil ? refusal ?? reported : reported, &transaction)
         case .lapsed where arrival.cancellation == nil && arrival.failure == nil:
             // Nothing has failed, so the request stands.
-            transaction.add(.move(vm: name, .cleared(orderID, "the order to prepare for it is void")))
-        case .lapsed: clear(vm, startOrder, "the order to prepare for it is void", &transaction)
-        case .withdrawn: clear(vm, startOrder, "the VM is to be off", &transaction)
+            transaction.add(.move(vm: name, .cleared(orderID, .orderVoid)))
+        case .lapsed: clear(vm, startOrder, .orderVoid, &transaction)
+        case .withdrawn: clear(vm, startOrder, .stopRequested, &transaction)
         case .pending, .unknown:
             let isSilent = pacing.age(of: orderID, now: transaction.input.now) >= StartPacing.longestHold
             withdrawInVain(vm, startOrder, arrival, source, isSilent: isSilent, &transaction)
@@ -207,18 +210,18 @@ extension RestartDecider {
         _ transaction: inout RecordTransaction
     ) {
         guard arrival.stage == .preparing else { return }
-        let reason: String
+        let reason: MigrationFailure
         if let source {
             if let refusal = transaction.evidence.refusal(of: startOrder, by: source) {
                 reason = refusal
             } else if isSilent {
-                reason = "\(transaction.name(startOrder.host)) did not prepare for the migration"
+                reason = .notPrepared(host: transaction.name(startOrder.host))
             } else {
                 return
             }
         } else {
             // Without the source's confirmation, the received memory may be older than the disk.
-            reason = "its host lost it before the migration completed"
+            reason = .sourceLostVM
         }
         transaction.add(.move(vm: vm.name, .withdrawn(startOrder.orderID, reason)))
     }
@@ -226,15 +229,17 @@ extension RestartDecider {
     private mutating func clear(
         _ vm: VMEntry,
         _ startOrder: StartOrder,
-        _ text: String,
+        _ failure: MigrationFailure,
         _ transaction: inout RecordTransaction
     ) {
         // Add the reason for the cancellation: the destination can report the end before the source says why.
-        let text = startOrder.arrival?.cancellation.map { "\(text) (\($0))" } ?? text
-        transaction.add(.move(vm: vm.name, .cleared(startOrder.orderID, text)))
+        let cause =
+            startOrder.arrival?.cancellation.map { .afterCancellation(failure: failure, cancellation: $0) }
+            ?? failure
+        transaction.add(.move(vm: vm.name, .cleared(startOrder.orderID, cause)))
         let failed = FailedMoves(
             count: (vm.failedMoves?.count ?? 0) + 1,
-            text: String((startOrder.arrival?.failure ?? text).prefix(400))
+            cause: startOrder.arrival?.failure ?? cause
         )
         transaction.amend(vm.name) { $0.failedMoves = failed }
         let longest = transaction.record.settings.longestWaitSeconds
@@ -242,7 +247,7 @@ extension RestartDecider {
         guard let request = vm.moveTo, !request.isReturn,
             !transaction.follows(vm) || startOrder.arrival?.cancellation != nil
         else { return }
-        transaction.add(.move(vm: vm.name, .forgotten(text)))
+        transaction.add(.move(vm: vm.name, .forgotten(cause.description)))
     }
 }
 

@@ -6,11 +6,9 @@ extension RestartDecider {
     /// The outcome for VMs that need a start or a migration but got no order.
     struct Ordering {
         /// Why the VM is not started, or cannot leave its host.
-        var reasons: [String: String] = [:]
-        /// The VMs that only wait for an earlier restart group.
-        var inLine: Set<String> = []
+        var reasons: [String: WaitReason] = [:]
         /// Why a migration has not begun yet.
-        var delays: [String: String] = [:]
+        var delays: [String: WaitReason] = [:]
         /// Protected VMs that have a place and are started before anything moves.
         var next: [String] = []
         /// Protected VMs that wait before their next try: nothing moves into their place.
@@ -38,20 +36,19 @@ extension RestartDecider {
         }
         let held = waiting.filter { pacing.mustWait($0.name, now: now) }
         for vm in held {
-            ordering.reasons[vm.name] =
-                "it ended quickly \(vm.failures) times in a row; \(VMEntry.backOffWords)"
+            ordering.reasons[vm.name] = .backOff(failures: vm.failures)
             if vm.spec.priority == .restart { ordering.expected.append(need(of: vm, transaction)) }
         }
         var ready = waiting.filter { !pacing.mustWait($0.name, now: now) }
         var kept = keepRoom(ready, transaction)
         for vm in ready where awaitsNamedHost(vm, transaction) {
-            kept[vm.name] = "waits for the report of the host that was named for it"
+            kept[vm.name] = .awaitsNamedHost
         }
         ready.removeAll { kept[$0.name] != nil }
         ordering.reasons.merge(kept) { _, reason in reason }
         let plan = transaction.plan(ready.map { need(of: $0, transaction) })
         for missing in plan.unplaced {
-            ordering.reasons[missing.name] = missing.sentence
+            ordering.reasons[missing.name] = missing.reason
         }
         // Wait for all members' reports: a plan over only the first few could leave no room for a failure.
         let isAfterShutdown = transaction.record.maintenance?.contains { $0.endingBoot != nil } == true
@@ -62,14 +59,12 @@ extension RestartDecider {
             !transaction.hasHeardAllMembers
         {
             for vm in ready {
-                ordering.reasons[vm.name] = "waits until all hosts have reported"
+                ordering.reasons[vm.name] = .awaitsReports
             }
             return ordering
         }
         for vm in waitingSuspects(among: ready.filter { plan.placements[$0.name] != nil }, transaction) {
-            ordering.reasons[vm.name] =
-                "two hosts have died under it, so it starts last, and alone;"
-                + " 'holdfast vm start \(vm.name)' starts it now"
+            ordering.reasons[vm.name] = .suspect(vm: vm.name)
             ready.removeAll { $0.name == vm.name }
         }
         give(plan, to: ready, &transaction, &ordering)
@@ -92,7 +87,7 @@ extension RestartDecider {
         _ ordering: inout Ordering
     ) {
         let now = transaction.input.now
-        var blocker: String?
+        var blocker: WaitReason?
         let ranks = Set(transaction.record.vms.filter(\.isWantedOn).map(\.rank)).sorted()
         for rank in ranks {
             for vm in ready where vm.rank == rank {
@@ -102,7 +97,6 @@ extension RestartDecider {
                     continue
                 }
                 ordering.reasons[vm.name] = blocker
-                ordering.inLine.insert(vm.name)
                 if vm.spec.priority == .restart { ordering.next.append(vm.name) }
             }
             guard blocker == nil else { continue }
@@ -110,25 +104,33 @@ extension RestartDecider {
         }
     }
 
-    /// What keeps the ranks after `rank` waiting, as text.
+    /// What keeps the ranks after `rank` waiting.
     private mutating func blocker(
         of rank: PlannerRank,
         _ transaction: RecordTransaction,
         _ now: MonotonicInstant
-    ) -> String? {
+    ) -> WaitReason? {
         for vm in transaction.record.vms where vm.rank == rank && vm.isWantedOn {
-            let place = rank.isBestEffort ? "\(vm.name)" : "\(vm.name) (order \(vm.spec.order))"
+            func wait(for phase: WaitReason.Phase) -> WaitReason {
+                let order = rank.isBestEffort ? nil : vm.spec.order
+                return .earlierGroup(
+                    vm: vm.name,
+                    order: order,
+                    phase: phase,
+                    delaySeconds: vm.spec.startDelaySeconds
+                )
+            }
             for startOrder in vm.startOrders
             where !startOrder.isRunning && startOrder.arrival == nil
                 && pacing.holdsBack(startOrder, now: now)
             {
-                return "waits for \(place), which is being started"
+                return wait(for: .start)
             }
             if transaction.evidence.guest(of: vm)?.awaitsReadiness == true {
-                return "waits until \(place) is ready"
+                return wait(for: .readiness)
             }
             if pacing.isInStartDelay(vm.name, now: now) {
-                return "waits for the start-delay of \(place), \(vm.spec.startDelaySeconds) s"
+                return wait(for: .delay)
             }
         }
         return nil
@@ -149,11 +151,11 @@ extension RestartDecider {
     }
 
     private func need(of vm: VMEntry, _ transaction: RecordTransaction) -> PlannerVM {
-        var barred: [Int: String] = [:]
+        var barred: [Int: HostObstacle] = [:]
         for host in pacing.barredHosts(vm.name, now: transaction.input.now) {
             barred[host] =
                 transaction.fitness.obstacle(vm, on: host)
-                ?? "its start failed there, so \(VMEntry.backOffWords)"
+                ?? .recentStartFailure
         }
         let isFree = !transaction.record.prefersHosts(vm.name)
         var preferred: Int?

@@ -14,8 +14,8 @@ extension RestartDecider {
                 {
                     transaction.add(.move(vm: vm.name, .freed(startOrder.orderID)))
                 } else if transaction.hasLeft(vm, startOrder) {
-                    let text = "it no longer runs on \(transaction.name(startOrder.host))"
-                    let release = OrderRelease(cause: .requested, host: startOrder.host, text: text)
+                    let end = RunEnd.left(host: transaction.name(startOrder.host))
+                    let release = OrderRelease(cause: .requested, host: startOrder.host, end: end)
                     transaction.add(.release(vm: vm.name, startOrder.orderID, release, .saved, failures: 0))
                 } else {
                     settle(
@@ -57,8 +57,8 @@ extension RestartDecider {
         case .done(let result): done(vm, startOrder, result, &transaction)
         case .lapsed: lapsed(vm, startOrder, &transaction)
         case .withdrawn:
-            let text = "its start on \(transaction.name(startOrder.host)) was cancelled before it began"
-            let release = OrderRelease(cause: .requested, host: startOrder.host, text: text)
+            let end = RunEnd.cancelled(host: transaction.name(startOrder.host))
+            let release = OrderRelease(cause: .requested, host: startOrder.host, end: end)
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))
         case .pending, .unknown: break
         }
@@ -75,8 +75,7 @@ extension RestartDecider {
             cause: .hostLost,
             host: startOrder.host,
             proofs: [proof],
-            text:
-                "\(proof.host) \(cause.words)"
+            end: .hostLost(host: proof.host, cause: cause)
         )
         transaction.add(.release(vm: vm.name, startOrder.orderID, release, .hostLost, failures: 0))
         transaction.noteUnwatched(vm, lost: startOrder)
@@ -109,7 +108,8 @@ extension RestartDecider {
         _ transaction: inout RecordTransaction
     ) {
         let longest = transaction.record.settings.longestWaitSeconds
-        let text = "on \(transaction.name(startOrder.host)): \(result.text)"
+        let host = transaction.name(startOrder.host)
+        let stop = RunEnd.stopped(host: host, report: result.text)
         transaction.noteUnwatched(vm, since: result.unwatchedSince)
         // Honour a start that the operator asked for in the few seconds that the report of a stop takes.
         let isAskedAgain = startOrder.askedAgainAt.map { transaction.input.wallSeconds - $0 < 10 } == true
@@ -122,7 +122,7 @@ extension RestartDecider {
                 cause: .failedStart,
                 host: startOrder.host,
                 proofs: startOrder.proofs,
-                text: "its start failed " + text
+                end: .startFailed(host: host, report: result.text)
             )
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .failed, failures: failures))
             pacing.startFailed(
@@ -133,27 +133,24 @@ extension RestartDecider {
                 now: transaction.input.now
             )
         case .stopped:
-            var release = OrderRelease(cause: .requested, host: startOrder.host, text: text)
+            var release = OrderRelease(cause: .requested, host: startOrder.host, end: stop)
             if startOrder.mustStop == true, startOrder.restart == nil {
                 // Forget failed migrations: a host that could not receive the VM may well start it.
                 pacing.forgive(vm.name)
                 release.cause = .moved
-                release.text =
-                    "it was stopped for the "
-                    + (transaction.isShuttingDown(startOrder.host) ? "shutdown of " : "maintenance of ")
-                    + transaction.name(startOrder.host)
+                release.end = .evacuated(host: host, isShutdown: transaction.isShuttingDown(startOrder.host))
             }
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))
         case .saved:
             // A boot would make the saved memory stale, so only an operator may start it again.
-            let release = OrderRelease(cause: .requested, host: startOrder.host, text: text)
+            let release = OrderRelease(cause: .requested, host: startOrder.host, end: stop)
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .saved, failures: 0))
             let stays =
                 "it \(result.text): it stays off until a host of the pool runs it again; if it runs nowhere,"
                 + " 'holdfast vm start \(vm.name)' boots it from its disks"
             leaveOff(vm, stays, &transaction)
         case .ended where result.mark == .byHand && !transaction.isShuttingDown(startOrder.host):
-            let release = OrderRelease(cause: .requested, host: startOrder.host, text: text)
+            let release = OrderRelease(cause: .requested, host: startOrder.host, end: stop)
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))
             guard !isAskedAgain else { return }
             leaveOff(vm, "it \(result.text): it stays off until it is started", &transaction)
@@ -171,13 +168,13 @@ extension RestartDecider {
         let isQuick = result.ranSeconds < Int64(transaction.record.settings.stableRunSeconds)
         let failures = isQuick ? vm.failures + 1 : 0
         let isShutDown = result.outcome == .shutDown && !transaction.isShuttingDown(startOrder.host)
-        let how = isShutDown ? "its guest shut itself down on" : "it ended on"
+        let host = transaction.name(startOrder.host)
         let release = OrderRelease(
             cause: .crashed,
             host: startOrder.host,
-            text: "\(how) \(transaction.name(startOrder.host)): \(result.text)"
-                + (isShutDown && vm.spec.onGuestShutdown != .stayOff
-                    ? "; \(GuestShutdownRule.agentRemark)" : "")
+            end: isShutDown
+                ? .shutDown(host: host, report: result.text, restarts: vm.spec.onGuestShutdown != .stayOff)
+                : .crashed(host: host, report: result.text)
         )
         transaction.add(.release(vm: vm.name, startOrder.orderID, release, .ended, failures: failures))
         let longest = transaction.record.settings.longestWaitSeconds
@@ -216,15 +213,12 @@ extension RestartDecider {
 
     private func lapsed(_ vm: VMEntry, _ startOrder: StartOrder, _ transaction: inout RecordTransaction) {
         let host = transaction.name(startOrder.host)
-        let text =
-            startOrder.isRunning
-            ? "\(host) reports that it no longer runs it"
-            : "the pool changed before \(host) had started it, so order \(startOrder.orderID) is void"
         let release = OrderRelease(
             cause: startOrder.isRunning ? .crashed : .orderVoid,
             host: startOrder.host,
             proofs: startOrder.isRunning ? [] : startOrder.proofs,
-            text: text
+            end: startOrder.isRunning
+                ? .vanished(host: host) : .void(host: host, order: "\(startOrder.orderID)")
         )
         transaction.add(
             .release(

@@ -20,7 +20,7 @@ extension RestartDecider {
             }
             for vm in transaction.record.vms
             where vm.startOrders.contains(where: { $0.host == host && $0.arrival?.stage == .preparing }) {
-                transaction.amend(vm.name) { $0.cancelMove("its destination shuts down") }
+                transaction.amend(vm.name) { $0.cancelMove(.destinationShutsDown) }
             }
             let since = shutdownSince[host] ?? now
             shutdownSince[host] = since
@@ -29,7 +29,7 @@ extension RestartDecider {
             for vm in transaction.record.vms(toLeave: host) {
                 guard vm.startOrders.allSatisfy({ $0.arrival == nil }) else {
                     if isLate {
-                        transaction.amend(vm.name) { $0.cancelMove("its host's shutdown cannot wait") }
+                        transaction.amend(vm.name) { $0.cancelMove(.sourceShutsDown) }
                     }
                     continue
                 }
@@ -93,7 +93,7 @@ extension RestartDecider {
         let grace = max(1, min(record.settings.stopGraceSeconds, left - (count - 1) * share - 5))
         for vm in waiting {
             transaction.amend(vm.name) { entry in
-                entry.cancelMove("the pool shuts down")
+                entry.cancelMove(.poolShutsDown)
                 // Let a migration end first if time allows: a migrating guest may not shut down in order.
                 guard vm.rank == next,
                     left <= (count - 1) * share || vm.startOrders.allSatisfy({ $0.arrival == nil })
@@ -161,7 +161,7 @@ extension RecordTransaction {
 extension VMEntry {
     var migratesAtShutdown: Bool { (spec.policy?.onHostShutdown ?? .migrate) == .migrate }
 
-    mutating func cancelMove(_ reason: String) {
+    mutating func cancelMove(_ reason: MigrationFailure) {
         moveTo = nil
         for index in startOrders.indices where startOrders[index].arrival?.cancellation == nil {
             startOrders[index].arrival?.cancellation = reason

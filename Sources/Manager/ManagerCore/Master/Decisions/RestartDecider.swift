@@ -135,8 +135,8 @@ package struct RestartDecider: Sendable {
         moves(&transaction, &ordering)
         shutdowns(&transaction, ordering)
 
-        // Notes and outages describe the outcome, so they come last.
-        takeNotes(&transaction, ordering)
+        // Reasons and outages describe the outcome, so they come last.
+        recordWaits(&transaction, ordering)
         noteOutages(&transaction)
         let orderIDs = transaction.record.vms.flatMap(\.startOrders).map(\.orderID)
         pacing.keep(vms: Set(transaction.record.vms.map(\.name)))
@@ -220,80 +220,11 @@ package struct RestartDecider: Sendable {
         }
     }
 
-    // MARK: Notes
-
-    private func takeNotes(_ transaction: inout RecordTransaction, _ ordering: Ordering) {
+    /// Stores why each VM has got no order; every host derives the rest of a VM's status.
+    private func recordWaits(_ transaction: inout RecordTransaction, _ ordering: Ordering) {
         for vm in transaction.record.vms {
-            let text = note(for: vm, transaction, ordering)
-            let plain = vm.startOrders.first.map { "runs on \(transaction.name($0.host))" } ?? "is off"
-            let situation: VMSituation =
-                ordering.inLine.contains(vm.name) ? .inLine : text == plain ? .plain : .remark
-            if text != vm.note { transaction.add(.note(vm: vm.name, text, situation)) }
-        }
-    }
-
-    private func note(for vm: VMEntry, _ transaction: RecordTransaction, _ ordering: Ordering) -> String {
-        if let text = transaction.evidence.migrationByHand(of: vm, silent: transaction.input.silent) {
-            return text
-        }
-        guard let startOrder = vm.startOrders.first else {
-            guard vm.isWantedOn else {
-                if !vm.holds.isEmpty { return "is off, and \(vm.holdSentence(transaction.name))" }
-                if let host = transaction.evidence.hostOfPausedEmulator(vm) {
-                    return "is off, but libvirt on \(host) has a paused emulator for it"
-                }
-                guard let host = vm.home?.host,
-                    let error = transaction.input.reports[host]?.homes?.errors[vm.uuid]
-                else { return "is off" }
-                return "is off, and libvirt on \(transaction.name(host)) does not define it: \(error)"
-            }
-            let reason =
-                ordering.reasons[vm.name]
-                ?? "is to be started; the pool is \(transaction.input.liveset.poolState.rawValue)"
-            guard let release = vm.release, release.cause == .failedStart, vm.holds.isEmpty else {
-                return reason
-            }
-            return "is down because \(release.text); \(reason)"
-        }
-        let host = transaction.name(startOrder.host)
-        if let next = vm.startOrders.first(where: { $0.arrival != nil }) {
-            let isFreed = next.arrival?.stage == .freed
-            return isFreed
-                ? "comes to \(transaction.name(next.host))"
-                : "moves from \(host) to \(transaction.name(next.host))"
-        }
-        switch transaction.evidence.standing(of: startOrder, on: vm) {
-        case .running(let guest):
-            let stays =
-                ordering.reasons[vm.name].map { "; it cannot leave: \($0)" }
-                ?? ordering.delays[vm.name].map { "; it is to move, and waits: \($0)" } ?? ""
-            switch guest.state {
-            case .stopping where guest.hasLateWrites == true:
-                return "\(guest.error ?? "") (from \(host))"
-            case .stopping: return "is being stopped on \(host)"
-            case .starting:
-                let reason = transaction.input.reports[startOrder.host]?.waiting[vm.name]
-                return reason.map { "\(host) waits: \($0)" } ?? "is being started on \(host)"
-            case .paused: return "\(guest.error ?? "is paused") (on \(host))"
-            case .running, .incoming, .leaving:
-                let remarks = [
-                    guest.error.map { "; it \($0)" },
-                    guest.lacksAgent.map { _ in "; its guest agent has never answered" },
-                    guest.awaitsReadiness.map { _ in "; it is not ready yet" },
-                    vm.holds.reason.map { "; it would not be restarted: \($0)" },
-                    transaction.fitness.deadUplink(of: vm, on: startOrder.host).map {
-                        "; \($0) has lost its uplink there"
-                    },
-                    stays.isEmpty ? vm.failedMoves.map { "; its last migration failed: \($0.text)" } : nil,
-                    transaction.input.reports[startOrder.host]?.homes?.errors[vm.uuid].map {
-                        "; libvirt does not define it: \($0)"
-                    },
-                ]
-                return "runs on \(host)" + remarks.compactMap { $0 }.joined() + stays
-            }
-        case .pending(let text), .unknown(let text): return text
-        case .hostDead: return "is down, because \(host) has failed"
-        case .done, .lapsed, .withdrawn: return "no longer runs on \(host)"
+            let reason = ordering.reasons[vm.name] ?? ordering.delays[vm.name]
+            if reason != vm.wait { transaction.add(.wait(vm: vm.name, reason)) }
         }
     }
 }

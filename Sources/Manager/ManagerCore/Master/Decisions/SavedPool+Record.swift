@@ -70,7 +70,7 @@ extension SavedPool.VM {
         )
         let startOrder = entry.startOrders.first
         let guest = evidence.guest(of: entry)
-        let migrationBlocker = entry.holds.reason ?? fitness.tie(of: entry)
+        let migrationBlocker = entry.holds.reason ?? fitness.tie(of: entry)?.description
         self.init(
             id: entry.name,
             memoryBytes: entry.spec.memoryMiB << 20,
@@ -93,7 +93,7 @@ extension SavedPool.VM {
         for row in liveset.rows {
             // Leave out obstacles that come from placement rules; the planner reads the rules itself.
             if fitness.rules.obstacle(to: id, on: row) == nil, let reason = fitness.obstacle(entry, on: row) {
-                obstacles = (obstacles ?? [:]).merging([liveset.name(row): reason]) { $1 }
+                obstacles = (obstacles ?? [:]).merging([liveset.name(row): reason.description]) { $1 }
             }
             if fitness.deadUplink(of: entry, on: row) != nil {
                 avoided = (avoided ?? []) + [liveset.name(row)]
@@ -103,6 +103,7 @@ extension SavedPool.VM {
             }
         }
         migrationObstacle =
-            transaction.migrationObstacle(of: entry) ?? transaction.job(of: entry).map { "it has \($0)" }
+            transaction.migrationObstacle(of: entry)?.description
+            ?? transaction.job(of: entry).map { "it has \($0)" }
     }
 }

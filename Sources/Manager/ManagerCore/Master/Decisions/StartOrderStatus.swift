@@ -14,10 +14,10 @@ enum StartOrderStatus: Hashable, Sendable {
     case lapsed
     /// The operator wants the VM off, and its host has seen that and does not run it.
     case withdrawn
-    /// The order is valid and has no result yet; the text says why.
-    case pending(String)
-    /// The order's host is in the liveset and has not shown this epoch with a report ([ACT-3]), as text.
-    case unknown(String)
+    /// The order is valid and has no result yet.
+    case pending(VMStatus)
+    /// The order's host is in the liveset and has not shown this epoch with a report ([ACT-3]).
+    case unknown(VMStatus)
 }
 
 extension RunningGuest {
@@ -90,9 +90,7 @@ struct Evidence {
         if let proof = deathProof(of: startOrder, on: vm) { return .hostDead(proof) }
         let name = liveset.name(startOrder.host)
         guard let report = report(of: startOrder.host), report.number == startOrder.number else {
-            return .unknown(
-                "\(name) does not report, and is not fenced yet"
-            )
+            return .unknown(.hostNotFenced(host: name))
         }
         // A running guest counts, whatever epoch the report shows, unless somebody started it after this run.
         if let guest = index.guest(of: vm, in: report),
@@ -101,9 +99,7 @@ struct Evidence {
             return .running(guest)
         }
         guard report.epoch == liveset.epoch || mutation.oldReportTrusted else {
-            return .unknown(
-                "\(name) has not reported since the pool last changed"
-            )
+            return .unknown(.hostNotReported(host: name))
         }
         if let result = report.result(of: startOrder.orderID), !mutation.resultsIgnored {
             return .done(result)
@@ -111,11 +107,8 @@ struct Evidence {
         if mutation.pendingOrderLapses, report.seen < startOrder.issued { return .lapsed }
         if startOrder.orderID.epoch < liveset.epoch, !mutation.voidOrderKept { return .lapsed }
         if !vm.isWantedOn && report.seen >= vm.wantedSince { return .withdrawn }
-        if let reason = report.waiting[vm.name] { return .pending("\(name) waits: \(reason)") }
-        let hasRead = report.seen >= startOrder.issued
-        return .pending(
-            hasRead ? "\(name) has read its order to start it" : "\(name) was ordered to start it"
-        )
+        if let reason = report.waiting[vm.name] { return .pending(.startDelayed(host: name, error: reason)) }
+        return .pending(.ordered(host: name, hasRead: report.seen >= startOrder.issued))
     }
 
     /// The VM's guest as its host reports it; nil if the VM runs nowhere, or nothing is known.
@@ -148,12 +141,12 @@ struct Evidence {
     }
 
     /// The failure that the source host reports for the migration to `successor`; nil if there is none.
-    func refusal(of successor: StartOrder, by source: StartOrder) -> String? {
+    func refusal(of successor: StartOrder, by source: StartOrder) -> MigrationFailure? {
         guard let report = reports[source.host], report.number == source.number,
             let result = report.result(of: successor.orderID), result.outcome == .notMigrated,
             !mutation.failedMigrationIgnored
         else { return nil }
-        return result.text
+        return .reported(error: result.text)
     }
 
     /// The proof that the life named in `startOrder` is over; nil without one.

@@ -22,12 +22,8 @@ extension VMEntry {
     /// The pool restarted the VM before it learnt that the lost run had left; only the operator ends this.
     var mayRunTwice: Bool { hasLeft && handovers?.isDepartureLate == true }
 
-    /// Continues a sentence about the VM with its holds and their remedies.
-    func holdSentence(_ name: (Int) -> String) -> String {
-        let place = home.map { name($0.host) } ?? "its home"
-        return "needs the operator: "
-            + holds.map { "\($0); \($0.remedy(home: place))" }.joined(separator: "; also, ")
-    }
+    /// The VM's holds, as the reason why it is not started.
+    func held(_ name: (Int) -> String) -> WaitReason { .held(holds: holds, home: home.map { name($0.host) }) }
 }
 
 extension Evidence {
@@ -67,17 +63,16 @@ extension Evidence {
         }
     }
 
-    /// Continues a sentence about a VM that somebody migrates within the pool; nil if nobody does.
+    /// The status of a VM that somebody migrates within the pool; nil if nobody does.
     ///
     /// That state lasts until the destination says how it has ended ([OWN-3]).
-    func migrationByHand(of vm: VMEntry, silent: Set<Int>) -> String? {
+    func migrationByHand(of vm: VMEntry, silent: Set<Int>) -> VMStatus? {
         let receiver = liveset.liveset.sorted().first {
             !silent.contains($0) && reports[$0]?.isReceiving(vm) == true
         }
         let isDivided = guest(of: vm)?.migration == .postCopy
         guard let host = receiver ?? (isDivided ? vm.home?.host : nil) else { return nil }
-        return "is being migrated by hand to \(liveset.name(host))"
-            + (isDivided ? " with post-copy, and needs both of its emulators" : "")
+        return .migratingByHand(to: liveset.name(host), isPostCopy: isDivided)
     }
 
     private func mayRun(_ vm: VMEntry, by order: StartOrder) -> Bool {
@@ -121,7 +116,7 @@ extension Ownership.Refusal {
             if vm.holds.isEmpty, let reason = vm.diskMoveObstacle {
                 return "'\(vm.name)' is not started: \(reason)"
             }
-            return "'\(vm.name)' \(vm.holdSentence(name))"
+            return "'\(vm.name)' \(vm.held(name))"
         case .inUse(let use):
             return "'\(vm.name)' \(use.words(name)); see 'holdfast why \(vm.name)'"
         case .wantedOn: return "the pool is to start '\(vm.name)'; stop it first with 'holdfast vm stop'"
@@ -134,14 +129,16 @@ extension Ownership.Refusal {
 }
 
 extension Ownership.Use {
-    /// Continues a sentence about the VM.
-    func words(_ name: (Int) -> String) -> String {
+    var waitKind: WaitReason.Use {
         switch kind {
-        case .order, .claim(.order): "is being started or run by the pool on \(name(host))"
-        case .guest: "runs on \(name(host)), outside the pool's orders"
-        case .claim(.start): "is being started by hand on \(name(host))"
-        case .claim(.arrival): "is being moved by hand to \(name(host))"
-        case .claim(.rival), .claim(.reader): "shares a disk with another domain that runs on \(name(host))"
+        case .order, .claim(.order): .order
+        case .guest: .guest
+        case .claim(.start): .startByHand
+        case .claim(.arrival): .migrationByHand
+        case .claim(.rival), .claim(.reader): .otherDomain
         }
     }
+
+    /// Continues a sentence about the VM.
+    func words(_ name: (Int) -> String) -> String { waitKind.message(host: name(host)) }
 }

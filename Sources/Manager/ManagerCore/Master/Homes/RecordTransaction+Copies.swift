@@ -56,12 +56,8 @@ extension RecordTransaction {
         return input.liveset.rows.filter { ownership.awaits($0) || $0 == vm.handovers?.formerHome }
     }
 
-    /// Continues a sentence about a VM whose start or move waits for these hosts.
-    func wait(forHosts hosts: [Int]) -> String {
-        "waits for \(hosts.map(name).joined(separator: ", ")), which may have a newer definition of it and cannot"
-            + " report; repair that host, run 'holdfast host confirm-off' if it is off for maintenance, or start"
-            + " the recorded definition with 'holdfast vm start --force'"
-    }
+    /// The reason of a VM whose start or move waits for these hosts.
+    func wait(forHosts hosts: [Int]) -> WaitReason { .awaitsDefinition(hosts: hosts.map(name)) }
 }
 
 extension VMEntry {

@@ -192,7 +192,7 @@ extension RecordTransaction {
             return "'\(vm.name)' \(use.words(name))"
         }
         if vm.holds.contains(where: { $0.hostOfCopy != nil }) {
-            return "'\(vm.name)' \(vm.holdSentence(name))"
+            return "'\(vm.name)' \(vm.held(name))"
         }
         let unheard = awaitedHosts(of: vm).filter {
             isUnheard($0) || mayBeOn($0) && input.reports[$0]?.hypervisor?.isDown == true

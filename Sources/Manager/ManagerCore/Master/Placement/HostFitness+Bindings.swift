@@ -3,38 +3,38 @@ import ManagerAPI
 
 /// What binds a VM to some hosts: the operator's setting, its devices, and required rules.
 extension HostFitness {
-    /// Why the VM may never start on `host`, as a sentence about the host; nil if it may.
-    func restriction(of vm: VMEntry, on host: Int) -> String? {
+    /// Why the VM may never start on `host`; nil if it may.
+    func restriction(of vm: VMEntry, on host: Int) -> HostObstacle? {
         if let reason = binding(of: vm, on: host) ?? rules.obstacle(to: vm.name, on: host) { return reason }
         guard !boundMates.isEmpty else { return nil }
         let mate = rules.group(of: vm.name).first { name in
             name != vm.name
                 && boundMates[name].map { $0.boundHost != nil && binding(of: $0, on: host) != nil } == true
         }
-        return mate.map { "cannot run \($0), with which it must run" }
+        return mate.map { .colocatedVMBound(vm: $0) }
     }
 
-    func binding(of vm: VMEntry, on host: Int) -> String? {
+    func binding(of vm: VMEntry, on host: Int) -> HostObstacle? {
         guard let reason = vm.agileObstacle, vm.boundHost != host else { return nil }
-        if vm.spec.migrationBlocker == nil, let devices = vm.needs?.devices, vm.spec.devices != nil {
+        if vm.spec.isBound != true, let devices = vm.needs?.devices, vm.spec.devices != nil {
             let map = settings.deviceMap(of: vm, on: hosts[host])
-            return devices.first { map[$0] == nil }.map { "has no mapping for its device \($0)" }
+            return devices.first { map[$0] == nil }.map { .unmappedDevice(device: $0) }
         }
         guard let own = vm.boundHost, hosts.indices.contains(own), !hosts[own].isEmpty else {
             // If only the operator binds the VM, its first start picks the host. A device's host is never
             // guessed.
             return vm.boundHost == nil && vm.needs?.migrationBlocker == nil
                 ? nil
-                : "is not known to be its host (\(reason)); name one with 'holdfast vm start --force --host'"
+                : .homeUnknown(cause: reason)
         }
-        return "is not \(hosts[own]), to which it is bound: \(reason)"
+        return .bound(host: hosts[own], cause: reason)
     }
 
     /// Why the VM runs on one host at most; nil if it is not bound.
-    func tie(of vm: VMEntry) -> String? {
+    func tie(of vm: VMEntry) -> MigrationObstacle? {
         guard let reason = vm.agileObstacle else { return nil }
         let count = hosts.indices.count { !hosts[$0].isEmpty && binding(of: vm, on: $0) == nil }
-        return count > 1 && vm.spec.migrationBlocker == nil ? nil : reason
+        return count > 1 && vm.spec.isBound != true ? nil : reason
     }
 }
 

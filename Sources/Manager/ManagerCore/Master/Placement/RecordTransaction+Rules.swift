@@ -11,8 +11,8 @@ extension RecordTransaction {
     }
 
     /// Why `host` could not start the VM as things are, whatever memory it has; nil if it could.
-    func obstacle(to vm: VMEntry, on host: Int) -> String? {
-        fitness.obstacle(vm, on: host) ?? fitness.rules.conflict(of: vm.name, on: HostIndex(host), places)
+    func obstacle(to vm: VMEntry, on host: Int) -> HostObstacle? {
+        fitness.obstacle(vm, on: host) ?? fitness.conflict(of: vm, on: host, places)
     }
 
     /// The other VMs that must share the VM's host, and have one.
@@ -82,7 +82,7 @@ extension RecordTransaction {
                 keys
             )
         {
-            return clash
+            return clash.description
         }
         guard let host, vm.startOrders.isEmpty else { return nil }
         var named = vm

@@ -43,7 +43,7 @@ extension RestartDecider {
         for (index, vm) in record.vms.enumerated() where vm.failedMoves != nil {
             let waits = !pacing.barredHosts(vm.name, now: now).isEmpty
             if waits || transaction.hasGivenUp(vm) {
-                pool.vms[index].migrationObstacle = vm.failedMoves?.text
+                pool.vms[index].migrationObstacle = vm.failedMoves?.cause.description
             }
             if waits { failback.isWaiting = true }
         }

@@ -12,20 +12,20 @@ extension MoveDisksRequest: MasterRequest {
 
     private func obstacle(_ vm: VMEntry, _ transaction: RecordTransaction) -> String? {
         let liveset = transaction.input.liveset
-        if let reason = vm.diskMoveObstacle { return reason }
+        if let reason = vm.diskMoveObstacle { return reason.description }
         if let last = vm.diskMove, last.stage != .ended, !last.copies.isEmpty,
             liveset.members[last.host] != nil
         {
             return "\(transaction.name(last.host)) has not finished their last move; try again"
         }
-        guard vm.holds.isEmpty else { return "it \(vm.holdSentence(transaction.name))" }
+        guard vm.holds.isEmpty else { return "it \(vm.held(transaction.name))" }
         guard !vm.hookProvidesDisks else { return "a hook provides them" }
         let isSteady =
             vm.isWantedOn
             ? vm.startOrders.map(\.isRunning) == [true] && !vm.isMoving
             : vm.startOrders.isEmpty
                 && transaction.evidence.ownership(of: vm, in: transaction.record).uses.isEmpty
-        guard isSteady else { return "it must run or be off, and it \(vm.note)" }
+        guard isSteady else { return "it must run or be off, and it \(transaction.message(about: vm))" }
         guard let host = vm.startOrders.first?.host ?? vm.home?.host, liveset.members[host] != nil,
             transaction.isActive
         else { return "its host does not take part in the pool now; see 'holdfast status'" }

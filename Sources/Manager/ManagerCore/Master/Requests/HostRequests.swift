@@ -140,11 +140,14 @@ extension MaintenanceRequest: MasterRequest {
         if let vm = away.first(where: transaction.hasGivenUp) {
             return RequestProgress(
                 .failed,
-                "\(vm.name) does not return to \(name): \(vm.failedMoves?.text ?? "")"
+                "\(vm.name) does not return to \(name): \(vm.failedMoves?.cause.description ?? "")"
             )
         }
         return away.first.map {
-            RequestProgress(.working, "\(name) gets its VMs back; \($0.name) \($0.note)")
+            RequestProgress(
+                .working,
+                "\(name) gets its VMs back; \($0.name) \(transaction.message(about: $0))"
+            )
         }
             ?? RequestProgress(.done, "\(name) has rebooted")
     }
@@ -196,8 +199,9 @@ extension RecordTransaction {
             $0.mirror.hosts.contains(name(host)) && $0.state != .current
         }
         if let behind { return "a mirror of \(behind.mirror.vm) is \(behind.state): \(behind.words)" }
-        return targetObstacle(host) ?? facts?.conditions?.first?.message(for: "")
-            ?? unheard.map { "does not hear \($0)" } ?? lacked.first
+        return (targetObstacle(host) ?? (isMakingFirstChecks(host) ? .firstChecks : nil))?.description
+            ?? facts?.conditions?.first?.message(for: "")
+            ?? unheard.map { "does not hear \($0)" } ?? lacked.first?.description
     }
 
     /// Why no host may be rebooted now; nil if the pool is whole, apart from the host whose turn it is.

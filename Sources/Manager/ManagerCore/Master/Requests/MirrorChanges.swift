@@ -18,7 +18,7 @@ extension GrowMirrorRequest: MasterRequest {
             status.state != .current
             ? "it is \(status.state) (\(status.words))"
             : vm?.needs?.disks?[path] == .read
-                ? "it has a snapshot overlay; merge the overlay first" : vm?.diskMoveObstacle
+                ? "it has a snapshot overlay; merge the overlay first" : vm?.diskMoveObstacle?.description
         return obstacle.map { "\(mirror.device) keeps its size: \($0)" }
     }
 
@@ -64,7 +64,7 @@ extension ChooseCopyRequest: MasterRequest {
         let peer = mirror.peer(of: host)
         guard !transaction.isAway(named: host) else { return "\(host) does not report" }
         guard [.upToDate, .consistent, .outdated].contains(status.sides[host]?.device.disk) else {
-            return "\(host) \(status.obstacle(on: host) ?? "")"
+            return "\(host) \(status.obstacle(on: host)?.description ?? "")"
         }
         if let vm = transaction.record.user(of: mirror),
             vm.startOrders.contains(where: { transaction.name($0.host) != host })

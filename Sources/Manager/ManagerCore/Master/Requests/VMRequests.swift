@@ -23,7 +23,8 @@ extension Registration: MasterRequest {
         DefinitionRules.nameRefusal(name) ?? spec.refusal
             ?? DefinitionRules.lengthRefusal(definition)
             ?? DefinitionRules.memoryRefusal(spec.memoryMiB, needs)
-            ?? DefinitionRules.clash(needs, on: host, isOn: isStarted, with: others, transaction.keys)
+            ?? DefinitionRules.clash(needs, on: host, isOn: isStarted, with: others, transaction.keys)?
+            .description
             ?? RequestRules.wrongHost(host, transaction.input.liveset)
     }
 
@@ -147,16 +148,17 @@ extension StartRequest: MasterRequest {
         guard let vm = transaction.record.vm(name), vm.isWantedOn else {
             return RequestProgress(.failed, "'\(name)' was stopped, renamed or removed meanwhile")
         }
-        let failure = RequestProgress(.failed, "'\(name)' does not run: \(vm.note)")
+        let message = transaction.message(about: vm)
+        let failure = RequestProgress(.failed, "'\(name)' does not run: \(message)")
         guard let order = vm.startOrders.first else {
-            return vm.failures > 0 || !vm.holds.isEmpty ? failure : RequestProgress(.stalled, vm.note, of: 3)
+            return vm.failures > 0 || !vm.holds.isEmpty ? failure : RequestProgress(.stalled, message, of: 3)
         }
         guard case .running(let guest) = transaction.evidence.standing(of: order, on: vm),
             [.running, .leaving, .paused].contains(guest.state)
-        else { return RequestProgress(.working, vm.note, done: 1, of: 3) }
+        else { return RequestProgress(.working, message, done: 1, of: 3) }
         if guest.state == .paused { return failure }
         return guest.awaitsReadiness == true
-            ? RequestProgress(.working, vm.note, done: 2, of: 3)
+            ? RequestProgress(.working, message, done: 2, of: 3)
             : RequestProgress(.done, "runs on \(transaction.name(order.host))", done: 3, of: 3)
     }
 }
@@ -291,7 +293,7 @@ extension MigrateRequest: MasterRequest {
             return "'\(name)' must run with '\(mate.name)', which cannot migrate: \(reason)"
         }
         let plan = transaction.plan(([entry] + mates).map { transaction.migrationNeed(of: $0, to: host) })
-        return plan.unplaced.first.map { "no host can take '\($0.name)': it \($0.sentence)" }
+        return plan.unplaced.first.map { "no host can take '\($0.name)': it \($0.reason)" }
     }
 
     func acceptance(_ transaction: RecordTransaction) -> String { "it is being moved" }
@@ -333,14 +335,17 @@ extension MigrateRequest: MasterRequest {
         }
         let group = [vm] + transaction.placedMates(of: vm)
         if let moving = group.first(where: { $0.isMoving || $0.startOrders.first?.isRunning == false }) {
-            return RequestProgress(.working, "\(moving.name) \(moving.note)")
+            return RequestProgress(.working, "\(moving.name) \(transaction.message(about: moving))")
         }
         let place = vm.startOrders.first?.host
         let stayed = group.first { $0.startOrders.first?.host != host ?? place }
         guard let place, transaction.name(place) != source, stayed == nil else {
             let vm = stayed ?? vm
             let advice = "'holdfast history --steps \(vm.name)' says why"
-            return RequestProgress(.failed, "\(vm.name) has not migrated (\(vm.note)); \(advice)")
+            return RequestProgress(
+                .failed,
+                "\(vm.name) has not migrated (\(transaction.message(about: vm))); \(advice)"
+            )
         }
         return RequestProgress(.done, "\(name) is running on \(transaction.name(place))")
     }
@@ -360,7 +365,7 @@ extension CancelMigrationRequest: MasterRequest {
     func acceptance(_ transaction: RecordTransaction) -> String { "its migration is being cancelled" }
 
     func apply(to record: inout PoolRecord, by _: String, wallSeconds: Int64) {
-        record.update(name) { $0.cancelMove("the operator cancelled it") }
+        record.update(name) { $0.cancelMove(.cancelledByOperator) }
     }
 }
 

@@ -11,9 +11,14 @@ extension ManagerReport {
         try changes.note("report", rest, was: old?.rest)
         try changes.note("requests", requests, was: old?.requests)
         try changes.note("hypervisor", restOfHypervisor, was: old?.restOfHypervisor)
+        try changes.note("progress", progress, was: old?.progress)
         try changes.note("proofs", new?.proofs, was: former?.proofs)
         try changes.noteEach("firmware/", new?.firmware, was: former?.firmware)
-        try changes.noteEach("obstacle/", new?.obstacles, was: former?.obstacles)
+        try changes.noteEach(
+            "check/",
+            hypervisor?.standby.exceptions,
+            was: old?.hypervisor?.standby.exceptions
+        )
         if running != old?.running { try changes.noteEach("guest/", guestsByKey, was: old?.guestsByKey) }
         return changes.items
     }
@@ -24,10 +29,14 @@ extension ManagerReport {
         self = rest
         let former = old?.hypervisor?.inspection
         requests = try changes.value("requests", was: old?.requests) ?? []
+        progress = try changes.value("progress", was: old?.progress)
         hypervisor = try changes.value("hypervisor", was: old?.hypervisor)
         hypervisor?.inspection.proofs = try changes.value("proofs", was: former?.proofs)
         hypervisor?.inspection.firmware = try changes.values("firmware/", were: former?.firmware)
-        hypervisor?.inspection.obstacles = try changes.values("obstacle/", were: former?.obstacles)
+        hypervisor?.standby.exceptions = try changes.values(
+            "check/",
+            were: old?.hypervisor?.standby.exceptions
+        )
         running = old?.running ?? []
         guard !changes.keys(after: "guest/").isEmpty else { return }
         let guests = try changes.values("guest/", were: old?.guestsByKey)
@@ -39,6 +48,7 @@ extension ManagerReport {
         rest.running = []
         rest.requests = []
         rest.hypervisor = nil
+        rest.progress = nil
         return rest
     }
 
@@ -46,7 +56,7 @@ extension ManagerReport {
         guard var rest = hypervisor else { return nil }
         rest.inspection.proofs = nil
         rest.inspection.firmware = [:]
-        rest.inspection.obstacles = [:]
+        rest.standby.exceptions = [:]
         return rest
     }
 

@@ -29,6 +29,7 @@ extension Problem {
         .vmDown: ("HoldfastVMDown", "is down"),
         .vmTwice: ("HoldfastVMRunsTwice", "runs on two hosts"),
         .vmAtRisk: ("HoldfastVMAtRisk", "would not be restarted"),
+        .vmUnverified: ("HoldfastVMUnverified", "has no verified standby host"),
         .vmCutOff: ("HoldfastVMCutOff", "has lost its uplink"),
         .ruleBroken: ("HoldfastRuleBroken", "is a broken rule"),
         .managerSilent: ("HoldfastManagerSilent", "has a silent manager"),

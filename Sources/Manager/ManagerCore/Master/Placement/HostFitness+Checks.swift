@@ -1,0 +1,150 @@
+import ManagerAPI
+import PoolModel
+
+/// The results of the standby checks that the hosts report (decision 0330).
+extension HostFitness {
+    /// The disk, network and start checks of `host` for the VM, from that host's last report.
+    func checks(of vm: VMEntry, on host: Int) -> StandbyReport.Results {
+        var results = reported(vm, on: host)
+        let derived = [
+            firmwareObstacle(vm, on: host), mirrorObstacle(vm, on: host), gap(vm.needs, on: host),
+            commonObstacle(of: vm), secretWarning(vm, on: host), systemDiskObstacle(on: host),
+        ]
+        for case let obstacle? in derived {
+            switch obstacle.check {
+            case .disks: results.disks = results.disks.and(.failed(obstacle))
+            case .network: results.network = results.network.and(.failed(obstacle))
+            case .start, .capacity, nil: results.start = results.start.and(.failed(obstacle))
+            }
+        }
+        results.network = results.network.and(probeResult(of: vm, on: host))
+        results.start = results.start.and(standbys[host]?.testDomain ?? .unknown(.pending))
+        return results
+    }
+
+    /// What the driver of `host` has found for the VM itself.
+    func reported(_ vm: VMEntry, on host: Int) -> StandbyReport.Results {
+        standbys[host]?.results(of: vm) ?? StandbyReport.Results(vm.definitionHash, all: .unknown(.pending))
+    }
+
+    /// What the VM's own host has found wrong with the disks for all hosts.
+    func commonObstacle(of vm: VMEntry) -> HostObstacle? {
+        guard let own = vm.startOrders.first?.host, standbys.indices.contains(own),
+            standbys[own]?.exceptions.isEmpty == false, let obstacle = reported(vm, on: own).disks.obstacle
+        else { return nil }
+        return obstacle.affectsAllHosts ? obstacle : nil
+    }
+
+    /// Why the network probes or the test domain of `host` have failed.
+    ///
+    /// Neither tries the VM itself, so such a failure forbids nothing.
+    func probeObstacle(of vm: VMEntry, on host: Int) -> HostObstacle? {
+        probeResult(of: vm, on: host).obstacle ?? standbys[host]?.testDomain.obstacle
+    }
+
+    /// Whether `host` exchanges frames on each of the VM's segments with the host that has or had the VM.
+    private func probeResult(of vm: VMEntry, on host: Int) -> CheckResult {
+        guard let segments = vm.needs?.probedSegments, !segments.isEmpty, !mutation.probesIgnored,
+            let source = vm.startOrders.first?.host ?? vm.release?.host ?? vm.home?.host, source != host,
+            standbys.indices.contains(source)
+        else { return .passed }
+        let result = segments.reduce(CheckResult.passed) { $0.and(reach($1, from: source, to: host)) }
+        // Without its own cable, the VM's host hears nobody; that says nothing against the others.
+        guard result.obstacle != nil, let network = deadUplink(of: vm, on: source),
+            deadUplink(of: vm, on: host) == nil
+        else { return result }
+        return .unknown(.sourceCutOff(network: network, host: hosts[source]))
+    }
+
+    private func reach(_ segment: String, from source: Int, to host: Int) -> CheckResult {
+        let (there, here) = (standbys[source]?.segments[segment], standbys[host]?.segments[segment])
+        switch (there, here) {
+        case (.off, _), (_, .off), (.local, .local): return .passed
+        case (_, .unavailable(let error)):
+            return .unknown(.cannotProbe(network: segment, host: hosts[host], error: error))
+        case (.unavailable(let error), _):
+            return .unknown(.cannotProbe(network: segment, host: hosts[source], error: error))
+        case (.overdue, _), (_, .overdue): return .unknown(.overdue)
+        case (nil, _), (_, nil): return .unknown(.pending)
+        case (.local, _), (_, .local): return .failed(.otherSegment(network: segment, host: hosts[source]))
+        case (let there?, let here?):
+            // A dead host answers no more, so its last report alone decides.
+            let isAnswered = here.reaches(source, withShortFrames: true) || !members.contains(source)
+            if isAnswered, there.reaches(host) { return .passed }
+            guard there.isSettled, here.isSettled else { return .unknown(.pending) }
+            return isAnswered && there.reaches(host, withShortFrames: true)
+                ? .failed(.smallerMTU(network: segment, host: hosts[source]))
+                : .failed(.otherSegment(network: segment, host: hosts[source]))
+        }
+    }
+}
+
+/// Whether another host would restart a VM, and what stands in the way.
+struct ProtectionVerdict {
+    var protection: Protection
+    /// For each other host of a VM that is not protected: its first failure, or else what is unknown.
+    var objections: [(host: Int, result: CheckResult)] = []
+}
+
+extension RecordTransaction {
+    /// Why `host` does not count as a standby for the VM, whatever its checks say; nil if it does.
+    func ineligibility(of host: Int, for vm: VMEntry) -> HostObstacle? {
+        let obstacle = targetObstacle(host)
+        switch obstacle {
+        // These make the checks unknown or fail them.
+        case nil, .notReportedInView, .managerSilent, .hypervisorDown: break
+        // If all hosts lack the statefile, judge the time when it is back.
+        case .storageLost where input.liveset.storageLive.isEmpty: break
+        default: return obstacle
+        }
+        // For `pool reboot`, a host is back only when it has made its first checks.
+        if record.sequence?.step != nil, isMakingFirstChecks(host) { return .firstChecks }
+        return fitness.restriction(of: vm, on: host)
+    }
+
+    /// Whether a member has just booted, and still lacks a result; that lasts `CheckTimes.startLimit` at most.
+    func isMakingFirstChecks(_ host: Int) -> Bool {
+        guard let standby = evidence.report(of: host)?.hypervisor?.standby else {
+            return !input.silent.contains(host)
+        }
+        return standby.hasJustBooted && standby.isPending
+    }
+
+    /// The four checks of `host` for the VM, in the order of `CheckKind`.
+    func checks(of vm: VMEntry, on host: Int, freeMiB: Int) -> [CheckResult] {
+        guard let report = evidence.report(of: host), !input.silent.contains(host) else {
+            return CheckKind.allCases.map { _ in .unknown(.notReporting) }
+        }
+        let results = fitness.checks(of: vm, on: host)
+        // The VMs that must run together need their memory on one host.
+        let memoryMiB = placedMates(of: vm).filter { $0.startOrders.first?.host != host }
+            .reduce(vm.spec.memoryMiB) { $0 + $1.spec.memoryMiB }
+        let capacity =
+            fitness.conflict(of: vm, on: host, places)
+            ?? (freeMiB < memoryMiB ? .memory(freeMiB: freeMiB) : nil)
+        return [
+            results.disks, results.network,
+            report.hypervisor?.isDown == true ? .failed(.hypervisorDown) : results.start,
+            capacity.map(CheckResult.failed) ?? .passed,
+        ]
+    }
+
+    /// Judges a VM that runs on `own`; `freeMiB` is by row.
+    func protection(of vm: VMEntry, on own: Int, freeMiB: [Int]) -> ProtectionVerdict {
+        var verdict = ProtectionVerdict(protection: .atRisk)
+        for host in input.liveset.rows where host != own {
+            let result =
+                ineligibility(of: host, for: vm).map(CheckResult.failed)
+                ?? checks(of: vm, on: host, freeMiB: freeMiB[host]).reduce(.passed) { $0.and($1) }
+            switch result {
+            case .passed: return ProtectionVerdict(protection: .protected)
+            case .unknown where input.mutation.unknownCheckPasses:
+                return ProtectionVerdict(protection: .protected)
+            case .unknown: verdict.protection = .unverified
+            case .failed: break
+            }
+            verdict.objections.append((host, result))
+        }
+        return verdict
+    }
+}
