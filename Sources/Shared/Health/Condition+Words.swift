@@ -41,6 +41,14 @@ extension Condition {
         fill((details["xapi"] == nil ? nil : kind.xapiRemedy) ?? kind.remedy, subject.name)
     }
 
+    /// The command that `remedy` recommends; nil unless it can be run on this host as it stands.
+    package var command: String? {
+        guard details["xapi"] == nil, let command = kind.command.map({ fill($0, subject.name) }) else {
+            return nil
+        }
+        return command.hasPrefix("holdfast ") ? command : nil
+    }
+
     /// Whether the condition says that one host's failure would keep its VM down.
     package var leavesVMUnprotected: Bool {
         [

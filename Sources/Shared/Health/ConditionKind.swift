@@ -12,6 +12,8 @@ extension Condition {
         package let consequence: String
         /// A `MessageTemplate` for `Condition.remedy`.
         package let remedy: String
+        /// A `MessageTemplate` for `Condition.command`, which `remedy` names as `{command}`.
+        let command: String?
         /// This text replaces `remedy` below XAPI.
         package let xapiRemedy: String?
         /// This headline replaces the usual headline if this is the gravest condition.
@@ -25,6 +27,7 @@ extension Condition {
             _ message: String,
             consequence: String,
             remedy: String,
+            command: String? = nil,
             xapiRemedy: String? = nil,
             headline: Headline? = nil,
             alert: Alert? = nil
@@ -33,7 +36,8 @@ extension Condition {
             self.severity = severity
             self.message = message
             self.consequence = consequence
-            self.remedy = remedy
+            self.remedy = MessageTemplate(remedy).filled { $0 == "command" ? command ?? "" : "{\($0)}" }
+            self.command = command
             self.xapiRemedy = xapiRemedy
             self.headline = headline
             self.alert = alert ?? (severity == .critical ? .general : nil)

@@ -14,6 +14,7 @@ extension Condition.Kind {
             "high availability is off for the pool{state}",
             consequence: "No VM is restarted when its host fails.",
             remedy: "Turn it on with '{command}'.",
+            command: "{command}",
             headline: Headline("High availability is off", .bad)
         ),
         Self(
@@ -62,8 +63,9 @@ extension Condition.Kind {
             "{host} is in maintenance",
             consequence: "It takes no VMs, and does not know the state of the pool.",
             remedy:
-                "You may reboot it or switch it off. Afterwards, run 'holdfast host maintenance off'. For"
+                "You may reboot it or switch it off. Afterwards, run '{command}'. For"
                 + " the state of the pool, run 'holdfast status' on another host.",
+            command: "holdfast host maintenance off",
             headline: Headline("This host is in maintenance", .info)
         ),
         Self(
@@ -86,7 +88,8 @@ extension Condition.Kind {
             .critical,
             "the watchdog is not armed: {error}",
             consequence: "A hung host is not reset, and its VMs may then run twice.",
-            remedy: "Check the watchdog with 'holdfast watchdog info'."
+            remedy: "Check the watchdog with '{command}'.",
+            command: "holdfast watchdog info"
         ),
         Self(
             .isolated,
@@ -127,7 +130,8 @@ extension Condition.Kind {
             .error,
             "the pool has only one host",
             consequence: "No other host can take over its VMs.",
-            remedy: "Add a host; 'holdfast pool tokens new' prints the command for it."
+            remedy: "Add a host; '{command}' prints the command for it.",
+            command: "holdfast pool tokens new"
         ),
         Self(
             .twoHosts,
@@ -204,7 +208,8 @@ extension Condition.Kind {
             .error,
             "{host} is {state}",
             consequence: "The host takes no VMs, so the pool tolerates fewer failures.",
-            remedy: "Bring {host} back; 'holdfast why {host}' says what happened."
+            remedy: "Bring {host} back; '{command}' says what happened.",
+            command: "holdfast why {host}"
         ),
         Self(
             .hostJoining,
@@ -225,7 +230,8 @@ extension Condition.Kind {
             .error,
             "{host} may still run with other silent hosts, so it counts as alive for up to {seconds} s",
             consequence: "Its VMs wait that long.",
-            remedy: "See 'holdfast why {host}'."
+            remedy: "See '{command}'.",
+            command: "holdfast why {host}"
         ),
         Self(
             .hostInMaintenance,
@@ -233,8 +239,9 @@ extension Condition.Kind {
             "{host} is in maintenance",
             consequence: "The host takes no VMs, and counts as a failure.",
             remedy:
-                "When the work on {host} is done, run 'holdfast host maintenance off {host}'. A rolling"
+                "When the work on {host} is done, run '{command}'. A rolling"
                 + " reboot does that by itself.",
+            command: "holdfast host maintenance off {host}",
             headline: Headline("Protected, with a host in maintenance", .info)
         ),
         Self(
@@ -294,7 +301,8 @@ extension Condition.Kind {
             .critical,
             "the coordinator {host} is gone, but not known to be off, so no VM is restarted",
             consequence: "No VM is restarted when its host fails.",
-            remedy: "See 'holdfast why {host}'."
+            remedy: "See '{command}'.",
+            command: "holdfast why {host}"
         ),
         Self(
             .xapiFailed,
@@ -322,7 +330,8 @@ extension Condition.Kind {
             .critical,
             "a fence agent said that {host} was off while it ran",
             consequence: "Its word no longer counts.",
-            remedy: "See 'holdfast fence list'.",
+            remedy: "See '{command}'.",
+            command: "holdfast fence list",
             alert: Alert(.fenceAgentLied, after: .zero)
         ),
         Self(
@@ -340,7 +349,8 @@ extension Condition.Kind {
             .critical,
             "the statefile {path} cannot be used by any host: {error}",
             consequence: "Nobody is fenced for it, and nothing is restarted until it is back.",
-            remedy: "Repair the storage. If the statefile is lost for good, run 'holdfast pool recover'.",
+            remedy: "Repair the storage. If the statefile is lost for good, run '{command}'.",
+            command: "holdfast pool recover",
             xapiRemedy:
                 "Repair the heartbeat SR. If it is lost for good, run 'xe pool-ha-disable', then 'xe pool-ha-enable' "
                 + "with another SR.",
@@ -507,8 +517,9 @@ extension Condition.Kind {
             consequence:
                 "A somewhat slower request misses its deadline, and several in a row can fence the host.",
             remedy:
-                "One slow request does no harm; 'holdfast status --verbose' shows the usual times. If it "
-                + "recurs, use faster storage, or run 'holdfast pool set timing.profile=conservative'."
+                "One slow request does no harm; '{command}' shows the usual times. If it "
+                + "recurs, use faster storage, or run 'holdfast pool set timing.profile=conservative'.",
+            command: "holdfast status --verbose"
         ),
         Self(
             .slowRound,
@@ -693,7 +704,8 @@ extension Condition.Kind {
             .warning,
             "its daemon has not yet timed any {what}",
             consequence: "It is not known whether the timing profile fits this host.",
-            remedy: "Run 'holdfast pool check' again once all hosts are armed."
+            remedy: "Run '{command}' again once all hosts are armed.",
+            command: "holdfast pool check"
         ),
         Self(
             .noLinkEvidence,
@@ -746,7 +758,8 @@ extension Condition.Kind {
             .critical,
             "watchdog {path} does not protect {host}: {reason}",
             consequence: "Its VMs may run twice.",
-            remedy: "Run 'holdfast host maintenance on', and load {module} without that parameter."
+            remedy: "Run '{command}', and load {module} without that parameter.",
+            command: "holdfast host maintenance on"
         ),
         Self(
             .maySleep,
@@ -941,7 +954,8 @@ extension Condition.Kind {
             .critical,
             "{host} cannot write to its system disk: {error}",
             consequence: "No VM can start on this host.",
-            remedy: "Run 'holdfast host maintenance on {host}', and repair the disk."
+            remedy: "Run '{command}', and repair the disk.",
+            command: "holdfast host maintenance on {host}"
         ),
         Self(
             .noHook,
@@ -1010,7 +1024,8 @@ extension Condition.Kind {
             .critical,
             "{vm} runs on {hosts}, and together they destroy its disks",
             consequence: "Its data is at risk now.",
-            remedy: "End the wrong one at once, on its host. 'holdfast vm stop {vm}' ends all of them.",
+            remedy: "End the wrong one at once, on its host. '{command}' ends all of them.",
+            command: "holdfast vm stop {vm}",
             alert: Alert(.vmTwice)
         ),
         Self(
@@ -1036,7 +1051,8 @@ extension Condition.Kind {
             .critical,
             "{vm} is protected and {state}",
             consequence: "It does no work until the cause is gone.",
-            remedy: "See why with 'holdfast why {vm}'.",
+            remedy: "See why with '{command}'.",
+            command: "holdfast why {vm}",
             alert: Alert(.vmDown, end: (.vmBack, "{vm} is no longer down"))
         ),
         Self(
@@ -1044,7 +1060,8 @@ extension Condition.Kind {
             .critical,
             "{vm} is protected and is not known to run: {state}",
             consequence: "The pool keeps trying to start it.",
-            remedy: "See why with 'holdfast why {vm}'.",
+            remedy: "See why with '{command}'.",
+            command: "holdfast why {vm}",
             alert: Alert(.vmDown, after: Alert.timeout, end: (.vmBack, "{vm} is no longer down"))
         ),
         Self(
@@ -1052,7 +1069,8 @@ extension Condition.Kind {
             .error,
             "{vm} is not known to run: {state}",
             consequence: "It may be down.",
-            remedy: "See why with 'holdfast why {vm}'."
+            remedy: "See why with '{command}'.",
+            command: "holdfast why {vm}"
         ),
         Self(
             .guestAgentMissing,
@@ -1103,14 +1121,16 @@ extension Condition.Kind {
             consequence: "The VM is not protected, and starts only from a current copy.",
             remedy:
                 "Repair the host, its disk or the link; the copy then catches up by itself. If the current copy is"
-                + " gone for good, see 'holdfast mirror choose --help'."
+                + " gone for good, see '{command}'.",
+            command: "holdfast mirror choose --help"
         ),
         Self(
             .mirrorResync,
             .pending,
             "the disk {disk} of {vm} is being resynced: {reason}",
             consequence: "Until that ends, the VM is not protected and does not migrate.",
-            remedy: "Wait; 'holdfast mirror list' shows how far it is."
+            remedy: "Wait; '{command}' shows how far it is.",
+            command: "holdfast mirror list"
         ),
         Self(
             .mirrorSplit,
@@ -1125,7 +1145,8 @@ extension Condition.Kind {
             .note,
             "no VM of the pool uses the mirror {disk}",
             consequence: "It takes room on two hosts.",
-            remedy: "Delete it with 'holdfast mirror remove {disk}'."
+            remedy: "Delete it with '{command}'.",
+            command: "holdfast mirror remove {disk}"
         ),
         Self(
             .mirrorImpossible,
@@ -1147,7 +1168,8 @@ extension Condition.Kind {
             .critical,
             "no other host would restart {vm} if {place} failed: {reason}",
             consequence: "The VM is not protected.",
-            remedy: "Give another host what it lacks; 'holdfast why {vm}' lists that for each.",
+            remedy: "Give another host what it lacks; '{command}' lists that for each.",
+            command: "holdfast why {vm}",
             alert: Alert(.vmAtRisk)
         ),
         Self(
@@ -1165,7 +1187,8 @@ extension Condition.Kind {
             .error,
             "no other host has passed all checks for {vm}: {reason}",
             consequence: "The pool would try to restart the VM, but does not know that this works.",
-            remedy: "If this lasts, see the checks with 'holdfast why {vm}'.",
+            remedy: "If this lasts, see the checks with '{command}'.",
+            command: "holdfast why {vm}",
             headline: Headline("Protection is unverified", .warning),
             alert: Alert(.vmUnverified, after: .seconds(60))
         ),
@@ -1181,7 +1204,8 @@ extension Condition.Kind {
             .pending,
             "{hosts} have just died under {vm}, so it is held if a third host does",
             consequence: "That ends when it has run for host-crash-window.",
-            remedy: "If you know that the VM was not the cause, run 'holdfast vm start {vm}'."
+            remedy: "If you know that the VM was not the cause, run '{command}'.",
+            command: "holdfast vm start {vm}"
         ),
         Self(
             .vmCutOff,
@@ -1196,7 +1220,8 @@ extension Condition.Kind {
             .error,
             "{vm} runs, but its port {tap} is no longer on the bridge {bridge}",
             consequence: "The VM is cut off from its network.",
-            remedy: "Bring the bridge back. If the port has a VLAN, also run 'holdfast vm migrate {vm}'.",
+            remedy: "Bring the bridge back. If the port has a VLAN, also run '{command}'.",
+            command: "holdfast vm migrate {vm}",
             alert: Alert(.vmCutOff)
         ),
         Self(
@@ -1204,7 +1229,8 @@ extension Condition.Kind {
             .error,
             "a placement rule is broken: {reason}",
             consequence: "The VMs do not run where the operator wants them.",
-            remedy: "See 'holdfast pool rebalance --dry-run'.",
+            remedy: "See '{command}'.",
+            command: "holdfast pool rebalance --dry-run",
             alert: Alert(.ruleBroken)
         ),
         Self(
@@ -1212,7 +1238,8 @@ extension Condition.Kind {
             .error,
             "the pool can tolerate {most}, but is set to tolerate {wanted}{reason}",
             consequence: "Some protected VMs would stay down after a host failure.",
-            remedy: "See what would make room with 'holdfast pool status'.",
+            remedy: "See what would make room with '{command}'.",
+            command: "holdfast pool status",
             alert: Alert(
                 .overcommitted,
                 end: (.planHolds, "the pool can tolerate the configured host failures again"),
@@ -1224,7 +1251,8 @@ extension Condition.Kind {
             .error,
             "the pool has no room to lose another host",
             consequence: "Some protected VMs would stay down after a host failure.",
-            remedy: "See what would make room with 'holdfast pool status'."
+            remedy: "See what would make room with '{command}'.",
+            command: "holdfast pool status"
         ),
         Self(
             .noVMProtected,
@@ -1239,7 +1267,8 @@ extension Condition.Kind {
             .note,
             "no memory is reserved for host failures",
             consequence: "New VMs can take the memory that a failover needs.",
-            remedy: "Run 'holdfast pool set ha-host-failures-to-tolerate=1'."
+            remedy: "Run '{command}'.",
+            command: "holdfast pool set ha-host-failures-to-tolerate=1"
         ),
         Self(
             .rackNotTolerated,
@@ -1268,7 +1297,8 @@ extension Condition.Kind {
             .warning,
             "it is not started without the operator: {reason}",
             consequence: "The VM is not started, also not after a host failure.",
-            remedy: "See 'holdfast why {vm}'."
+            remedy: "See '{command}'.",
+            command: "holdfast why {vm}"
         ),
         Self(
             .vmObstacle,
@@ -1331,7 +1361,8 @@ extension Condition.Kind {
             "{vm} has its disk {disk} on a shared file system that Holdfast has never been tried with",
             consequence:
                 "No other host opens the disk, so the VM is neither restarted elsewhere nor migrated.",
-            remedy: "Move the disk to NFS, GlusterFS, a LUN or Ceph RBD, or run 'holdfast vm release {vm}'."
+            remedy: "Move the disk to NFS, GlusterFS, a LUN or Ceph RBD, or run '{command}'.",
+            command: "holdfast vm release {vm}"
         ),
         Self(
             .shortDiskWait,

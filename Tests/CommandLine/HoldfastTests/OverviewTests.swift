@@ -124,7 +124,7 @@ struct OverviewTests {
         (report.phase, report.statefile.isLive, report.daemonAgeMilliseconds) = (.empty, false, 3000)
         report.joinObstacle = JoinObstacleReport(obstacle: .earlierLife, hosts: [], sentence: "It waits.")
         #expect(overview.headline == "This host is joining")
-        #expect(overview.advice == ["Wait: it joins by itself, usually within 18 s."])
+        #expect(overview.advice.map(\.message) == ["Wait: it joins by itself, usually within 18 s."])
         report.joinObstacle?.obstacle = .notCertified
         report.daemonAgeMilliseconds = 25_000
         #expect(overview.headline == "This host is joining")
@@ -132,7 +132,7 @@ struct OverviewTests {
         report.daemonAgeMilliseconds = 60_000
         #expect(overview.tone == .bad && overview.problems == ["This host has not joined yet. It waits."])
         report.statefile.error = "no route"
-        #expect(overview.advice == ["Repair this host's path to the storage."])
+        #expect(overview.advice.map(\.message) == ["Repair this host's path to the storage."])
     }
 
     @Test("a disk on this machine's own bus is local, and one that may be shared is not")

@@ -91,7 +91,7 @@ struct WhyTests {
         (report.hosts[2].standing, report.hosts[2].phase) = (.absent, .heldOut)
         let advice = "run 'holdfast host clear-hold-out' on lab3"
         #expect(explanation(report, 2, isVerbose: false).contains(advice))
-        #expect(Overview(report, PoolPicture()).advice.contains { $0.contains(advice) })
+        #expect(Overview(report, PoolPicture()).advice.contains { $0.message.contains(advice) })
     }
 
     @Test("a host that never joined is reported as such")

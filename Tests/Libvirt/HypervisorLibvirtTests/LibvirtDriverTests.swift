@@ -257,7 +257,7 @@ struct TestDriverTests {
             devices: "<hostdev mode='subsystem' type='pci'><source>"
                 + "<address domain='0x0000' bus='0x03' slot='0x00' function='0x0'/></source></hostdev>"
         )
-        #expect(driver.needs(of: bound).migrationBlocker == "it has a passed-through device, 0000:03:00.0")
+        #expect(driver.needs(of: bound).migrationBlocker == .passedThrough(device: "0000:03:00.0"))
         #expect(driver.needs(of: definition()).migrationBlocker == nil)
     }
 

@@ -1,4 +1,5 @@
 import FailoverPlanner
+import ManagerAPI
 import PoolModel
 import Testing
 
@@ -18,7 +19,7 @@ struct FailoverPlannerTests {
         bestEffort: Bool = false,
         order: Int = 0,
         preferred: Int? = nil,
-        barred: [HostIndex: String] = [:]
+        barred: [HostIndex: HostObstacle] = [:]
     ) -> PlannerVM {
         PlannerVM(
             name: name,
@@ -69,24 +70,26 @@ struct FailoverPlannerTests {
 
     @Test("a VM that fits nowhere says what it needs and what each host has")
     func reasons() {
-        let stuck = vm("db", 512, barred: [HostIndex(2): "its start failed there 3 s ago"])
+        let stuck = vm("db", 512, barred: [HostIndex(2): .recentStartFailure])
         let plan = plan([stuck], on: [host(1, 300), host(2, 900)])
         #expect(
-            plan.unplaced.first?.sentence
-                == "needs 512 MiB; lab2 has 300 MiB free, lab3: its start failed there 3 s ago"
+            plan.unplaced.first?.reason.description
+                == "needs 512 MiB; lab2 has 300 MiB free, lab3: its start failed there, so the next try waits"
         )
     }
 
     @Test("with no host at all the reason says so")
     func noHosts() {
         let plan = plan([vm("db", 512)], on: [])
-        #expect(plan.unplaced.first?.sentence == "needs 512 MiB; no host can take VMs at the moment")
+        #expect(
+            plan.unplaced.first?.reason.description == "needs 512 MiB; no host can take VMs at the moment"
+        )
     }
 
     @Test("an overcommitted host has nothing free and takes nothing")
     func overcommitted() {
         let plan = plan([vm("a", 1)], on: [host(0, -100)])
-        #expect(plan.unplaced.first?.sentence == "needs 1 MiB; lab1 has 0 MiB free")
+        #expect(plan.unplaced.first?.reason.description == "needs 1 MiB; lab1 has 0 MiB free")
     }
 
     @Test("a wish is followed where it fits and is not barred")
@@ -98,7 +101,7 @@ struct FailoverPlannerTests {
         #expect(
             plan([vm("a", 300, preferred: 1)], on: hosts).placements["a"] == HostIndex(0)
         )
-        let barred = vm("a", 100, preferred: 1, barred: [HostIndex(1): "no"])
+        let barred = vm("a", 100, preferred: 1, barred: [HostIndex(1): .recentStartFailure])
         #expect(plan([barred], on: hosts).placements["a"] == HostIndex(0))
     }
 

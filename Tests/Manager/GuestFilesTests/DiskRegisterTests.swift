@@ -65,23 +65,29 @@ final class DiskRegisterTests {
         inspector.track(vms, disks: pool)
         let checks = StartChecks(domain: try DomainXML(definition(db, disk: "db")), connection: connection)
         let knowledge = inspector.knowledge(connection)
-        return checks.wrongDisk(knowledge) ?? checks.hold(knowledge)?.description
+        return checks.wrongDisk(knowledge)?.description ?? checks.hold(knowledge)?.description
     }
 
     private func loseHost() {
         pool.unwatched[db] = 1000...1030
     }
 
-    @Test("an obstacle rests after an edit, and counts again if no inspection follows within 5 s")
-    func hungInspection() throws {
-        let text = definition(db, disk: "missing")
-        let vm = TrackedVM(uuid: db, definition: text, isWantedOn: true, firmware: FirmwarePlan())
+    @Test("a finding names the definition that it is about, and does not count for a newer one")
+    func editedDefinition() throws {
+        var vm = TrackedVM(
+            uuid: db,
+            definition: definition(db, disk: "missing"),
+            isWantedOn: true,
+            firmware: FirmwarePlan()
+        )
+        vm.definitionHash = "old"
         inspector.track([vm], disks: pool)
         _ = inspector.inspect(vm, connection)
-        let (reason, before) = (try #require(inspector.obstacles[db]), BootClock().now())
+        #expect(inspector.obstacles[db]?.check == .disks)
         #expect(try obstacle(webDisk: nil) == nil)
-        #expect(inspector.obstacles(at: before + .seconds(4)).isEmpty)
-        #expect(inspector.obstacles(at: BootClock().now() + .seconds(5)) == [db: reason])
+        #expect(
+            inspector.obstacles.isEmpty && inspector.checks(failedTrials: [:])[db]?.definitionHash == "old"
+        )
     }
 
     @Test("another VM's disk is not taken for a block copy, under any name", arguments: ["web", "link"])

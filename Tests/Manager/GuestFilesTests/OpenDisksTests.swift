@@ -66,7 +66,7 @@ final class OpenDisksTests {
     func forgotten(name: String) throws {
         let open = try look(at: name, writing: ["top"], reading: ["base"])
         #expect(open.written(listed: ["\(root)/\(name)"]) == [root + "/top"])
-        #expect(open.migrationObstacle?.contains("but libvirt names") == true)
+        #expect(open.migrationObstacle?.reason.code == "unlisted-disk")
     }
 
     @Test(

@@ -95,7 +95,7 @@ struct RBDTests {
         let first = try look(error: CephError(kind, "no"))
         let guest = try look(error: CephError(kind, "no"))
         #expect(first.lostDisk == nil)
-        #expect(state.obstacles == ["a": "cannot use the RBD image rbd/a: no"])
+        #expect(state.obstacles == ["a": .rbdFailed(image: "rbd/a", error: "no")])
         #expect((guest.lostDisk == "rbd/a") == (kind == .unreachable || kind == .blocklisted))
         let later = try look()
         #expect(later.lostDisk == nil && state.obstacles.isEmpty)

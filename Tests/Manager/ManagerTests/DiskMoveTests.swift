@@ -39,7 +39,7 @@ struct DiskMoveTests {
         try endStage(on: [0, 1])
         #expect(move?.stage == .checking)
         try endStage(on: [2], failure: "there is no folder")
-        #expect(move?.failure == "on lab3, there is no folder" && move?.copies == [])
+        #expect(move?.failure?.description == "on lab3, there is no folder" && move?.copies == [])
     }
 
     @Test(

@@ -44,7 +44,7 @@ struct EmptyingTests {
     private func reboot(_ host: Int, _ lab: inout RunningPool) {
         var step = MaintenanceRequest(host: host, isOn: true)
         step.rebootsFrom = "boot-\(host)"
-        lab.ask(SequenceRequest("pool reboot", token: "t", steps: [step]))
+        lab.ask(SequenceRequest(.reboot, token: "t", steps: [step]))
         lab.wait(2)
     }
 
@@ -189,7 +189,7 @@ struct EmptyingTests {
     @Test("a migration leaves room for the VM that is restarted")
     func roomForRestart() {
         var lab = RunningPool(["fw": (0, 600), "web": (0, 300), "x": (1, 300), "y": (2, 600)])
-        lab.pool.reports[0]?.running[0].migrationBlocker = "it has a shared folder"
+        lab.pool.reports[0]?.running[0].migrationBlocker = .sharedFolder
         var request = MaintenanceRequest(host: 0, isOn: true)
         request.restarts = true
         #expect(lab.ask(request) == nil)

@@ -88,7 +88,7 @@ struct FitnessTests {
             fixture.decide(&decider)
         }
         #expect(fixture.place("db") == nil)
-        let note = fixture.record.vm("db")?.note ?? ""
+        let note = fixture.message("db")
         #expect(note.contains("lab2: does not reach /srv/db.img"), Comment(rawValue: note))
     }
 
@@ -105,10 +105,10 @@ struct FitnessTests {
         (gaps.networks, gaps.cpuModels) = (["br0"], ["Skylake"])
         let (fixture, _) = pool(needs { _ in }, [HostGaps(), gaps, HostGaps()])
         let fitness = HostFitness(fixture.reports, hosts: fixture.liveset.hosts, record: fixture.record)
-        #expect(fitness.gap(needs { $0.networks = ["br0"] }, on: 1) == "is not on the network br0")
+        #expect(fitness.gap(needs { $0.networks = ["br0"] }, on: 1) == .missingNetwork(network: "br0"))
         #expect(
             fitness.gap(needs { $0.cpuModel = "Skylake" }, on: 1)
-                == "does not support the CPU model Skylake"
+                == .cpuModel(model: "Skylake")
         )
     }
 

@@ -35,7 +35,7 @@ struct KeptRoomTests {
     func isHeld() {
         let pool = afterLoss(promised: 2)
         #expect(pool.place("batch") == nil)
-        #expect(pool.record.vm("batch")?.note.contains("kept for the next host failure") == true)
+        #expect(pool.record.vm("batch")?.wait == .capacityReserved)
     }
 
     @Test("a small one fits beside what would have to be restarted")

@@ -113,7 +113,7 @@ struct LargeRecordTests {
         fresh.reports[2]?.seen = fresh.record.version
         fresh.decide(&next)
         #expect(fresh.place("db") == nil)
-        #expect(fresh.record.vm("db")?.note.contains("waiting for lab2") == true)
+        #expect(fresh.record.vm("db")?.wait?.details["hosts"] == "lab2")
         fresh.run("db", on: 1, by: StartOrderID(epoch: 3, number: 9))
         fresh.decide(&next)
         #expect(fresh.place("db") == 1)

@@ -360,8 +360,9 @@ struct ManagerLoopTests {
         #expect(vm?.state == .running)
         #expect(vm?.host == "lab2")
         let why = try call(VMWhyCommand(vm: "web"))?.get()
-        #expect(why?.hosts["lab2"] == "runs it")
-        #expect(why?.hosts["lab1"] == "could take it: 1000 MiB free")
+        #expect(why?.vm.reason == VMStatus.running(host: "lab2").reason)
+        // This driver checks nothing, so only the capacity has passed.
+        #expect(why?.standbys.first?.checks.map(\.result) == [.unknown, .unknown, .unknown, .passed])
         #expect(why?.sentences.first == "web runs on lab2")
         #expect(try call(LedgerCommand())?.get().entries.map(\.kind) == [.request, .ordered, .running])
         #expect(try call(HostWhyCommand(host: "lab2"))?.get().vms.map(\.name) == ["web"])

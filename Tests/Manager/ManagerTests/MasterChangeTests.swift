@@ -65,7 +65,7 @@ struct MasterChangeTests {
         pool.reports[2]?.seen = .zero
         pool.register("db", with: &decider)
         #expect(pool.place("db") == nil)
-        #expect(pool.record.vm("db")?.note.contains("waiting for lab3") == true)
+        #expect(pool.record.vm("db")?.wait == .recordInDoubt(hosts: ["lab3"], isRestored: false))
         pool.reports[2] = PoolFixture.report(2)
         pool.decide(&decider)
         #expect(pool.place("db") != nil)

@@ -58,7 +58,7 @@ struct MirrorTests {
     @Test("only its two hosts can start the VM")
     func pair() throws {
         #expect(try status.state == .current && status.obstacle(on: "lab2") == nil)
-        #expect(try status.obstacle(on: "lab3") == "has no copy of vda")
+        #expect(try status.obstacle(on: "lab3")?.details["fault"] == "noCopy")
     }
 
     @Test(

@@ -59,7 +59,7 @@ struct MoveTests {
         var (pool, decider) = running()
         #expect(pool.ask(.move(name: "db", host: 2), with: &decider)?.isAccepted == true)
         #expect(pool.hosts("db") == [1, 2])
-        #expect(pool.record.vm("db")?.note == "moves from lab2 to lab3")
+        #expect(pool.status("db") == .migrating(from: "lab2", to: "lab3"))
         pool.prepare("db")
         pool.decide(&decider)
         #expect(pool.hosts("db") == [1, 2])
@@ -115,7 +115,7 @@ struct MoveTests {
     @Test func aCancellationIsNamedIfTheDestinationReportsFirst() throws {
         var (pool, decider) = running()
         pool.ask(.move(name: "db", host: 2), with: &decider)
-        pool.record.update("db") { $0.cancelMove("the operator cancelled it") }
+        pool.record.update("db") { $0.cancelMove(.cancelledByOperator) }
         let next = try #require(pool.record.vm("db")?.startOrders.last)
         pool.reports[2]?.results = [
             StartOrderResult(orderID: next.orderID, vm: "db", outcome: .ended, ranSeconds: 0, text: "gone")
@@ -264,7 +264,7 @@ struct MoveTests {
         pool.ask(.move(name: "web", host: 0), with: &decider)
         #expect(pool.hosts("web") == [2])
         #expect(
-            pool.record.vm("web")?.note
+            pool.message("web")
                 == "runs on lab3; it is to move, and waits: second is restarted first"
         )
         pool.obey()

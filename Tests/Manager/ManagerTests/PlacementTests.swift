@@ -61,7 +61,7 @@ struct RunningPool {
         pool.record.update(vm) { $0.needs = needs }
     }
 
-    func note(_ vm: String) -> String { pool.record.vm(vm)?.note ?? "" }
+    func note(_ vm: String) -> String { pool.message(vm) }
     func target(_ vm: String) -> Int? { pool.record.vm(vm)?.startOrders.first { $0.arrival != nil }?.host }
     var saved: SavedPool { SavedPool(pool.record, liveset: pool.liveset, reports: pool.reports) }
     func answer(failures: Int = 1) throws -> PoolAnswer { try PoolQuestion(saved).answer(failures: failures) }
@@ -201,7 +201,7 @@ struct PlacementTests {
     @Test("a bound VM starts only on its host, or where its devices are mapped")
     func bound() throws {
         var lab = RunningPool(["fw": (2, 100), "licensed": (2, 100), "x": (1, 500)])
-        lab.needs("fw") { ($0.migrationBlocker, $0.devices) = ("it has a hostdev", ["eth1"]) }
+        lab.needs("fw") { ($0.migrationBlocker, $0.devices) = (.passedThrough(device: "eth1"), ["eth1"]) }
         lab.ask(VMSettingsChange(name: "licensed", settings: ["agile": "false"]))
         #expect(lab.losses(2) == ["fw", "licensed"])
         lab.ask(VMSettingsChange(name: "fw", settings: ["devices": "wan"]))
@@ -219,7 +219,7 @@ struct PlacementTests {
     @Test("a group is promised no more than its weakest VM")
     func weakMate() throws {
         var lab = RunningPool(hosts: 2, ["x": (0, 800), "m": (0, 100), "y": (1, 500)])
-        lab.inspect(1) { $0.obstacles = [ContentHash.of("sleep x"): "has no secret"] }
+        lab.pool.check(on: 1, "x") { $0.start = .failed(.otherSecret(secret: "s")) }
         lab.require(.together, "x", "m")
         #expect(try lab.answer().notAgile == ["m", "x"] && lab.losses(0) == ["m", "x"])
     }
@@ -246,7 +246,7 @@ struct PlacementTests {
     @Test("what a host has found in a VM's former definition does not refuse a migration")
     func formerDefinition() {
         var lab = RunningPool(hosts: 2, ["a": (1, 100)])
-        lab.inspect(0) { $0.obstacles = [ContentHash.of("sleep a"): "would hold its start"] }
+        lab.pool.check(on: 0, "a") { $0.disks = .failed(.wouldHold(hold: .boundHostRemoved)) }
         #expect(lab.ask(MigrateRequest(name: "a", host: 0))?.contains("would hold its start") == true)
         lab.pool.record.redefine("a", NewDefinition(text: "sleep a, on an overlay", basedOn: nil))
         #expect(lab.ask(MigrateRequest(name: "a", host: 0)) == nil)
@@ -255,14 +255,14 @@ struct PlacementTests {
     @Test("a start that every check rules out is not promised, but tried; its wait ends with the obstacle")
     func obstacle() {
         var lab = RunningPool(hosts: 2, ["a": (1, 100)])
-        lab.inspect(0) { $0.obstacles = [ContentHash.of("sleep a"): "has no secret"] }
+        lab.pool.check(on: 0, "a") { $0.start = .failed(.otherSecret(secret: "s")) }
         #expect(lab.losses(1) == ["a"])
         lab.lose(1)
         #expect(lab.pool.place("a") == 0)
         lab.pool.end("a", outcome: .failed)
         lab.wait(2)
         #expect(lab.pool.place("a") == nil)
-        lab.inspect(0) { $0.obstacles = [:] }
+        lab.pool.check(on: 0)
         lab.wait(1)
         #expect(lab.pool.place("a") == 0)
     }

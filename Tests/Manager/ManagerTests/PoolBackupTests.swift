@@ -91,7 +91,7 @@ struct PoolBackupTests {
         }
         pool.ask(backup, with: &decider)
         settle()
-        #expect(pool.place("db") == nil && pool.record.vm("db")?.note.contains("waits for lab3") == true)
+        #expect(pool.place("db") == nil && pool.message("db").contains("waits for lab3"))
         pool.ask(ConfirmOffRequest(name: "lab3"), with: &decider)
         settle()
         #expect(pool.place("db") != nil)

@@ -101,6 +101,32 @@ struct PoolFixture {
     /// The host of the VM's order, nil when it has none.
     func place(_ vm: String) -> Int? { record.vm(vm)?.startOrders.first?.host }
 
+    var transaction: RecordTransaction {
+        RecordTransaction(asking: record, liveset: liveset, reports: reports, silent: silent)
+    }
+
+    func status(_ vm: String) -> VMStatus? { record.vm(vm).map(transaction.status) }
+
+    func message(_ vm: String) -> String { record.vm(vm).map(transaction.message) ?? "" }
+
+    /// Lets a host report that all of its checks have passed, but for `results` of one VM.
+    mutating func check(
+        on host: Int,
+        _ vm: String? = nil,
+        _ results: (inout StandbyReport.Results) -> Void = { _ in }
+    ) {
+        var standby = StandbyReport()
+        (standby.coversThrough, standby.testDomain, standby.isPending) = (record.version, .passed, false)
+        if let entry = vm.flatMap({ record.vm($0) }) {
+            var own = StandbyReport.Results(entry.definitionHash, all: .passed)
+            results(&own)
+            standby.exceptions[entry.uuid] = own
+        }
+        var hypervisor = reports[host]?.hypervisor ?? HypervisorReport()
+        hypervisor.standby = standby
+        reports[host]?.hypervisor = hypervisor
+    }
+
     /// The order of a VM.
     func startOrder(_ vm: String) -> StartOrder? { record.vm(vm)?.startOrders.first }
 

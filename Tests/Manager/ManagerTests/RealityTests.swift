@@ -72,7 +72,7 @@ struct RealityTests {
         pool.certify(2)
         pool.silent = [2]
         answer([0, 1])
-        #expect(pool.record.vm("db")?.note.hasPrefix("waits for lab3") == true)
+        #expect(pool.message("db").hasPrefix("waits for lab3"))
         var word = ConfirmOffRequest(name: "lab3")
         word.host = 2
         pool.ask(word, with: &decider)
@@ -138,7 +138,11 @@ struct RealityTests {
     @Test("a VM does not migrate to a host that lacks its processor, but is restarted there")
     mutating func unreceivable() {
         run()
-        for host in [0, 2] { pool.reports[host]?.hypervisor?.inspection.unreceivable = ["u1": "lacks aes"] }
+        for host in [0, 2] {
+            pool.reports[host]?.hypervisor?.inspection.unreceivable = [
+                "u1": .otherProcessor(error: "lacks aes")
+            ]
+        }
         let answer = pool.ask(MaintenanceRequest(host: 1, isOn: true), with: &decider)
         #expect(answer?.isAccepted == false && answer?.text.contains("lacks aes") == true)
         loseHost()
@@ -163,7 +167,7 @@ struct RealityTests {
         loseHost()
         pool.ask(.start(name: "db", host: nil), with: &decider)
         answer()
-        #expect(pool.record.vm("db")?.note.hasPrefix("needs the operator") == true)
+        #expect(pool.status("db")?.reason.code == "held")
         pool.ask(.start(name: "db", host: nil, overrides: StartOverrides(trustsRecord: true)), with: &decider)
         answer()
         #expect(pool.place("db") != nil)
@@ -195,7 +199,7 @@ struct RealityTests {
             pool.reports[2]?.hypervisor?.inspection.unmanaged = [guest]
         }
         answer()
-        #expect(pool.place("db") == nil && pool.record.vm("db")?.note.contains("on lab3") == true)
+        #expect(pool.place("db") == nil && pool.message("db").contains("on lab3"))
         pool.reports[2]?.hypervisor?.inspection = Inspection()
         answer()
         #expect(pool.place("db") == 1)
@@ -237,7 +241,7 @@ struct RealityTests {
         if isResting { pool.ask(request, with: &decider) }
         request.endingBoot = "boot-2"
         pool.ask(request, with: &decider)
-        #expect(pool.record.vm("db")?.startOrders.last?.arrival?.cancellation == "its destination shuts down")
+        #expect(pool.record.vm("db")?.startOrders.last?.arrival?.cancellation == .destinationShutsDown)
         pool.reports[2]?.boot = "next"
         pool.decide(&decider)
         #expect(

@@ -73,8 +73,10 @@ struct ReportBuilderTests {
             pool.reports[host]?.facts = facts
         }
         let why = ReportBuilder(pool.view).why("db", time: String.init)
-        #expect(why?.hosts["lab1"] == "does not reach /srv/db.img")
-        #expect(why?.hosts["lab3"] == "could take it: 700 MiB free")
+        #expect(
+            why?.standbys.first?.checks.first?.reason == HostObstacle.missingPath(path: "/srv/db.img").reason
+        )
+        #expect(why?.standbys.last?.checks.last?.result == .passed)
     }
 
     /// The reply to a start of `db`, from a socket behind which no loop turns.

@@ -20,7 +20,7 @@ struct RequestTests {
         pool.decide(&decider)
         pool.decide(&decider)
         #expect(pool.place("db") == nil)
-        #expect(pool.record.vm("db")?.note == "is off")
+        #expect(pool.status("db") == .off)
         #expect(pool.ask(.start(name: "db", host: 2), with: &decider)?.isAccepted == true)
         #expect(pool.place("db") == 2)
         #expect(pool.startOrder("db")?.cause == .requested)

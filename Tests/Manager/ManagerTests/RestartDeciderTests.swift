@@ -33,7 +33,7 @@ struct RestartDeciderTests {
         pool.obey()
         pool.decide(&decider)
         #expect(pool.startOrder("db")?.isRunning == true)
-        #expect(pool.record.vm("db")?.note == "runs on lab2")
+        #expect(pool.status("db") == .running(host: "lab2"))
         #expect(pool.record.ledger.entries.map(\.kind) == [.request, .ordered, .running])
     }
 
@@ -55,7 +55,7 @@ struct RestartDeciderTests {
             pool.decide(&decider)
         }
         #expect(pool.place("db") == 1)
-        #expect(pool.record.vm("db")?.note.contains("is not fenced yet") == true)
+        #expect(pool.status("db")?.reason.code == "host-not-fenced")
     }
 
     @Test("with the certificate it is restarted elsewhere, and the ledger holds the certificate")
@@ -191,7 +191,7 @@ struct RestartDeciderTests {
         pool.decide(&decider)
         #expect(pool.place("db") == nil)
         #expect(
-            pool.record.vm("db")?.note
+            pool.message("db")
                 == "is down because its start failed on lab1: exit status 1; "
                 + "needs 100 MiB; lab1: its start failed there, so the next try waits, lab2: its start failed"
                 + " there, so the next try waits"
@@ -215,10 +215,10 @@ struct RestartDeciderTests {
         pool.decide(&decider)
         #expect(pool.place("first") != 1)
         #expect(pool.place("second") == nil)
-        #expect(pool.record.vm("second")?.note == "waits for first (order 0), which is being started")
+        #expect(pool.message("second") == "waits for first (order 0), which is being started")
         pool.obey()
         pool.decide(&decider)
-        #expect(pool.record.vm("second")?.note == "waits for the start-delay of first (order 0), 30 s")
+        #expect(pool.message("second") == "waits for the start-delay of first (order 0), 30 s")
         // A host's first VM can change the view, if the host stops using the gate for it.
         decider = decider.inNextView
         pool.seconds += 29
@@ -277,7 +277,7 @@ struct RestartDeciderTests {
         pool.end("small")
         pool.decide(&decider)
         #expect(
-            pool.record.vm("big")?.note
+            pool.message("big")
                 == "needs 900 MiB; lab1 has 300 MiB free, lab2: is out of the pool, lab3 has 300 MiB free"
         )
         #expect(pool.place("small") == 2)
@@ -310,7 +310,7 @@ struct RestartDeciderTests {
         pool.reports[1]?.totalMiB = 9000
         pool.register("new", with: &decider)
         #expect(pool.startOrder("db")?.isRunning == true)
-        #expect(pool.record.vm("db")?.note == "runs on lab2")
+        #expect(pool.status("db") == .running(host: "lab2"))
         #expect(pool.place("new").map { $0 != 1 } == true)
     }
 
@@ -334,7 +334,7 @@ struct RestartDeciderTests {
         pool.liveset.members[1] = 2
         pool.decide(&decider)
         #expect(pool.startOrder("db")?.number == 1)
-        #expect(pool.record.vm("db")?.note.contains("is not fenced yet") == true)
+        #expect(pool.status("db")?.reason.code == "host-not-fenced")
         pool.reports[1] = PoolFixture.report(1, number: 2, epoch: pool.liveset.epoch)
         pool.reports[1]?.hypervisor = HypervisorReport()
         pool.reports[1]?.hypervisor?.hasRecalled = true

@@ -94,9 +94,7 @@ struct RuleTests {
         let promise = PoolSettingsChange(["ha-host-failures-to-tolerate": "1"])
         #expect(pool.ask(promise, with: &decider)?.isAccepted == true)
         var request = Registration.sample(name: "local", memoryMiB: 500, definition: "x")
-        (request.spec.priority, request.isStarted, request.spec.migrationBlocker) = (
-            .restart, false, "its disk is on this host"
-        )
+        (request.spec.priority, request.isStarted, request.spec.isBound) = (.restart, false, true)
         #expect(pool.ask(request, with: &decider)?.isAccepted == true)
         let answer = pool.ask(.start(name: "local", host: nil), with: &decider)
         #expect(answer?.isAccepted == false)

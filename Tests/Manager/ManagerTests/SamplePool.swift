@@ -68,9 +68,7 @@ struct SamplePool {
             disks.files[path] = DiskHomes.File(inode: UInt64(below(9_000_000)), localDevice: nil)
         }
         record.update(name) {
-            ($0.startOrders, $0.home, $0.diskHomes, $0.note) = (
-                [order], Home(order), disks, "runs on host\(host)"
-            )
+            ($0.startOrders, $0.home, $0.diskHomes) = ([order], Home(order), disks)
         }
     }
 

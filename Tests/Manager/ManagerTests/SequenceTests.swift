@@ -15,19 +15,19 @@ struct SequenceTests {
     @Test("a step begins when the one before is done, also under a master that has just begun")
     mutating func inTurn() {
         let steps = [MigrateRequest(name: "db", host: 2), MigrateRequest(name: "web", host: 2)]
-        #expect(lab.ask(SequenceRequest("moves", token: "t", steps: steps)) == nil)
+        #expect(lab.ask(SequenceRequest(.rebalance, token: "t", steps: steps)) == nil)
         lab.decider = RestartDecider()
         lab.wait(3)
         #expect(lab.pool.record.vms.map(\.isMoving) == [true, false])
         #expect(
-            lab.ask(SequenceRequest("more", token: "u", steps: steps))?.contains("must end first") == true
+            lab.ask(SequenceRequest(.rebalance, token: "u", steps: steps))?.contains("must end first") == true
         )
     }
 
     @Test("a refused step ends the sequence, and no later one is taken")
     mutating func refusedStep() {
         let steps = [MigrateRequest(name: "db", host: 0), MigrateRequest(name: "web", host: 2)]
-        lab.ask(SequenceRequest("moves", token: "t", steps: steps))
+        lab.ask(SequenceRequest(.rebalance, token: "t", steps: steps))
         lab.wait(3)
         #expect(outcome == RequestProgress(.failed, "'db' runs on lab1 already"))
         #expect(lab.pool.record.vms.map(\.isMoving) == [false, false])
@@ -55,7 +55,7 @@ struct SequenceTests {
 
     @Test("a host that cannot be emptied is not switched, and no cleanup follows")
     mutating func refusedEmptying() {
-        lab.pool.record.update("db") { $0.spec.migrationBlocker = "it is bound" }
+        lab.pool.record.update("db") { $0.spec.isBound = true }
         lab.ask(verification(of: 0))
         lab.wait(4)
         #expect(outcome?.message.contains("cannot be emptied") == true)

@@ -80,7 +80,7 @@ struct UnmanagedGuestTests {
         pool.reports[1]?.running[0].state = .paused
         pool.decide(&decider)
         #expect(pool.startOrder("db") == nil)
-        #expect(pool.record.vm("db")?.note == "is off, but libvirt on lab2 has a paused emulator for it")
+        #expect(pool.status("db") == .offWithEmulator(host: "lab2"))
         let gentle = pool.ask(.stop(name: "db", isForced: false), with: &decider)
         #expect(gentle?.isAccepted == false)
         pool.ask(.stop(name: "db", isForced: true), with: &decider)
@@ -168,7 +168,7 @@ struct UnmanagedGuestTests {
         var decider = RestartDecider()
         var request = Registration.sample(name: "db", memoryMiB: 100, definition: "x")
         var needs = GuestNeeds(uuid: "db")
-        needs.migrationBlocker = "it has a hostdev of type pci"
+        needs.migrationBlocker = .passedThrough(device: "0000:03:00.0")
         (request.spec.priority, request.host, request.needs) = (.restart, 1, needs)
         pool.ask(request, with: &decider)
         func isAgile() -> Bool? {

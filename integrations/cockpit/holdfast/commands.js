@@ -36,12 +36,13 @@ export async function request(command, names, options = []) {
 export async function protect(vm) {
     const { vms, refusals, obstacles } = await ask("vm protect", [vm.uuid], [`--host=${vm.home}`]);
     if (refusals.length) throw new Error(refusals.join(" "));
-    return [`${vm.name} is ${vms[0]?.risk ? "in the pool, but not " : ""}protected.`, obstacles];
+    const lack = vms[0]?.protection === "unverified" ? "unverified" : "not protected";
+    return [`${vm.name} is ${vms[0]?.risk ? `in the pool, but ${lack}` : "protected"}.`, obstacles];
 }
 
 /** Runs a command that a condition recommends. `isQuestion` says that it has done nothing, and asks for confirmation. */
 export function runAdvice(command, isConfirmed) {
-    const words = ["holdfast", ...command.split(" "), ...isConfirmed ? ["--yes"] : []];
+    const words = [...command.split(" "), ...isConfirmed ? ["--yes"] : []];
     return new Promise((resolve, reject) => cockpit.spawn(words, { superuser: "try", err: "out" })
         .then(text => resolve({ text }))
         .catch((error, text) => text ? resolve({ text, isQuestion: error.exit_status === 64 && !isConfirmed }) : reject(error)));

@@ -31,7 +31,7 @@ function switchOn() {
 }
 
 function isRebooting() {
-    return state.sequence?.request.title === "pool reboot" && !["done", "failed"].includes(state.sequence.progress.state);
+    return state.sequence?.request.kind === "pool reboot" && !["done", "failed"].includes(state.sequence.progress.state);
 }
 
 function rebootProgress() {
@@ -82,15 +82,14 @@ export function poolButtons(report, isOff) {
         isOff ? adminButton("Turn on", "high availability", switchOn) : adminButton("Turn off", "high availability", switchOff));
 }
 
-/** A button for the first command of an advice, unless that has a placeholder or is meant for another host. */
-export function adviceButton(advice) {
-    const [, command, rest] = advice.match(/'holdfast ([^']*)'(.*)/) ?? [];
-    if (!command || /\b[A-Z]{2,}\b|\.\.\./.test(command) || /^ (on|there)\b/.test(rest)) return null;
-    return adminButton("Run", `holdfast ${command}`, () => {
+/** A button for the command of a remedy, if it has one. */
+export function adviceButton({ message: advice, command }) {
+    if (!command) return null;
+    return adminButton("Run", command, () => {
         let answer;
         const run = async isConfirmed => { answer = await dialog.attempt("Not done", runAdvice(command, isConfirmed)); };
         const dialog = open(() => ({
-            title: `holdfast ${command}`,
+            title: command,
             body: answer ? h("pre", { tabindex: 0 }, answer.text) : h("p", null, message(advice)),
             action: answer ? answer.isQuestion && { label: "Confirm", isDangerous: true, run: () => run(true) }
                 : { label: "Run", run: () => run(false) },

@@ -8,7 +8,8 @@ import { changed, state } from "./state.js";
 import { count, list, memory, sentence, span } from "./words.js";
 
 export function verdictBanner({ tone, title, text, problems = [], advice = [], warnings = [] }) {
-    const items = (texts, extra) => h("ul", null, texts.map(one => h("li", null, message(sentence(one)), extra?.(one))));
+    const items = texts => h("ul", null, texts.map(one => h("li", null, message(sentence(one)))));
+    const remedy = one => h("li", null, message(sentence(one.message)), adviceButton(one));
     return h("section", { class: `verdict ${tone}`, id: "verdict", "aria-label": "State of the pool" }, icon(tone),
         h("div", null,
             // The problems can hold figures that keep changing, so only the title is announced.
@@ -16,7 +17,7 @@ export function verdictBanner({ tone, title, text, problems = [], advice = [], w
             text && h("p", null, message(text)),
             problems.length > 0 && items(problems.slice(0, 5)),
             problems.length > 5 && h("details", null, h("summary", null, `${problems.length - 5} more`), items(problems.slice(5))),
-            advice.length > 0 && h("div", null, h("h3", null, "What to do"), items(advice.slice(0, 5), adviceButton)),
+            advice.length > 0 && h("div", null, h("h3", null, "What to do"), h("ul", null, advice.slice(0, 5).map(remedy))),
             warnings.length > 0 && h("details", null,
                 h("summary", { class: "warning" }, `${count(warnings.length, "warning")} about this host's setup`), items(warnings))));
 }

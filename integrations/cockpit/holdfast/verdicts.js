@@ -63,8 +63,9 @@ function isDown(vm) {
 /** `unsure` holds the hosts whose reports are out of date. */
 export function judgeVM(vm, unsure) {
     const risk = vm.risk ?? vm.doubt;
-    let note = vm.situation === "plain" ? "" : vm.note;
-    if (risk && !note.includes(risk) && !isDown(vm)) note = [note, risk].filter(Boolean).join("; ");
+    const isPlain = ["running", "off"].includes(vm.reason.code) && !vm.remarks;
+    const namesHold = [vm.reason, ...vm.remarks ?? []].some(reason => ["held", "off-held"].includes(reason.code));
+    const note = [!isPlain && vm.note, !namesHold && !isDown(vm) && risk].filter(Boolean).join("; ");
     if (unsure.has(vm.host)) {
         return { word: "Unknown", tone: "warning", note: `${vm.host} does not answer, but may still run`, isOdd: true, isDown: true };
     }

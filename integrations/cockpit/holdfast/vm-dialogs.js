@@ -14,11 +14,27 @@ const MEANINGS = {
     "": "It stays off when its host fails.",
 };
 
+const CHECKS = ["Disks", "Network", "Start", "Capacity"];
+const RESULTS = { passed: ["good", "Passed"], failed: ["bad", "Failed"], unknown: ["warning", "Unknown"] };
+
+/** A host's four checks, each with its age, and the reasons why it would not take the VM. */
+function standbyRow({ host, ineligible, checks }) {
+    const result = ({ result, checkedAt }) => [
+        badge(...RESULTS[result]),
+        checkedAt !== undefined && h("div", { class: "faint" }, `${Math.max(0, Math.round(Date.now() / 1000 - checkedAt))} s ago`),
+    ];
+    const reasons = new Set([ineligible, ...checks.map(check => check.reason)].filter(Boolean).map(reason => reason.message));
+    return {
+        key: host,
+        cells: [host, ...ineligible ? CHECKS.map(() => "–") : checks.map(result), [...reasons].map(text => h("div", null, message(`It ${text}.`)))],
+    };
+}
+
 export function explainVM(name) {
-    openAnswer(`Why: ${name}`, ask("why", [name], ["--vm"]), ({ sentences, hosts, ledger }) => [
+    openAnswer(`Why: ${name}`, ask("why", [name], ["--vm"]), ({ sentences, standbys, ledger }) => [
         h("p", null, h("strong", null, message(sentences[0]))),
         h("ul", null, sentences.slice(1).map(text => h("li", null, message(sentence(text))))),
-        table("Hosts", ["Host", "For this VM"], Object.entries(hosts).map(([host, text]) => ({ key: host, cells: [host, text] }))),
+        standbys.length > 0 && table("Standby checks", ["Host", ...CHECKS, "Reason"], standbys.map(standbyRow)),
         ledger.length > 0 && [h("h3", null, "The last steps"), eventList(ledger.slice(-10).reverse().map(entry => ({
             wallMilliseconds: entry.wallSeconds * 1000, level: "notice", sentence: entry.text,
         })))],
@@ -107,7 +123,7 @@ export function editVM(vm) {
 function placeVMs(vms, label, command) {
     let host = "";
     const choices = (state.hosts?.hosts ?? []).filter(one => one.name && vms.some(vm => vm.host !== one.name))
-        .map(one => [one.name, `${one.name} (${one.obstacle ?? `${memory(one.freeMiB)} free`})`]);
+        .map(one => [one.name, `${one.name} (${one.obstacle?.message ?? `${memory(one.freeMiB)} free`})`]);
     openAction(label, vms,
         () => select("target", "Host", host, [["", "Let the pool choose"], ...choices], choice => { host = choice; changed(); }),
         vm => request(command, [vm.name], ["--no-wait", ...host ? [`--host=${host}`] : []]));

@@ -104,7 +104,7 @@ function row({ vm, verdict }) {
         key: keyOf(vm),
         cells: [
             tickBox(`Select ${vm.name}`, vm.name, [vm]), [badge(verdict.tone, verdict.word), moveProgress(vm)], placeOf(vm) || "–",
-            verdict.risk && vm.haRestartPriority ? badge("warning", "At risk")
+            verdict.risk && vm.haRestartPriority ? badge("warning", vm.protection === "unverified" ? "Unverified" : "At risk")
                 : h("span", { class: vm.haRestartPriority ? "whole" : "whole faint" }, PRIORITIES[vm.haRestartPriority]),
             vm.order === -1 ? "last" : vm.order, memory(vm.memoryMiB), h("div", { class: "note" }, message(verdict.note), mirrors(vm), proofs(vm)),
             [consoleLink(vm), vm.isOutside ? adminButton("Protect", vm.name, () => protectVM(vm)) : [

@@ -11,6 +11,9 @@ struct ConditionReport: Codable, Equatable {
     let text: String
     let consequence: String
     let remedy: String
+    /// As in `Condition`.
+    let command: String?
+    let details: [String: String]
 
     init(_ condition: Condition) {
         code = condition.code
@@ -18,6 +21,8 @@ struct ConditionReport: Codable, Equatable {
         text = condition.text()
         consequence = condition.kind.consequence
         remedy = condition.remedy
+        command = condition.command
+        details = condition.details
         if case .host(let name) = condition.subject { hosts = [name] }
         if case .vm(let name) = condition.subject { vm = name }
     }

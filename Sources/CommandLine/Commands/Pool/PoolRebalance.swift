@@ -55,7 +55,7 @@ struct PoolRebalance: RequestCommand {
         if !steps.isEmpty {
             let token = String(KernelRandom.bits64(), radix: 36)
             try run(
-                SequenceRequest("pool rebalance", token: token, steps: steps),
+                SequenceRequest(.rebalance, token: token, steps: steps),
                 advice: "see 'holdfast vm list'"
             )
         }

@@ -36,7 +36,6 @@ struct PoolReboot: RequestCommand {
     /// What `--dry-run` prints.
     struct Plan: Codable { var hosts: [EvacuationReport] }
 
-    private static let title = "pool reboot"
     private static let advice = "see 'holdfast status', and go on with 'holdfast pool reboot HOST...'"
 
     func validate() throws {
@@ -47,7 +46,7 @@ struct PoolReboot: RequestCommand {
     }
 
     func run() throws {
-        let last = try lastSequence().flatMap { $0.request.title == Self.title ? $0 : nil }
+        let last = try lastSequence().flatMap { $0.request.kind == .reboot ? $0 : nil }
         let present = last?.progress.state == .done || last?.progress.state == .failed ? nil : last
         if status {
             guard let last else {
@@ -96,7 +95,7 @@ struct PoolReboot: RequestCommand {
             return step
         }
         let sequence = SequenceRequest(
-            Self.title,
+            .reboot,
             token: String(KernelRandom.bits64(), radix: 36),
             steps: steps
         )

@@ -271,8 +271,7 @@ enum LedgerText {
         let time = ink.faint(TimeText.second(entry.wallSeconds))
         let place = host.map { " on \($0)" } ?? ""
         let head = "\(time)  \(ink.strong(entry.vm)) \(entry.kind.rawValue)\(place): \(entry.text)"
-        // A restart's text already includes its proof. List only the other proofs.
-        let proofs = entry.proofs.map(\.sentence).filter { !entry.text.contains($0) }
+        let proofs = entry.proofs.map(\.sentence)
         let times = entry.failover.map { ["    \($0.sentence)"] } ?? []
         return [head] + proofs.map { "    proof: \($0)" } + times
     }

@@ -14,6 +14,12 @@ struct Overview: Codable, Equatable {
         var vmCount: Int?
     }
 
+    struct Remedy: Codable, Hashable {
+        var message: String
+        /// The command that the message recommends; nil unless it can be run on this host as it stands.
+        var command: String?
+    }
+
     var tone: Headline.Tone
     var headline: String
     /// How many VMs run, and which are not protected.
@@ -22,7 +28,7 @@ struct Overview: Codable, Equatable {
     var tolerance: String?
     var problems: [String] = []
     /// What to do now; empty if there is nothing.
-    var advice: [String] = []
+    var advice: [Remedy] = []
     /// The weak spots of this host's set-up that nobody has acknowledged.
     var warnings: [String]
     var hosts: [Row]
@@ -73,7 +79,9 @@ struct Overview: Codable, Equatable {
             }
             let rest = same.dropFirst(Self.shownCount).map(\.subject.name)
             if !rest.isEmpty { problems.append("The same goes for \(PlainWords.list(rest)).") }
-            advice += shown.map(\.remedy).filter { !$0.isEmpty }
+            advice += shown.filter { !$0.remedy.isEmpty }.map {
+                Remedy(message: $0.remedy, command: $0.command)
+            }
         }
         advice = advice.uniqued
     }
@@ -105,13 +113,19 @@ struct Overview: Codable, Equatable {
     }
 
     /// How to protect more VMs; nil if all are protected.
-    private static func hint(_ list: VMListReport) -> String? {
+    private static func hint(_ list: VMListReport) -> Remedy? {
         if list.outside?.isEmpty == false {
-            return "Protect VMs with 'holdfast vm protect NAME', or all with 'holdfast vm protect --all'."
+            return Remedy(
+                message:
+                    "Protect VMs with 'holdfast vm protect NAME', or all with 'holdfast vm protect --all'."
+            )
         }
-        if list.vms.isEmpty { return "Make a VM with libvirt, then run 'holdfast vm protect NAME'." }
+        if list.vms.isEmpty {
+            return Remedy(message: "Make a VM with libvirt, then run 'holdfast vm protect NAME'.")
+        }
         return list.vms.first { $0.haRestartPriority == .unprotected }.map {
-            "To protect \($0.name), run 'holdfast vm set \($0.name) ha-restart-priority=restart'."
+            let command = "holdfast vm set \($0.name) ha-restart-priority=restart"
+            return Remedy(message: "To protect \($0.name), run '\(command)'.", command: command)
         }
     }
 

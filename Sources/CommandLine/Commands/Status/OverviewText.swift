@@ -21,7 +21,7 @@ struct OverviewText {
             return lines
                 + (overview.problems.isEmpty && warnings.isEmpty ? ["  There is nothing to do."] : [])
         }
-        return lines + ["", ink.strong("What to do")] + overview.advice.map { item("  ", $0) }
+        return lines + ["", ink.strong("What to do")] + overview.advice.map { item("  ", $0.message) }
     }
 
     private var hosts: [String] {

@@ -34,10 +34,7 @@ struct WhyVM {
         if let settings = vm.settings {
             lines.append("  settings: " + settings.map { "\($0)=\($1)" }.sorted().joined(separator: " "))
         }
-        let proofs = report.proofs.map(\.sentence).filter { proof in
-            !report.sentences.contains { $0.contains(proof) }
-        }
-        lines += proofs.map { "  proof: \($0)" }
+        lines += report.proofs.map { "  proof: \($0.sentence)" }
         if let protection = vm.protection { lines += ["", verdict(protection, on: vm, ink)] }
         if !report.standbys.isEmpty {
             lines += (vm.protection == nil ? [""] : []) + [StandbyText.of(report.standbys, ink)]

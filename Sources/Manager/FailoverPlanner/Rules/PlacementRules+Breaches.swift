@@ -69,10 +69,10 @@ extension PlacementRules {
     }
 
     /// Why no placement follows all rules, however much memory the hosts have; nil if one may.
-    package var contradiction: String? {
+    package var contradiction: RuleContradiction? {
         let groups = PlacementRules.groups(rules)
-        func words(_ found: [PlacementRule]) -> String {
-            Set(found.map { $0.isClaim == true ? $0.name : "'\($0.name)'" }).sorted().joined(separator: ", ")
+        func names(_ found: [PlacementRule]) -> [String] {
+            Set(found.map { $0.isClaim == true ? $0.name : "'\($0.name)'" }).sorted()
         }
         func joining(_ vm: String) -> [PlacementRule] {
             (groups[vm] ?? []).flatMap(rules(of:)).filter { $0.kind == .together }
@@ -82,8 +82,7 @@ extension PlacementRules {
                 guard let mate = groups[vm]?.first(where: { $0 != vm && rule.vms.contains($0) }) else {
                     continue
                 }
-                return
-                    "\(words(joining(vm))) would keep \(vm) and \(mate) together, and \(words([rule])) apart"
+                return .togetherAndApart(vms: [vm, mate], together: names(joining(vm)), apart: names([rule]))
             }
         }
         for vm in rules.filter({ $0.kind == .hosts }).flatMap(\.vms) {
@@ -91,13 +90,13 @@ extension PlacementRules {
             guard !hosts.contains(where: { host in lists.allSatisfy { $0.hosts?[host] != nil } }) else {
                 continue
             }
-            return "no host suits \(vm) under all of \(words(lists + joining(vm)))"
+            return .noHost(vm: vm, rules: names(lists + joining(vm)))
         }
         return shortage()
     }
 
     /// Searches for a placement of each set of VMs that required rules tie to each other.
-    private func shortage() -> String? {
+    private func shortage() -> RuleContradiction? {
         let required = rules.filter { $0.isRequired && $0.isClaim != true }
         let own = PlacementRules(required, hosts: hosts, racks: rackNames)
         let tied = PlacementRules.groups(required.map { PlacementRule($0.name, .together, vms: $0.vms) })
@@ -119,13 +118,38 @@ extension PlacementRules {
                 $0.separates && $0.vms.count > ($0.kind == .apart ? present.count : racks)
             }
             guard isCrowded || search.verdict(load, failures: 0) == .breaks else { continue }
-            let hint =
-                concerned.contains { $0.kind == .racksApart }
-                ? " in \(racks) racks ('holdfast host set HOST rack=NAME')" : ""
-            let list = concerned.map { "'\($0.name)'" }.joined(separator: ", ")
-            return "\(names.prefix(8).joined(separator: ", ")) cannot all run under \(list)"
-                + " on the pool's \(present.count) hosts\(hint)"
+            return .tooFewHosts(
+                vms: Array(names.prefix(8)),
+                rules: concerned.map { "'\($0.name)'" },
+                hosts: present.count,
+                racks: concerned.contains { $0.kind == .racksApart } ? racks : nil
+            )
         }
         return nil
+    }
+}
+
+/// Why no placement can follow all rules; the operator's rules are named in quotation marks.
+package enum RuleContradiction: Explained {
+    case togetherAndApart(vms: [String], together: [String], apart: [String])
+    case noHost(vm: String, rules: [String])
+    case tooFewHosts(vms: [String], rules: [String], hosts: Int, racks: Int?)
+
+    package var entry: (code: String, message: String) {
+        func list(_ items: [String]) -> String { items.joined(separator: ", ") }
+        return switch self {
+        case .togetherAndApart(let vms, let together, let apart):
+            (
+                "together-and-apart",
+                "\(list(together)) would keep \(vms.joined(separator: " and ")) together, and \(list(apart)) apart"
+            )
+        case .noHost(let vm, let rules): ("no-host", "no host suits \(vm) under all of \(list(rules))")
+        case .tooFewHosts(let vms, let rules, let hosts, let racks):
+            (
+                "too-few-hosts",
+                "\(list(vms)) cannot all run under \(list(rules)) on the pool's \(hosts) hosts"
+                    + (racks.map { " in \($0) racks ('holdfast host set HOST rack=NAME')" } ?? "")
+            )
+        }
     }
 }

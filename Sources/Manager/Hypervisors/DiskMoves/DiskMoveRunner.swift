@@ -83,7 +83,7 @@ final class DiskMoveRunner: Sendable {
             guard (try? connection.allUUIDs()) != nil else { return nil }
             // Repeat a failed finish, or the guest would stay paused, or a useless copy would remain.
             if move.stage == .finishing, error is LibvirtError { return nil }
-            result.failure = String("\(error)".prefix(600))
+            result.failure = "\(error)".singleLine(limit: 600)
         }
         guard move.stage == .switching else { return result }
         // End the jobs before reporting, because a disk with a job could still switch.

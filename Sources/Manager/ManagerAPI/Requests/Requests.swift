@@ -169,16 +169,27 @@ package struct PoolShutdownRequest: Request {
 /// The sequence stands in the pool record, so it survives its terminal, its host and its master. It ends at
 /// the first failure. A pool runs one sequence at a time.
 package struct SequenceRequest: Request {
-    /// The command as the operator knows it, such as `pool rebalance`.
-    package var title: String
+    /// The command that has begun a sequence.
+    package enum Kind: String, Codable, CaseIterable, Sendable {
+        case reboot = "pool reboot"
+        case rebalance = "pool rebalance"
+        case verification = "fence verify"
+    }
+
+    package var kind: Kind
+    /// The host whose fence agents are verified; nil for the other kinds.
+    package var host: String?
     /// Tells this sequence from all earlier ones.
     package var token: String
     package var steps: [AnyRequest]
     /// The last step is also taken after a failure, unless the first one was refused.
     package var endsWithCleanup = false
 
-    package init(_ title: String, token: String, steps: [any Request]) {
-        self.title = title
+    /// The command as the operator knows it.
+    package var title: String { kind.rawValue + (host.map { " \($0)" } ?? "") }
+
+    package init(_ kind: Kind, token: String, steps: [any Request]) {
+        self.kind = kind
         self.token = token
         self.steps = steps.map(AnyRequest.init)
     }
@@ -189,7 +200,8 @@ package struct SequenceRequest: Request {
         emptying.staysMember = true
         let checks: [any Request] = levels.map { VerifyAgentsRequest(host: name, level: $0, tester: tester) }
         let ending = MaintenanceRequest(host: row, isOn: false)
-        self.init("fence verify \(name)", token: token, steps: [emptying] + checks + [ending])
+        self.init(.verification, token: token, steps: [emptying] + checks + [ending])
+        host = name
         endsWithCleanup = true
     }
 }

@@ -114,3 +114,27 @@ package enum VMConflict: Codable, Explained {
         }
     }
 }
+
+/// Why a move of disks has ended early; each message is a sentence.
+package enum DiskMoveFailure: Codable, Explained {
+    case switchedOff, cancelled(by: String), vmStarted, newHome, runEnded(host: String)
+    case hostLeft(host: String), hostSilent(host: String)
+    /// `error` is from the host's driver.
+    case onHost(host: String, error: String)
+    /// The master has refused a mirror, as it would refuse an operator's request.
+    case mirrorRefused(refusal: String)
+
+    package var entry: (code: String, message: String) {
+        switch self {
+        case .switchedOff: ("switched-off", "high availability was switched off")
+        case .cancelled(let name): ("cancelled", "\(name) has cancelled it")
+        case .vmStarted: ("vm-started", "the VM was started")
+        case .newHome: ("new-home", "the VM has got another home")
+        case .runEnded(let host): ("run-ended", "its run on \(host) has ended")
+        case .hostLeft(let host): ("host-left", "\(host) has failed or left")
+        case .hostSilent(let host): ("host-silent", "on \(host), the manager or libvirt does not answer")
+        case .onHost(let host, let error): ("on-host", "on \(host), \(error)")
+        case .mirrorRefused(let refusal): ("mirror-refused", refusal)
+        }
+    }
+}

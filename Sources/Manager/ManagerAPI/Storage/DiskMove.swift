@@ -100,7 +100,7 @@ package struct DiskMove: Codable, Hashable, Sendable {
     /// The move has paused the guest, or is about to.
     package var resumesGuest = false
     /// Why the move has ended early.
-    package var failure: String?
+    package var failure: DiskMoveFailure?
 
     package init(_ request: MoveDisksRequest, uuid: String, host: Int, order: UInt64?) {
         (self.request, self.uuid, self.host, self.order) = (request, uuid, host, order)

@@ -98,7 +98,7 @@ extension World {
         case .migrateVMs:
             let moves: [any Request] = names.map { MigrateRequest(name: $0, source: hostNames[row]) }
             // Like `pool rebalance`.
-            let sequence = SequenceRequest("moves", token: "\(time)", steps: Array(moves.prefix(2)))
+            let sequence = SequenceRequest(.rebalance, token: "\(time)", steps: Array(moves.prefix(2)))
             requests.requests += managerRandom.oneIn(3) ? [sequence] + moves.dropFirst(2) : moves
         case .moveDisks, .mirrorDisks: moveDisks(on: row, toMirror: fault == .mirrorDisks)
         case .cutMirrors: host.hasCutMirrors = true

@@ -36,18 +36,21 @@ extension RecordTransaction {
             return
         }
         if let failure = step.failure, step.stage != .finishing {
-            return move.fail("on \(name(move.host)), \(failure)")
+            return move.fail(.onHost(host: name(move.host), error: failure))
         }
         switch step.stage {
         case .planning:
-            if let reason = addMirrors(step.copies, for: move, of: vm) { return move.fail(reason) }
+            if let reason = addMirrors(step.copies, for: move, of: vm) {
+                return move.fail(.mirrorRefused(refusal: reason))
+            }
             (move.stage, move.copies) = (.copying, step.copies)
         case .copying:
             (move.stage, move.keepsCopies, move.resumesGuest) = (.switching, true, step.isGuestRunning)
         case .switching: move.stage = .finishing
         case .finishing:
-            if move.isOpen { move.fail(DiskMove.switchedOff) }
-            (move.stage, move.failure) = (.ended, move.failure ?? step.failure)
+            if move.isOpen { move.fail(.switchedOff) }
+            move.stage = .ended
+            move.failure = move.failure ?? step.failure.map { .onHost(host: name(move.host), error: $0) }
         case .checking, .ended: break
         }
     }
@@ -56,35 +59,32 @@ extension RecordTransaction {
         let rows = input.liveset.members.keys.sorted()
         for row in rows {
             let step = move.step(input.reports, on: row)
-            guard step?.stage != .finishing else { return move.fail(DiskMove.switchedOff) }
+            guard step?.stage != .finishing else { return move.fail(.switchedOff) }
             let isMute = isAway(row) || input.reports[row]?.hypervisor?.isDown == true
-            if let failure = isMute ? "the manager or libvirt does not answer" : step?.failure {
-                return move.fail("on \(name(row)), \(failure)")
-            }
+            guard !isMute else { return move.fail(.hostSilent(host: name(row))) }
+            if let error = step?.failure { return move.fail(.onHost(host: name(row), error: error)) }
         }
         guard rows.allSatisfy({ move.step(input.reports, on: $0)?.isOver == true }) else { return }
         (move.stage, move.witnesses) = (.planning, rows.map(name))
     }
 
     /// How the VM has changed since the move began, so that the move must end; nil if it has not.
-    private func interruption(of move: DiskMove, _ vm: VMEntry) -> String? {
+    private func interruption(of move: DiskMove, _ vm: VMEntry) -> DiskMoveFailure? {
         for mirror in mirrors(for: move) where mirror.stage == .creating {
-            if let reason = refusal(ofStage: mirror) { return reason }
+            if let reason = refusal(ofStage: mirror) { return .mirrorRefused(refusal: reason) }
         }
         if let order = move.order {
             return vm.startOrders.first?.orderID.number == order
-                ? nil : "its run on \(name(move.host)) has ended"
+                ? nil : .runEnded(host: name(move.host))
         }
-        if vm.isWantedOn || !vm.startOrders.isEmpty { return "the VM was started" }
-        if vm.home?.host != move.host { return "the VM has got another home" }
-        return input.liveset.liveset.contains(move.host) ? nil : "\(name(move.host)) has failed or left"
+        if vm.isWantedOn || !vm.startOrders.isEmpty { return .vmStarted }
+        if vm.home?.host != move.host { return .newHome }
+        return input.liveset.liveset.contains(move.host) ? nil : .hostLeft(host: name(move.host))
     }
 }
 
 extension DiskMove {
-    fileprivate static let switchedOff = "high availability was switched off"
-
-    mutating func fail(_ reason: String) { (stage, failure) = (.finishing, reason) }
+    mutating func fail(_ reason: DiskMoveFailure) { (stage, failure) = (.finishing, reason) }
 
     /// What a host reports of the present stage, or of an end that it has made by itself.
     func step(_ reports: [Int: ManagerReport], on row: Int? = nil) -> DiskMoveStep? {

@@ -98,7 +98,11 @@ extension RecordTransaction {
         default: return obstacle
         }
         // For `pool reboot`, a host is back only when it has made its first checks.
-        if record.sequence?.step != nil, isMakingFirstChecks(host) { return .firstChecks }
+        if record.sequence?.request.kind == .reboot, record.sequence?.outcome == nil,
+            isMakingFirstChecks(host)
+        {
+            return .firstChecks
+        }
         return fitness.restriction(of: vm, on: host)
     }
 

@@ -97,6 +97,6 @@ extension CancelDiskMoveRequest: MasterRequest {
     func acceptance(_ transaction: RecordTransaction) -> String { "the move of its disks is cancelled" }
 
     func apply(to record: inout PoolRecord, by asker: String, wallSeconds: Int64) {
-        record.update(name) { $0.diskMove?.fail("\(asker) has cancelled it") }
+        record.update(name) { $0.diskMove?.fail(.cancelled(by: asker)) }
     }
 }
