@@ -22,6 +22,7 @@ struct AccountTests {
             pool.decide(&decider)
             pool.obey()
         }
+        for host in pool.liveset.members.keys { pool.check(on: host) }
         pool.seconds += seconds
     }
 

@@ -26,6 +26,7 @@ struct PoolAlertsTests {
             fixture.register("db", host: 1, with: &decider)
             fixture.obey()
             fixture.decide(&decider)
+            for host in 0..<3 { fixture.check(on: host) }
             (status.host, status.master, status.statefile.isLive) = ("lab1", "lab1", true)
             status.phase = .member
             status.poolState = .active

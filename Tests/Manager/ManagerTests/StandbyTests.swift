@@ -120,6 +120,7 @@ struct StandbyTests {
         lab.lose(0)
         #expect(lab.pool.status("db")?.reason.details["host.lab2"] == "other-file")
         lab.ask(.start(name: "db", host: nil, overrides: StartOverrides(trustsRecord: true)))
+        lab.wait(1)
         #expect(lab.pool.place("db") == 1)
     }
 

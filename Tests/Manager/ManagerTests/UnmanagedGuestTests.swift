@@ -178,6 +178,6 @@ struct UnmanagedGuestTests {
         pool.obey()
         pool.decide(&decider)
         #expect(isAgile() == false)
-        #expect(pool.ask(.move(name: "db", host: 2), with: &decider)?.text.contains("hostdev") == true)
+        #expect(pool.ask(.move(name: "db", host: 2), with: &decider)?.text.contains("0000:03:00.0") == true)
     }
 }

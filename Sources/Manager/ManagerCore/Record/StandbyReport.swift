@@ -2,9 +2,9 @@ package import ManagerAPI
 
 /// One host's standby checks for all VMs of the pool (decision 0330).
 ///
-/// The host's `StandbyReporter` writes it, and `HostFitness` reads it on every host. It lists only the VMs that
-/// have not passed, so that its size does not grow with a healthy pool. A VM that is not listed has passed
-/// only if `coversThrough` includes it.
+/// The host's `StandbyReporter` writes it, and `HostFitness` reads it on every host. It lists only the VMs
+/// that have not passed, so that its size does not grow with a healthy pool. A VM that is not listed has
+/// passed only if `coversThrough` includes it.
 package struct StandbyReport: Codable, Hashable, Sendable {
     /// The results for one definition of a VM.
     package struct Results: Hashable, Sendable {

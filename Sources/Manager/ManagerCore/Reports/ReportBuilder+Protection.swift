@@ -27,7 +27,7 @@ struct ProtectionJudge {
     func finding(about vm: VMEntry, _ verdict: ProtectionVerdict) -> Condition? {
         guard verdict.protection != .protected, let own = vm.startOrders.first?.host else { return nil }
         let name = transaction.name
-        let reasons = verdict.objections.compactMap { host, result -> String? in
+        let reasons = verdict.results.compactMap { host, result -> String? in
             switch result {
             case .unknown(let cause): "\(name(host)) \(cause)"
             case .failed(let obstacle) where verdict.protection == .atRisk: "\(name(host)) \(obstacle)"
@@ -48,22 +48,22 @@ struct ProtectionJudge {
         guard let verdict = verdict(on: vm), let finding = finding(about: vm, verdict),
             let own = vm.startOrders.first?.host
         else { return nil }
-        guard !verdict.objections.isEmpty else {
+        guard !verdict.results.isEmpty else {
             return vm.holds.isEmpty && users.rival(of: vm) == nil ? nil : finding
         }
         let input = transaction.input
         guard verdict.protection == .atRisk else {
-            let isNew = verdict.objections.contains { $1.obstacle == nil && !input.silent.contains($0) }
+            let isNew = verdict.results.contains { $1.obstacle == nil && !input.silent.contains($0) }
             return isNew ? finding : nil
         }
-        if let (host, _) = verdict.objections.first(where: { $1 == .failed(.firstChecks) }) {
+        if let (host, _) = verdict.results.first(where: { $1 == .failed(.firstChecks) }) {
             return vm.condition(.vmAtRiskForWork, ["place": transaction.name(host)])
         }
-        let obstacles = verdict.objections.compactMap(\.result.obstacle)
+        let obstacles = verdict.results.compactMap(\.result.obstacle)
         guard !obstacles.contains(where: \.isLackOfMemory), !obstacles.allSatisfy(\.hasOwnCondition) else {
             return nil
         }
-        if let (host, _) = verdict.objections.first(where: { host, _ in
+        if let (host, _) = verdict.results.first(where: { host, _ in
             transaction.record.maintenance(of: host) != nil && transaction.obstacle(to: vm, on: host) == nil
         }) {
             return vm.condition(.vmAtRiskForWork, ["place": transaction.name(host)])

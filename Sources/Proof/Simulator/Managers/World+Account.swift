@@ -220,7 +220,8 @@ extension World {
         if seconds > forecast.dueAt {
             broken(
                 "WHAT-IF",
-                "\(late.vm) was promised on \(late.target) 10 s ago: \(newestRecord?.vm(late.vm)?.wait?.description ?? "it has an order")"
+                "\(late.vm) was promised on \(late.target) 10 s ago: "
+                    + "\(newestRecord?.vm(late.vm)?.wait?.description ?? "it has an order")"
             )
         }
     }

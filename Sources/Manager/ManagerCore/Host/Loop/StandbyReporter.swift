@@ -3,9 +3,9 @@ import PoolModel
 
 /// Turns what the driver has checked into this host's `StandbyReport` (decision 0330).
 ///
-/// A result counts only while it is younger than `CheckTimes.validity`, so a driver that hangs or says nothing
-/// passes no check. While a check is being repeated, its former result stands for a limited time. This part
-/// also hands the other hosts' storage counters to the driver.
+/// A result counts only while it is younger than `CheckTimes.validity`, so a driver that hangs or says
+/// nothing passes no check. While a check is being repeated, its former result stands for a limited time.
+/// This part also hands the other hosts' storage counters to the driver.
 final class StandbyReporter: LoopPart {
     private typealias Dated = DriverChecks.Dated
 

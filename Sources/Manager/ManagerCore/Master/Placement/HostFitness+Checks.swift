@@ -83,7 +83,7 @@ extension HostFitness {
 struct ProtectionVerdict {
     var protection: Protection
     /// For each other host of a VM that is not protected: its first failure, or else what is unknown.
-    var objections: [(host: Int, result: CheckResult)] = []
+    var results: [(host: Int, result: CheckResult)] = []
 }
 
 extension RecordTransaction {
@@ -106,7 +106,7 @@ extension RecordTransaction {
         return fitness.restriction(of: vm, on: host)
     }
 
-    /// Whether a member has just booted, and still lacks a result; that lasts `CheckTimes.startLimit` at most.
+    /// Whether a member has booted within `CheckTimes.startLimit`, and still lacks a result.
     func isMakingFirstChecks(_ host: Int) -> Bool {
         guard let standby = evidence.report(of: host)?.hypervisor?.standby else {
             return !input.silent.contains(host)
@@ -147,7 +147,7 @@ extension RecordTransaction {
             case .unknown: verdict.protection = .unverified
             case .failed: break
             }
-            verdict.objections.append((host, result))
+            verdict.results.append((host, result))
         }
         return verdict
     }
