@@ -87,9 +87,6 @@ extension Supervisor {
             return
         }
         let at = LabClock.now
-        // Cut the cables first, because a real power loss closes no connection. Ceph would notice a closed
-        // connection at once, and would not stall.
-        if plan.ceph != nil { topology.disconnect(host.index) }
         host.stop.now()
         _ = host.disk.command("drop")
         var waited = 0
@@ -106,7 +103,6 @@ extension Supervisor {
                 FileTree.removeFolder(folder)
             }
         }
-        if let cgroup = plan.cgroup { FileTree.poke("\(cgroup)/\(host.name)/cgroup.freeze", "0") }
         host.isFrozen = false
         _ = host.hardware.command("power-cycle")
         (host.lastEnd, host.lastEndAt) = (cause, at)
