@@ -23,6 +23,19 @@ def at_work_with_much_memory(pool):
     return guest
 
 
+def test_the_source_of_a_live_migration_by_hand_loses_its_power(pool):
+    """No connection is closed, so the destination's emulator would wait for the rest of the memory."""
+    guest = at_work_with_much_memory(pool)
+    pool.spawn("virsh", "-c", pool.uri("lab2"), "migrate", "db", "--p2p", "--live", pool.migration_uri("lab3"))
+    guest.wait_until_it_sends("lab2")
+    guest.says("is being migrated by hand to lab3")
+    emulators = set(guest.emulators())
+    pool.power_off("lab2")
+    within(60, "it runs again", lambda: guest.entry["note"].startswith("runs") and guest.host != "lab2"
+           and len(now := set(guest.emulators())) == 1 and now.isdisjoint(emulators))
+    guest.counts_on()
+
+
 @pytest.mark.parametrize("victim", ["lab2", "lab3"], ids=["source", "destination"])
 @pytest.mark.parametrize("how", ["paused", "post-copy"])
 def test_a_host_dies_during_a_migration_by_hand(pool, how, victim):
@@ -59,7 +72,6 @@ def test_an_emulator_is_freed_from_a_migration_that_does_not_end(pool):
     within(60, "it sends", sends)
     os.kill(emulator, signal.SIGSTOP)
     try:
-        pool.fault("cut-network", "lab3", "--silent")
         pool.power_off("lab3")
         within(90, "its connection is closed", lambda: "was closed" in pool.log("lab2", "holdfast-manager") and not sends())
     finally:

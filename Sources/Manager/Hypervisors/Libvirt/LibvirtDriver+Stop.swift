@@ -22,7 +22,11 @@ extension LibvirtDriver {
 
     /// Ends the emulator's process, and the domain.
     package func kill(_ name: String) throws(HypervisorError) {
-        guard let run = run(name) else { return }
+        guard let run = run(name) else {
+            // A domain that somebody else migrates here has no run until it has arrived.
+            guard let domain = monitor.snapshot?.domain(name), domain.isIncoming else { return }
+            return Emulator.kill(emulator.pid(of: domain.name).flatMap { Emulator.process($0, uuid: name) })
+        }
         run.wasStopped = true
         run.killAt = nil
         press(run, clock.now())

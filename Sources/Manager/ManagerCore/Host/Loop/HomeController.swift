@@ -18,6 +18,8 @@ final class HomeController: LoopPart {
     private var moves: [String: PendingClaim] = [:]
     /// By UUID: only a list from after this instant says what has become of a claim.
     private var listsAfter: [String: MonotonicInstant] = [:]
+    /// By UUID: the member from which somebody migrates a VM here, with its incarnation.
+    private var migrationSources: [String: (host: Int, incarnation: UInt32)] = [:]
     /// For each guest that a migration has paused: the reading that would show its destination's claim.
     private var awaitedReadings: [String: UInt64] = [:]
     /// By UUID: when this host learnt that the VM's home has lost its definition.
@@ -537,12 +539,14 @@ final class HomeController: LoopPart {
         // Wait for this host's record area: only it says which change numbers are already used.
         guard core != nil else { return }
         awaitedReadings = awaitedReadings.filter { listed[$0.key]?.migration != nil }
+        migrationSources = migrationSources.filter { decider.store.claims[$0.key]?.isArriving == true }
         for claim in decider.store.claims.all {
             let uuid = claim.uuid
             let guest = claim.boot == settings.boot ? listed[uuid] : nil
             if claim.stage == .admitted, claim.boot == settings.boot {
                 guard hasListedAnew(uuid, now), let domains = driver.domains else { continue }
                 if domains[uuid]?.isRunning == true {
+                    if claim.isArriving, guest == nil { endArrivalIfSourceIsDead(uuid) }
                     guard guest?.hasBegun == true, !claim.isArriving || arrive(claim) else { continue }
                     decider.store.claims.note(.seenRunning, of: uuid)
                     listsAfter[uuid] = nil
@@ -565,6 +569,21 @@ final class HomeController: LoopPart {
             findUnclaimed(guest, claim, now)
             followSharing(claim)
         }
+    }
+
+    /// Kills the emulator that receives a migration by hand, once its source is certified dead.
+    ///
+    /// A power loss closes no connection. The emulator would wait for minutes, and keep the VM from
+    /// restarting. It has never run.
+    private func endArrivalIfSourceIsDead(_ uuid: String) {
+        guard let liveset = view.liveset, liveset.isMember, liveset.poolState == .active else { return }
+        guard let (source, incarnation) = migrationSources[uuid] else {
+            guard let vm = followed?.vms[uuid], !vm.hasLeft, let home = vm.home?.host else { return }
+            migrationSources[uuid] = liveset.members[home].map { (home, $0) }
+            return
+        }
+        let isDead = liveset.members[source].map { $0 != incarnation } ?? !liveset.liveset.contains(source)
+        if isDead { try? driver.kill(uuid) }
     }
 
     /// Finds the host to which somebody migrates a guest; only that host knows the outcome ([OWN-3]).
